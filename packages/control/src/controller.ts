@@ -12,11 +12,11 @@ import { PeerMemory } from "./peer-memory.ts";
 import type { MemoryPort } from "./ports.ts";
 
 const TICK_MS = 100;
-/** While nothing is applied, memory that is not short is sampled only every so many ticks. */
+/** While no entries are applied and there is enough memory, it is sampled only once in this many ticks. */
 const IDLE_SAMPLE_TICKS = 10;
 
 export type ControllerOptions = {
-  /** False: this member's own memory never causes a refusal. */
+  /** If false, this member never refuses requests because its own memory is low. */
   readonly guardsMemory: boolean;
   /** Undefined turns automatic defragmentation off. */
   readonly autoDefrag: DefragOptions | undefined;
@@ -39,7 +39,7 @@ export class Controller {
   #isMemoryLow = false;
   /** The applied index at the last regular sample of the memory, or -1 before the first. */
   #sampledIndex = -1;
-  /** Ticks that have skipped their sample since then. It stays below `IDLE_SAMPLE_TICKS`. */
+  /** The number of ticks since the last memory sample. It stays below `IDLE_SAMPLE_TICKS`. */
   #idleTicks = 0;
   /** Cancels the timer. It is undefined before `start`. */
   #cancel: Cancel | undefined;
@@ -53,7 +53,7 @@ export class Controller {
     this.#cluster = deps.cluster;
   }
 
-  /** Whether requests that add data must be refused, for this member's sake or another voter's. */
+  /** Whether requests that add data must be refused, because this member or another voter is out of memory. */
   get isMemoryLow(): boolean {
     return this.#isMemoryLow;
   }

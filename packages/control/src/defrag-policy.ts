@@ -13,7 +13,7 @@ export type DefragOptions = {
   /** Both this many bytes and this share of the file must be free. */
   readonly minFreeBytes: number;
   readonly minFreeShare: number;
-  /** How long the rate of growth is observed first. */
+  /** How long the rate of growth is observed before a defragmentation can be due. */
   readonly settleMs: number;
   /**
    * Replaces `settleMs` if the file has grown back since a recent defragmentation, as it does when writes come in
@@ -37,7 +37,7 @@ export const DEFAULT_DEFRAG_OPTIONS: DefragOptions = {
 
 /** If this share of the file is freed, the observation starts again, because the deletion would hide growth. */
 const RESTART_SHARE = 0.01;
-/** While writes are refused for lack of space, this share of the file is worth a defragmentation, however small. */
+/** While writes are refused for lack of space, freeing this share of the file is enough, even below `minFreeBytes`. */
 const NEEDED_FREE_SHARE = 0.1;
 
 type TimedSize = BackendSize & { readonly atMs: number };
@@ -58,14 +58,14 @@ export class DefragPolicy {
   }
 
   /**
-   * Takes a sample from outside a compaction. Returns whether a defragmentation is due.
-   * @param needsSpace Writes are refused until the file shrinks.
+   * Records the backend's size, which must not be sampled during a compaction. Returns whether to defragment.
+   * @param needsSpace Whether writes are refused until the file shrinks.
    */
   observe(size: BackendSize, nowMs: number, needsSpace = false): boolean {
     const { minFreeBytes, minFreeShare, horizonMs, settleMs } = this.#options;
     const { sizeBytes, sizeInUseBytes } = size;
     const usual = Math.max(minFreeBytes, minFreeShare * sizeBytes);
-    // What the last run left free cannot be reclaimed.
+    // Space that was still free after the last defragmentation cannot be reclaimed.
     const left = this.#lastResult === undefined ? 0 : this.#lastResult.sizeBytes - this.#lastResult.sizeInUseBytes;
     const surplus =
       sizeBytes - sizeInUseBytes - (needsSpace ? Math.min(usual, left + NEEDED_FREE_SHARE * sizeBytes) : usual);

@@ -20,9 +20,12 @@ import { type DefragOptions, DefragPolicy } from "./defrag-policy.ts";
 import { parseStatus } from "./member-status.ts";
 import type { BackendPort, ClusterPort, Runtime } from "./ports.ts";
 
-/** A withdrawn claim is repeated after one to three times this long, at random, so that two do not collide again. */
+/**
+ * A member that withdraws its claim retries after a random one to three times this delay, so that two members do not
+ * collide again.
+ */
 const RETRY_MS = 500;
-/** The copy also receives what is written while it is made. */
+/** The free disk space needed, as a multiple of the used size. The margin is for writes that arrive during the copy. */
 const COPY_MARGIN = 1.25;
 
 export type DefragmenterDeps = Runtime & { readonly cluster: ClusterPort; readonly backend: BackendPort };
@@ -46,7 +49,9 @@ export class Defragmenter {
   /** Operators' requests that wait for the automatic run. It is empty unless the state is "running". */
   readonly #waiting: (() => void)[] = [];
 
-  /** @param options undefined turns automatic defragmentation off. */
+  /**
+   * @param options undefined turns automatic defragmentation off.
+   */
   constructor(options: DefragOptions | undefined, deps: DefragmenterDeps) {
     this.#policy = options && new DefragPolicy(options);
     this.#deps = deps;
@@ -63,8 +68,8 @@ export class Defragmenter {
       return this.#postpone("not enough disk space for a copy of the database");
     assert(this.#waiting.length === 0, "manual requests wait only during an automatic run");
     this.#state = "claiming";
-    // The list of members must be at least as new as the claim. A member that is added later knows this one, and sees
-    // the claim.
+    // Catch up first, so that the member list is at least as new as the claim. Any member that is added later will ask
+    // this member before it defragments, and will see the claim.
     cluster.catchUp((isCurrent) => {
       if (isCurrent) this.#checkPeers([]);
       else this.#postpone("no contact with a leader");
@@ -72,8 +77,8 @@ export class Defragmenter {
   }
 
   /**
-   * An operator's request. It follows an automatic run instead of joining it, whose copy may predate the last
-   * compaction.
+   * Defragments at an operator's request. If an automatic run is in progress, waits for it and then runs again, because
+   * the automatic run may have begun its copy before the last compaction.
    */
   runManually(done: () => void, failed: (error: unknown) => void): void {
     if (this.#state === "running") return void this.#waiting.push(() => this.runManually(done, failed));

@@ -30,12 +30,12 @@ export type ForcedStart = {
   readonly log: Pick<StoredLog, "snapshot" | "entries">;
   /** Where to look for peers if the log lacks their URLs, as the snapshots of etcd 3.7 do. */
   readonly otherUrls: readonly string[];
-  /** The last index of the log after the previous start, if that had the flag too. */
+  /** The last log index after the previous start, if that start also had --force-new-cluster. */
   readonly forcedIndex: number | undefined;
 };
 
 type MemberList = readonly ClusterMember[];
-/** `responder` is undefined if the member does not name itself. */
+/** A response from /members. `responder` is undefined if the response lacks the responder's ID. */
 type Listing = { readonly responder: bigint | undefined; readonly list: MemberList };
 /** For each peer URL that was asked, the response of the member there, if it belongs to this cluster and history. */
 type Responses = ReadonlyMap<string, Listing | undefined>;
@@ -70,7 +70,7 @@ export function membersInLog(log: ForcedStart["log"]): MemberList {
   );
 }
 
-/** Asks those of `urls` that were not asked before, all at once. A member of another history responds with 412. */
+/** Requests /members from the URLs that are not in `before`, concurrently. Members of another history return 412. */
 function askNew(
   label: HistoryLabel,
   get: PeerGet,
@@ -110,10 +110,14 @@ function hasResponded({ id, peerUrls }: ClusterMember, responses: Responses): bo
   });
 }
 
-/** Covers a reboot of all machines, in which nobody responds yet. */
+/**
+ * Whether voters were added since the flag last took effect. This detects a forgotten flag even after a reboot of all
+ * machines, when no peer responds yet.
+ */
 function hasGrownSinceForced({ label, log, forcedIndex }: ForcedStart): boolean {
   if (forcedIndex === undefined) return false;
-  // The log also has additions that were rejected, and so never removed.
+  // Ignore voters that the log still listed right after the forced start. They come from rejected additions, for which
+  // no removal was appended.
   const before = forcedIndex < (log.snapshot?.metadata.index ?? 0) ? undefined : votersInLog(log, forcedIndex);
   return [...votersInLog(log, Number.POSITIVE_INFINITY)].some((id) => id !== label.memberId && !before?.has(id));
 }

@@ -28,12 +28,12 @@ export type ForceNewClusterInput = {
   readonly appliedIndex: number;
   /** Where the log begins when `entries` is empty. */
   readonly snapshotIndex: number;
-  /** The URLs for members that join later; undefined keeps the stored URLs. */
+  /** This member's new peer URLs, at which later members will reach it. Undefined keeps the stored URLs. */
   readonly peerUrls?: readonly string[] | undefined;
 };
 
 /**
- * Returns false for an empty log, as a first start or a join leaves when it is interrupted. The flag is then ignored.
+ * Returns false if the log is empty, as after an interrupted first start or join. The flag is then ignored.
  * @throws StartError `BadCluster` if the log lists only other members, whose removal would leave no voter.
  */
 export function hasStateToForce(id: bigint, { snapshot, entries }: Pick<StoredLog, "snapshot" | "entries">): boolean {
@@ -61,7 +61,7 @@ export function forceNewCluster(input: ForceNewClusterInput): ForcedLog {
     const context = encodeContext({ member: newMember({ id }), isPromote: true });
     changes.unshift(newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId: id, context }));
   }
-  // After the removals: the new address may be that of a lost member.
+  // The URLs are updated after the removals, because a lost member may have had the same address.
   if (input.peerUrls !== undefined) {
     const context = encodeMember(newMember({ id, peerUrls: [...input.peerUrls].sort() }));
     changes.push(newConfChange({ type: ConfChangeType.ConfChangeUpdateNode, nodeId: id, context }));

@@ -18,7 +18,10 @@ import { type HistoryReply, survey } from "./history/survey.ts";
 import { requestPeer } from "./peer-request.ts";
 import type { PeerGet, PeerReply } from "./ports.ts";
 
-/** A peer's port is closed for a moment between its claim and its service, so it is asked again after this time. */
+/**
+ * The pause between the two searches. One search could miss a rival, whose peer port closes briefly before it starts to
+ * serve.
+ */
 const REPEAT_MS = 500;
 
 export type RivalSearch = {
@@ -42,7 +45,10 @@ export function checkRivals(search: RivalSearch, done: Verdict): void {
   runTask(searchTwice({ ...search, members }), done);
 }
 
-/** A refused member keeps its claim for both rounds, so that the others see it too, and chance picks no survivor. */
+/**
+ * Always runs both searches, even if the first finds a rival. This member's claim then stays visible long enough for
+ * the rival to be refused too, so timing does not decide which member survives.
+ */
 function* searchTwice(search: RivalSearch): Task<StartError | undefined> {
   const first = yield* waitForAll([findForced(search), findClaim(search)], runTask<StartError | undefined>);
   yield* wait((wake) => search.after(REPEAT_MS, wake));

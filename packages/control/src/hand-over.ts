@@ -23,7 +23,7 @@ export type StoppingMember = {
 
 export type HandOverDeps = {
   readonly heartbeatMs: number;
-  /** Whether a member is known to have free disk space. Those are tried first, because the others may refuse. */
+  /** Whether a member is known to have disk space. Such members are tried first, because others may refuse to lead. */
   readonly hasDiskSpace: (id: bigint) => boolean;
   /** Of members with equal logs, the one with the highest value is tried first. */
   readonly preferenceFor?: (id: bigint) => number;

@@ -14,14 +14,16 @@ export type Survivor = {
   readonly commitIndex: number;
   /** Identifies the last entry of the member's stored log. etcd and earlier releases do not report it. */
   readonly lastEntry: EntryId | undefined;
-  /** A member that is repairing does not vote. One that a CORRUPT alarm names does. */
+  /**
+   * The state of the member's data. A "corrupt" member (named by a CORRUPT alarm) votes; a "repairing" one does not.
+   */
   readonly data: "sound" | "corrupt" | "repairing";
   /** The peers to which it has a connection. */
   readonly connected: readonly bigint[];
 };
 
 export type LeaderlessCluster = {
-  /** May include learners whose role is unknown. Empty if the members are unknown. */
+  /** The voters' IDs, or empty if the membership is unknown. It may include learners whose role is unknown. */
   readonly voters: readonly bigint[];
   readonly survivors: readonly Survivor[];
   /** Whether the survivors are of one cluster and one history. If not, their indexes mean different entries. */
@@ -29,16 +31,16 @@ export type LeaderlessCluster = {
 };
 
 export type Recovery = {
-  /** Members that did not respond, but run: a survivor is connected to them. */
+  /** Members that did not respond but must be running, because a survivor is connected to them. */
   readonly unseen: readonly bigint[];
 } & (
   | { readonly action: "wait" | "choose-history" | "restore" }
   | {
       readonly action: "force-new-cluster";
       readonly best: bigint;
-      /** If not, the logs were compared by their commit indexes, and another survivor may have more. */
+      /** If false, the logs were compared only by commit index, and another survivor may have more entries. */
       readonly isRankingExact: boolean;
-      /** False if every quorum of `voters` includes a survivor whose log was compared. */
+      /** Whether acknowledged writes may be lost. False if every quorum includes a survivor whose log was compared. */
       readonly mayLoseWrites: boolean;
     }
 );
@@ -64,7 +66,7 @@ export function planRecovery({ voters, survivors, isOneHistory }: LeaderlessClus
   };
 }
 
-/** The survivors with sound data, best first. Of equal logs a voter's wins, and then the lowest id. */
+/** Returns the survivors with sound data, best first. If logs are equal, voters come first, and then lower IDs. */
 export function rankSurvivors(survivors: readonly Survivor[]): Survivor[] {
   const sound = survivors.filter(({ data }) => data === "sound");
   const committed = Math.max(0, ...sound.map(({ commitIndex }) => commitIndex));

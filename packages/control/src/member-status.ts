@@ -18,15 +18,15 @@ export type MemberStatus = {
   readonly memory: MemoryLevel;
   /** The member is defragmenting, or is checking whether it may. */
   readonly claimsDefrag: boolean;
-  /** Read with `parseReport`. Older releases lack it. */
+  /** The member's fitness to lead, which `parseReport` reads. Older releases omit it. */
   readonly leadership?: LeadershipReport;
-  /** Whether it can take the clients of a member that is behind. Older releases lack it. */
+  /** Whether the member can take over the clients of a lagging member. Older releases omit this field. */
   readonly serving?: ServingReport;
-  /** The newest replica format that it supports. Older releases lack it. */
+  /** The newest replica format that the member supports. Older releases omit this field. */
   readonly replicaFormat?: number;
 };
 
-/** The status of a member without the endpoint, which never defragments by itself. */
+/** The status assumed for a peer that lacks this endpoint. Such a peer never defragments automatically. */
 export const UNSUPPORTED: MemberStatus = { memory: "ok", claimsDefrag: false };
 
 /** Returns undefined if the response does not tell the peer's status. */

@@ -16,22 +16,25 @@ import type { MemoryUsage } from "./ports.ts";
 /** The shares of the limit at which the levels begin. */
 export type Thresholds = { readonly high: number; readonly exhausted: number };
 
-/** A level ends this share of the limit below its threshold. */
+/** Usage must fall this share of the limit below a level's threshold to leave that level. */
 const HYSTERESIS = 0.05;
 /**
  * If data takes less than this share of the limit, something else fills the memory, and refusing writes would not help.
  */
 const MIN_DATA_SHARE = 0.1;
 /**
- * Allocators keep freed memory. So refusals also end when the data has shrunk to this share of its size when they
- * began.
+ * Writes are accepted again once the data has shrunk to this share of its size at the first refusal. The usage alone
+ * may never fall, because allocators keep freed memory.
  */
 const SHRUNK_SHARE = 0.8;
 /** The factor by which `dataBytes` may underestimate growth without a threshold being overrun. */
 const ESTIMATE_MARGIN = 3;
 /** The least change of the data, as a share of the limit, that justifies another collection. */
 const MIN_CHANGE = 0.01;
-/** The most, as a share of the limit, that may be written in advance of the compaction that frees pinned tombstones. */
+/**
+ * Tombstones of the current revision can be compacted only after another write. Up to this share of the limit may be
+ * written for that purpose.
+ */
 const MAX_CREDIT = 0.05;
 
 export class MemoryBudget {
@@ -42,7 +45,10 @@ export class MemoryBudget {
   #measured: MemoryUsage | undefined;
   /** With at most this much data the level is not "exhausted". It is 0 until the first refusal under this limit. */
   #shrunkBytes = 0;
-  /** Nothing is refused while the data stays in this range. It falls below it when the tombstones are freed. */
+  /**
+   * The range of data sizes in which writes are allowed so that pinned tombstones can be compacted. It is cleared when
+   * the data falls below `fromBytes`, which shows that they were freed.
+   */
   #credit: { readonly fromBytes: number; readonly toBytes: number } | undefined;
 
   constructor(thresholds: Thresholds) {
@@ -77,8 +83,8 @@ export class MemoryBudget {
   }
 
   /**
-   * Whether a collection could raise the level. Garbage alone does not ask for one again: the data must have changed
-   * enough.
+   * Whether measuring after a garbage collection could raise the level. After the first measurement, the data must have
+   * changed enough, so that garbage alone does not trigger repeated collections.
    */
   mayRise(usage: MemoryUsage): boolean {
     if (rank(this.#levelOf(usage)) <= rank(this.#level)) return false;

@@ -7,7 +7,10 @@ import type { MemoryLevel } from "./member-status.ts";
 import { MemoryBudget, rank } from "./memory-budget.ts";
 import { MEMORY_KINDS, type MemoryKind, type MemoryPort, type MemorySample, type Runtime } from "./ports.ts";
 
-/** While writes are refused little is allocated, so nothing else would collect what was deleted. */
+/**
+ * The minimum interval between forced garbage collections while writes are refused. Little is allocated then, so V8
+ * would not collect deleted data by itself.
+ */
 const RECHECK_MS = 2_000;
 /** The garbage collections that are forced while writes are refused take at most this share of the time. */
 const RECHECK_DUTY = 0.01;
@@ -23,7 +26,8 @@ export class MemoryGuard {
   readonly #memory: MemoryPort;
   readonly #runtime: GuardRuntime;
   readonly #budgets: Readonly<Record<MemoryKind, MemoryBudget>> = {
-    // Becoming leader and listing leases both allocate for every lease, and V8 gives up well before its heap is full.
+    // The heap's thresholds are low, because becoming leader and listing leases both allocate for every lease, and V8
+    // aborts well before its heap is full.
     heap: new MemoryBudget({ high: 0.4, exhausted: 0.5 }),
     process: new MemoryBudget({ high: 0.7, exhausted: 0.8 }),
   };
@@ -40,7 +44,7 @@ export class MemoryGuard {
     this.#runtime = runtime;
   }
 
-  /** The level of the kind of memory that is shortest. */
+  /** The worse of the heap's level and the process's level. */
   get level(): MemoryLevel {
     const { heap, process } = this.#budgets;
     return rank(heap.level) > rank(process.level) ? heap.level : process.level;

@@ -11,7 +11,7 @@
 
 export type Pace = "peak" | "ordinary";
 
-/** The runtime's side. No call may hold the event loop for long. */
+/** The runtime's memory controls. No call may block the event loop for long. */
 export type TunedMemory = {
   /** The CPU time of the process. */
   readonly cpuMs: () => number;
@@ -20,7 +20,7 @@ export type TunedMemory = {
   /** The anonymous memory of the process. */
   readonly residentBytes: () => number;
   readonly setPace: (pace: Pace) => void;
-  /** Starts a full collection. One that shrinks the heap too has a longer pause. */
+  /** Starts a full garbage collection. With `shrinks` it also shrinks the heap, which pauses the process longer. */
   readonly collect: (shrinks: boolean) => void;
   /** Returns the allocator's free pages to the system. */
   readonly releaseFreePages: () => void;
@@ -29,26 +29,29 @@ export type TunedMemory = {
 /** How often `tick` is called. */
 export const TUNER_TICK_MS = 500;
 /**
- * A peak begins when the process has used this share of a core for several ticks in a row, which is longer than a list
- * or a small compaction takes. It ends when that has not happened for a while.
+ * A peak begins when the process uses `BUSY_SHARE` of a core for `PEAK_TICKS` in a row, which is longer than a list or
+ * a small compaction takes. The peak ends `CALM_MS` after the process was last that busy.
  */
 const BUSY_SHARE = 0.3;
 const PEAK_TICKS = 4;
 const CALM_MS = 10_000;
-/** Between two looks at the memory, at the ordinary pace. A collection ends in between. */
+/** The interval between memory checks outside a peak. It is long enough for a garbage collection to finish. */
 const CHECK_MS = 5_000;
-/** A collection costs time in proportion to the heap, so it waits for this much growth, and this share of the heap. */
+/**
+ * A collection takes time in proportion to the heap. So it runs only after the heap has grown by both
+ * `MIN_GARBAGE_BYTES` and `MIN_GARBAGE_SHARE`.
+ */
 const MIN_GARBAGE_BYTES = 12 * 1024 * 1024;
 const MIN_GARBAGE_SHARE = 0.25;
 const MIN_GROWTH_BYTES = 4 * 1024 * 1024;
 /**
- * A burst that gets little CPU, or waits for the disk, is no peak, and what it leaves no longer grows. It is over when
- * the heap has stayed within this distance for `CALM_MS`.
+ * The heap counts as still once its size has changed by less than this for `CALM_MS`. That detects the end of a burst
+ * that used too little CPU to count as a peak, and whose garbage would otherwise stay.
  */
 const STILL_BYTES = 4 * 1024 * 1024;
-/** Then the heap is shrunk, if the process is this much, and `MIN_GARBAGE_SHARE`, above its size at rest. */
+/** A still heap is shrunk if the process exceeds its resting size by this much, and by `MIN_GARBAGE_SHARE`. */
 const MIN_LEFTOVER_BYTES = 20 * 1024 * 1024;
-/** Memory that other threads have freed shows in no figure, so pages are released this often anyway. */
+/** Free pages are released at least this often, because memory that other threads have freed cannot be measured. */
 const RELEASE_MS = 60_000;
 
 export class MemoryTuner {
@@ -66,12 +69,16 @@ export class MemoryTuner {
   /** When free pages are released even without growth. A collection sets it to 0. */
   #releaseAtMs = 0;
   /**
-   * The smallest heap since the last collection. It is infinite right after one, and 0 after a peak, which forces one.
+   * The smallest heap size since the last collection. A collection resets it to infinity. A peak sets it to 0, which
+   * forces a collection.
    */
   #leastHeapBytes = 0;
   /** The least resident size since free pages were last released. It is infinite right after that. */
   #leastResidentBytes = 0;
-  /** The least resident size since a still heap was shrunk. A size from the middle of a burst would be too high. */
+  /**
+   * The resting size of the process: its smallest resident size since the heap was last shrunk while idle. A size
+   * measured during a burst would be too high.
+   */
   #restingBytes = 0;
   /** The last time that the heap had changed by `STILL_BYTES`, and its size then. */
   #heapMoved: { readonly toBytes: number; readonly atMs: number };

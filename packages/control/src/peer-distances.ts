@@ -8,21 +8,21 @@
  */
 
 export type PeerLimits = {
-  /** For the TCP connection. */
+  /** The time limit for opening the TCP connection. */
   readonly connectMs: number;
-  /** For the connection, its handshakes and the response together. */
+  /** The time limit for the connection, its handshakes and the response together. */
   readonly timeoutMs: number;
 };
 
-/** The limits of a request that a nearby peer answers at once. It may be busy; etcd allows one second in total. */
+/** The limits for a cheap request to a nearby peer. They exceed etcd's one second, because the peer may be busy. */
 export const QUICK_REQUEST: PeerLimits = { connectMs: 500, timeoutMs: 2_000 };
 
-/** A request with a longer limit, such as that for a hash, ends early if it was lost with its connection. */
+/** A request whose timeout is longer than this, such as a hash request, fails early if its connection is lost. */
 export const LONG_REQUEST_MS = 20_000;
 
 const DEFAULT_ELECTION_MS = 1_000;
 const MEASUREMENT: PeerLimits = { connectMs: 5_000, timeoutMs: 15_000 };
-/** TCP and TLS take up to three round trips and the request one. One is to spare. */
+/** The round trips added to each limit. TCP and TLS need up to three, the request needs one, and one is spare. */
 const ROUND_TRIPS = { connect: 2, total: 5 };
 const MAX_MEASURED_MS = 2_000;
 const MAX_URLS = 256;
@@ -48,7 +48,7 @@ export class PeerDistances {
     this.#leastMs = Math.max(0, electionMs - DEFAULT_ELECTION_MS) / 2;
   }
 
-  /** Assumes this round trip for peers that have not shown a shorter one. A joining member knows it. */
+  /** Sets the round-trip time assumed for peers without a measurement. A joining member knows it from its join. */
   assume(roundTripMs: number): void {
     this.#assumedMs = Math.min(roundTripMs, MAX_MEASURED_MS);
   }
@@ -61,7 +61,7 @@ export class PeerDistances {
     };
   }
 
-  /** A request had its response after `ms`, so the round trip is no longer than that. */
+  /** Records that a response took `ms`, which is an upper bound for the round-trip time. */
   responded(url: string, ms: number): void {
     if (ms < (this.#measuredMs.get(url) ?? this.#assumedMs)) this.#set(url, ms);
   }
@@ -70,7 +70,7 @@ export class PeerDistances {
     const { now, ping } = this.#deps;
     if (this.#measuring.has(url)) return;
     this.#measuring.add(url);
-    // The first response waits for the handshakes, or for the end of a pause. Only the second shows the round trip.
+    // Ping twice, and time only the second ping. The first includes the handshakes, or waits for a paused peer.
     ping(url, MEASUREMENT, (isUp) => {
       if (!isUp) return void this.#measuring.delete(url);
       const sentMs = now();

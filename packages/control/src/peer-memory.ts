@@ -7,13 +7,11 @@ import { type MemberStatus, type MemoryLevel, parseStatus, UNSUPPORTED } from ".
 import type { ClusterPort, Runtime } from "./ports.ts";
 
 const POLL_MS: Readonly<Record<MemoryLevel, number>> = { ok: 1_000, high: 250, exhausted: 1_000 };
-/** Fewer entries than this hardly change a peer's memory. A peer that has enough is then polled rarely. */
+/** A peer with enough memory is polled rarely until this many entries are applied, since fewer hardly affect it. */
 const FEW_ENTRIES = 32;
 const RARE_POLL_MS = 10_000;
 const UNSUPPORTED_POLL_MS = 10_000;
-/**
- * The level of a peer that does not respond is kept long enough for a restart; then the cluster continues without it.
- */
+/** How long a silent peer's last memory level is kept. It covers a restart; afterwards the peer blocks no writes. */
 const EXPIRY_MS = 15_000;
 
 type PeerState = {

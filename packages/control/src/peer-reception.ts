@@ -18,14 +18,15 @@ export function receptionOf(ownId: bigint, path: string, requestHeaders: Readonl
   const own = idToHex(ownId);
   const headers = { [RESPONDER_HEADER]: own };
   if ((requestHeaders[ADDRESSEE_HEADER] ?? own) === own) return { headers, isServed: true };
-  // The caller resolves the name again only when it needs a new connection.
-  return { headers: { ...headers, connection: "close" }, isServed: showsCallersPast(path) };
+  // Close the connection, so that the caller resolves the host name again.
+  return { headers: { ...headers, connection: "close" }, isServed: isServedIfMisdirected(path) };
 }
 
 /**
- * After a restore or a replacement, a member with a new ID has the URL for good. It may be the only one left that can
- * show the caller that its data is lost, or belongs to another history.
+ * Whether the endpoint is served even if the request is meant for another member. After a restore or a replacement, a
+ * member with a new ID owns the URL. It may be the only member that can tell the caller that the caller's data is lost
+ * or belongs to another history.
  */
-function showsCallersPast(path: string): boolean {
+function isServedIfMisdirected(path: string): boolean {
   return path === HISTORY_PATH || path === "/members" || path.startsWith(PROGRESS_REPORT_PATH);
 }

@@ -18,7 +18,10 @@ export const RESPONDER_HEADER = "x-quorate-responder";
 
 export type PeerAddress = Pick<ClusterMember, "id" | "peerUrls">;
 
-/** The flags give only the URLs of a member that has joined later. Whoever responds there is then accepted. */
+/**
+ * The target of a request. Without `id`, any member's response is accepted. That is for members that joined later,
+ * whose URLs are in the flags but whose IDs cannot be derived.
+ */
 export type Addressee = { readonly id?: bigint; readonly peerUrls: readonly string[] };
 
 /** The default limits are those of `QUICK_REQUEST`. */
@@ -47,12 +50,15 @@ export function requestPeer(
   next(peerUrls);
 }
 
-/** A reverse proxy sends these when it cannot reach its member. So they count only if no other URL does better. */
+/**
+ * Whether the response may come from a reverse proxy that cannot reach its member. Such a response is used only if no
+ * other URL gives a better one.
+ */
 function mayBeProxyError(reply: PeerReply): boolean {
   return [502, 503, 504].includes(reply.status) && responderOf(reply) === undefined;
 }
 
-/** Returns undefined if the response names nobody. */
+/** Returns the ID of the member that sent the response, or undefined if the header is missing. */
 export function responderOf({ headers }: PeerReply): bigint | undefined {
   return idFromHex(String(headers[RESPONDER_HEADER]));
 }

@@ -39,10 +39,12 @@ export type PeerGet = (
 ) => void;
 
 export type ClusterPort = {
-  /** The other members, as far as this member has applied the log. */
+  /** Returns the other members, according to the entries that this member has applied. */
   readonly peers: () => readonly Peer[];
   readonly appliedIndex: () => number;
-  /** Calls back with true once everything that was committed before the call is applied here, or with false. */
+  /**
+   * Calls back with true once this member has applied all entries committed before the call, or with false on failure.
+   */
   readonly catchUp: (done: (isCurrent: boolean) => void) => void;
   /** Requests `STATUS_PATH` from a peer. Calls back exactly once, with undefined if there is no response. */
   readonly requestStatus: (id: bigint, done: (response: PeerResponse | undefined) => void) => void;

@@ -12,7 +12,7 @@ import { StartError } from "@quorate/base";
 import { compareMinor, formatVersion, isOlder, mayServe, parseVersion, type Version } from "@quorate/machine";
 
 const MAJOR = 3;
-/** The supported minor versions, each with the patch to claim: one that serves every request between members. */
+/** Maps each supported minor version to the patch version to claim. That patch of etcd serves all peer requests. */
 const PATCHES: ReadonlyMap<number, number> = new Map([
   [4, 45],
   [5, 30],
@@ -21,14 +21,14 @@ const PATCHES: ReadonlyMap<number, number> = new Map([
 ]);
 const OLDEST = Math.min(...PATCHES.keys());
 const NEWEST = Math.max(...PATCHES.keys());
-/** The minor version of a new cluster. Members of the following versions can join it too. */
+/** The minor version of a new cluster. Members of later versions can join it too. */
 const OF_NEW_CLUSTER = 5;
 
 export type ClusterVersion = {
   readonly version: string;
   /** Names the cluster in a message, after "incompatible with". */
   readonly by: string;
-  /** A new member without the flag claims this version, if it is higher. */
+  /** A new member without --advertise-version claims this version, if it is higher than `version`. */
   readonly risesTo?: string | undefined;
   /** The claims of the members that respond. A member may skip to a version that all of them have reached. */
   readonly peerClaims?: readonly string[];
@@ -37,6 +37,7 @@ export type ClusterVersion = {
 };
 
 /**
+ * Returns the etcd version that this member advertises.
  * @param given The value of --advertise-version.
  * @param cluster Undefined if the cluster is new, or has not agreed on a version.
  * @throws StartError `Incompatible`
@@ -93,9 +94,10 @@ export type SkippingStart = {
 };
 
 /**
- * Versions are raised one at a time because members that are two apart need not work together. A restored cluster has
- * the version of its snapshot, but none of that version's members, so it may begin with any newer one. The cluster
- * version follows only when all members have started, and until then those that run must be able to restart.
+ * Whether the member may claim a version more than one minor version above the cluster's. Normally it may not, because
+ * members that are two versions apart need not be compatible. But a restored cluster has only the version number of its
+ * snapshot, and no members of that version. The cluster version rises only after all members have started, so a member
+ * that has skipped once may also restart with the same claim.
  */
 export function maySkipVersions({ claim, isFreshRestore, earlierClaim, peerClaims }: SkippingStart): boolean {
   if (earlierClaim !== undefined && !isOlder(earlierClaim, claim)) return true;
@@ -106,7 +108,7 @@ export function maySkipVersions({ claim, isFreshRestore, earlierClaim, peerClaim
 export type VersionResponse = {
   readonly server: string;
   readonly cluster: string;
-  /** Its response to /downgrade/enabled, if there is one. It matters only if `server` is newer than `cluster`. */
+  /** The member's response to /downgrade/enabled, if any. It matters only if `server` is newer than `cluster`. */
   readonly isDowngrading?: boolean | undefined;
 };
 

@@ -20,9 +20,9 @@ import { fieldsOf, wholeOf } from "../repair/json-fields.ts";
 /** Says where the log of a history ended when it was listed. The field names are stored in JSON and sent to peers. */
 export type LogObservation = {
   readonly history: string;
-  /** When its cluster had last answered its writer, by the writer's clock. */
+  /** When the cluster last responded to the history's backup writer, by the writer's clock. */
   readonly answeredMs: number;
-  /** When it was listed, by the reader's clock. */
+  /** When the history's files were listed, by the reader's clock. */
   readonly seenMs: number;
 };
 
@@ -36,35 +36,44 @@ export type ReplacedHistory = LogObservation & {
 export type Lineage = {
   /** Names the history that this one continues. */
   readonly parent: string | undefined;
-  /** Includes what the parent had replaced, so that this outlasts the retention. The oldest is first. */
+  /**
+   * The replaced histories, oldest first. The parent's records are copied here, so that they survive when the retention
+   * deletes the parent.
+   */
   readonly replaced: readonly ReplacedHistory[];
 };
 
-/** Describes one history of a location. In every list of them the newest is first. */
+/** Describes one history at a backup location. Lists of histories are always sorted newest first. */
 export type SavedHistory = {
   readonly history: string;
-  /** Is 0 if it is not known. */
+  /** The cluster's ID, or 0 if it is unknown. */
   readonly clusterId: bigint;
   readonly historyId?: bigint | undefined;
   readonly peerUrls?: readonly string[] | undefined;
-  /** A first history has none, nor has one that 0.2.0 began. Such a history replaces all before it. */
+  /**
+   * Missing in the first history of a location, and in histories that release 0.2.0 began. A history without a lineage
+   * replaces all earlier histories.
+   */
   readonly lineage?: Lineage | undefined;
   /** The file that says which cluster the history belongs to is lost, and its lineage with it. */
   readonly isAnonymous?: boolean | undefined;
   /** Gives the oldest revision that can be restored, if there is one. */
   readonly firstRevision: number | undefined;
-  /** Is 0 while nothing has been saved. */
+  /** The last saved revision, or 0 if nothing has been saved. */
   readonly lastRevision: number;
   /** The time of its oldest file. */
   readonly firstSavedMs?: number | undefined;
-  /** An idle cluster answers too. This is 0 without a log. */
+  /** When the cluster last responded to the backup writer, or 0 without a log. It also advances in an idle cluster. */
   readonly answeredMs: number;
 };
 
-/** A writer deletes files only while its history is the `sole` current one, and leaves one that has `ended`. */
+/**
+ * Whether a writer's history is the only current history (`sole`), other histories are current (`contested`), or it has
+ * been replaced for good (`ended`). A writer deletes files only if `sole`, and stops using an `ended` history.
+ */
 export type Standing = "sole" | "contested" | "ended";
 
-/** What a writer still uploads after the loss of its cluster extends the log by less than this. */
+/** A writer may finish uploads after its cluster is lost. They extend the log by less than this time. */
 export const LATE_UPLOAD_MS = 30_000;
 
 export function observeLog({ history, answeredMs }: SavedHistory, seenMs: number): LogObservation {
@@ -72,8 +81,8 @@ export function observeLog({ history, answeredMs }: SavedHistory, seenMs: number
 }
 
 /**
- * Whether a log that now ends at `answeredMs` shows that its cluster has run since the observation. Two clocks are
- * compared only if the log has grown so little that a late upload could explain it.
+ * Whether a log that now ends at `answeredMs` shows that its cluster has run since the observation. The writer's clock
+ * is compared with the reader's only if the log has grown so little that a late upload could explain it.
  */
 export function hasAnsweredSince(
   observation: LogObservation,
@@ -90,14 +99,14 @@ export function currentHistories<H extends SavedHistory>(histories: readonly H[]
   return notReplaced(histories.filter(({ lastRevision }) => lastRevision > 0));
 }
 
-/** Tells the writer of the history `own` whether others are current too. Its own counts even while it has no data. */
+/** Returns the standing of the history named `own`. Histories without data are ignored, except for `own`. */
 export function standingOf(own: string, histories: readonly SavedHistory[]): Standing {
   const counted = histories.filter(({ history, lastRevision }) => lastRevision > 0 || history === own);
   if (isDismissed(own, histories) || isReplacedImplicitly(own, counted)) return "ended";
   return notReplaced(counted).every(({ history }) => history === own) ? "sole" : "contested";
 }
 
-/** Returns the history and those that it continues. */
+/** Returns `last` and its ancestors, newest first. */
 export function ancestryOf<H extends SavedHistory>(last: H, histories: readonly H[]): H[] {
   const ancestry = [last];
   for (const earlier of histories.slice(histories.indexOf(last) + 1)) {
@@ -108,11 +117,14 @@ export function ancestryOf<H extends SavedHistory>(last: H, histories: readonly 
 }
 
 export type RestoreChoice<H> =
-  /** A restore uses the first of these that has a snapshot. There are none if nothing has been saved. */
+  /** A restore uses the first history in `ancestry` that has a snapshot. The list is empty if nothing was saved. */
   | { readonly kind: "chosen"; readonly ancestry: readonly H[] }
   | { readonly kind: "doubt" | "notCurrent"; readonly current: readonly H[] };
 
-/** A name that is no longer current is refused, because a flag may stay in a manifest until the next disaster. */
+/**
+ * Chooses the history to restore. A `name` that is no longer current is refused, because it may come from a flag that
+ * was left in a manifest after an earlier recovery.
+ */
 export function chooseForRestore<H extends SavedHistory>(histories: readonly H[], name?: string): RestoreChoice<H> {
   const current = currentHistories(histories);
   if (name === undefined && current.length > 1) return { kind: "doubt", current };
@@ -124,7 +136,10 @@ export function chooseForRestore<H extends SavedHistory>(histories: readonly H[]
   return name === undefined ? { kind: "chosen", ancestry: [] } : { kind: "notCurrent", current };
 }
 
-/** Returns what a restored cluster remembers: the current history whose place it would take. */
+/**
+ * Returns the source that a restored cluster records: the current history that the cluster would replace, and where
+ * that history's log ends now.
+ */
 export function sourceOf(
   restored: string,
   histories: readonly SavedHistory[],
@@ -154,8 +169,8 @@ function notReplaced<H extends SavedHistory>(histories: readonly H[]): H[] {
 }
 
 /**
- * Whether a later history has no lineage, and so replaces this one. One that has lost its lineage may be a drill's,
- * so it does not replace a history that was saved beside it.
+ * Whether the named history is replaced by a later history that has no lineage. If the later history has merely lost
+ * its lineage, it may come from a test restore, so it does not replace a history that was written concurrently.
  */
 function isReplacedImplicitly(name: string, histories: readonly SavedHistory[]): boolean {
   const at = histories.findIndex(({ history }) => history === name);
@@ -175,7 +190,7 @@ export function lineageToJson({ parent, replaced }: Lineage): object {
   return { parent, replaced: replaced.map((one) => ({ ...one, historyId: hexOf(one.historyId) })) };
 }
 
-/** A record that cannot be read replaces nothing, which leaves the location in doubt. */
+/** Parses a lineage. Unreadable records are dropped, so their histories stay current and an operator must choose. */
 export function lineageFromJson(json: unknown): Lineage {
   const { parent, replaced } = fieldsOf(json);
   const records = (Array.isArray(replaced) ? replaced : []).flatMap((one: unknown) => {

@@ -38,27 +38,36 @@ import {
 } from "./lineage.ts";
 
 export type ObservedCluster = {
-  /** Is 0 if a proxy has left it out. */
+  /** The cluster's ID, or 0 if a proxy has omitted it. */
   readonly clusterId: bigint;
-  /** It must be read after the location was listed. */
+  /** The cluster's revision. It must be read after the backup location was listed. */
   readonly revision: number;
   readonly peerUrls: readonly string[];
-  /** The cluster's own ID for its data, which a restore changes. etcd and releases before 0.2.0 lack these two. */
+  /**
+   * The cluster's ID for its data, which a restore changes. etcd and releases before 0.2.0 report neither this ID nor
+   * `hasStartedEmpty`.
+   */
   readonly historyId?: bigint | undefined;
   readonly hasStartedEmpty?: boolean | undefined;
-  /** Says when it was restored or started with --force-new-cluster, by a member's clock. */
+  /** When the cluster was restored or started with --force-new-cluster, by a member's clock. */
   readonly copiedMs?: number | undefined;
-  /** A cluster that was restored from a backup has this. */
+  /** If the cluster was restored from a backup: where the original's log ended at that time. */
   readonly source?: LogObservation | undefined;
-  /** An etcd began with at least this revision. Writes never raise it above 0 in one that started empty. */
+  /**
+   * A lower bound for the revision at which an etcd cluster started. If the cluster started empty, writes never raise
+   * this bound above 0.
+   */
   readonly minStartRevision?: number | undefined;
-  /** Names a history whose last saved change the cluster has. Only those of `needsComparison` are compared. */
+  /**
+   * Names a history whose last saved change is also in the cluster. A history is compared with the cluster only if
+   * `needsComparison` returns true for it.
+   */
   readonly matches?: string | undefined;
 };
 
 export type WriterVerdict =
   | { readonly kind: "continue"; readonly history: string }
-  /** The writer of the history `awaits` must have stopped or fallen silent first. */
+  /** Begin a new history, once the writer of the history named in `awaits` has stopped or fallen silent. */
   | { readonly kind: "begin"; readonly lineage: Lineage; readonly awaits: string | undefined }
   /** The cluster is a copy, and the cluster of the history `original` has answered since. */
   | { readonly kind: "fork"; readonly original: string }
@@ -74,7 +83,7 @@ export type WriterAdmissionOptions = {
 const EMPTY_REVISION = 1;
 /** A history inherits at most this many records of replaced ones. */
 const MAX_INHERITED = 64;
-/** Such a history replaces nothing, so the cluster is saved and the location is in doubt. */
+/** Begins a history that replaces no other. The cluster is backed up, but an operator must choose what to restore. */
 const BEGIN_BESIDE: WriterVerdict = { kind: "begin", lineage: { parent: undefined, replaced: [] }, awaits: undefined };
 
 type Situation = {
@@ -83,7 +92,10 @@ type Situation = {
   readonly nowMs: number;
 };
 
-/** A cluster lacks the backup's data. Only a restore can raise its `minStartRevision` above this bound. */
+/**
+ * The finding that a cluster lacks the backup's data. Only a restore can raise the cluster's `minStartRevision` above
+ * `maxStartRevision`.
+ */
 type DataLoss = { readonly maxStartRevision: number };
 
 /** Holds what one writer process has learned about the cluster at its endpoints. */
@@ -97,7 +109,7 @@ export class WriterAdmission {
   #firstObservation: LogObservation | undefined;
   /** The history to which this process has last saved changes. Its cluster was at these endpoints then. */
   #followed: string | undefined;
-  /** It is present while the cluster is refused as empty. */
+  /** Set while the cluster is refused because it has restarted without its data. */
   #loss: DataLoss | undefined;
 
   constructor(options: WriterAdmissionOptions) {
@@ -115,12 +127,18 @@ export class WriterAdmission {
     this.#diverged.add(history);
   }
 
-  /** Whether the verdict needs `matches`: the history has lost its IDs, or an empty etcd may have been restored. */
+  /**
+   * Whether the caller must compare the history with the cluster's data to fill in `matches`. This is needed if the
+   * history has lost its IDs, or if an etcd cluster that was found empty may have been restored since.
+   */
   needsComparison({ isAnonymous }: SavedHistory): boolean {
     return isAnonymous === true || (this.#loss !== undefined && this.#cluster?.hasStartedEmpty === undefined);
   }
 
-  /** @param histories The newest comes first, and there is at least one. */
+  /**
+   * Decides whether the cluster may be backed up, and into which history.
+   * @param histories At least one history, newest first.
+   */
   judge(cluster: ObservedCluster, histories: readonly SavedHistory[], nowMs: number): WriterVerdict {
     // The endpoints now lead to another cluster, so the findings about the last one no longer apply.
     if (this.#cluster !== undefined && !hasSameIds(cluster, this.#cluster)) {
@@ -141,7 +159,10 @@ export class WriterAdmission {
     return verdict.kind === "fork" && own !== undefined ? resume(own, situation) : verdict;
   }
 
-  /** Judges a cluster that does not continue `withSameIds`, the newest history with its IDs, or has no such history. */
+  /**
+   * Judges a cluster that cannot simply continue a history.
+   * @param withSameIds The newest history with the cluster's IDs, if there is one. The cluster has diverged from it.
+   */
   #judgeWithoutHistory(withSameIds: SavedHistory | undefined, situation: Situation): WriterVerdict {
     const { cluster, histories } = situation;
     const { historyId, source } = cluster;
@@ -165,14 +186,14 @@ export class WriterAdmission {
     const related = (one: SavedHistory): boolean => isRelated(cluster, one);
     const followed = current.find(({ history }) => history === this.#followed);
     const original = followed ?? current.findLast(related) ?? current[0] ?? histories[0]!;
-    // Nothing says whose history that is, so the cluster is saved without replacing it.
+    // It is unknown which cluster wrote `original`, so back this cluster up without replacing that history.
     if (original.isAnonymous === true && cluster.revision >= original.lastRevision) return BEGIN_BESIDE;
     // A cluster that shares no ID, peer URL or endpoint with the backup was probably reached by mistake.
     if (this.#followed === undefined && !histories.some(related)) return { kind: "unrelated" };
     this.#loss = dataLossOf(situation, this.#loss);
     if (this.#loss !== undefined) return { kind: "empty" };
-    // If the original still ran after this copy was made, the copy is a drill and not a recovery. That compares two
-    // clocks, which a process can avoid if it has itself seen the copy take the original's place.
+    // If the original still ran after this copy was made, the copy is a drill and not a recovery. This test compares
+    // two clocks, so it is skipped if this process has itself seen the copy replace the original.
     const originalRanAfterCopy = cluster.copiedMs !== undefined && original.answeredMs > cluster.copiedMs;
     if (followed === undefined && originalRanAfterCopy) return { kind: "fork", original: original.history };
     return this.#judgeByWatching(original, situation);
@@ -192,7 +213,8 @@ export class WriterAdmission {
     const id = known.find(({ historyId }) => historyId !== undefined)?.historyId;
     // The original may have moved on to another history, as it does for new encryption keys.
     const latest = histories.find(({ historyId }) => id !== undefined && historyId === id);
-    // If this process has seen the copy take the original's place, a late upload was its own, whatever the clocks say.
+    // If this process wrote the original's log until the copy appeared, any late upload came from this process. Setting
+    // `seenMs` to infinity then turns off the comparison of clocks.
     const observation = this.#followed === name ? { ...source, seenMs: Infinity } : source;
     // An upload that was under way during the restore does not show that the original still runs.
     const lateMs = LATE_UPLOAD_MS + this.#options.writeIntervalMs;
@@ -212,7 +234,8 @@ export function beginAfter(parent: SavedHistory, nowMs: number): Extract<WriterV
 /** Continues the cluster's own history, or begins a successor if that history cannot take more changes. */
 function resume(own: SavedHistory, { cluster, histories, nowMs }: Situation): WriterVerdict {
   if (isDismissed(own.history, histories)) return { kind: "dismissed" };
-  // The lock of a history that release 0.2.0 has replaced is also that of its replacement, so it may stay taken.
+  // A history that release 0.2.0 has replaced shares its lock with the replacement. That lock may never be released, so
+  // do not wait for it.
   if (standingOf(own.history, histories) === "ended") return { ...beginAfter(own, nowMs), awaits: undefined };
   if (own.isAnonymous === true) return beginAfter({ ...own, historyId: cluster.historyId }, nowMs);
   return { kind: "continue", history: own.history };
@@ -235,7 +258,7 @@ function mayBeOwn(cluster: ObservedCluster, saved: SavedHistory): boolean {
   return saved.isAnonymous === true ? cluster.matches === saved.history : hasSameIds(cluster, saved);
 }
 
-/** An ID that one side lacks counts as equal. */
+/** Compares the cluster IDs and the history IDs. An ID that either side lacks counts as equal. */
 function hasSameIds(a: ObservedCluster, b: Pick<SavedHistory, "clusterId" | "historyId">): boolean {
   const areEqual = (x: bigint | undefined, y: bigint | undefined): boolean => !x || !y || x === y;
   return areEqual(a.clusterId, b.clusterId) && areEqual(a.historyId, b.historyId);
@@ -246,18 +269,22 @@ function isRelated({ clusterId, peerUrls }: ObservedCluster, saved: SavedHistory
 }
 
 /**
- * etcd does not report how it began. If its revision is below all that the backup can restore, it has neither kept its
- * data nor been restored from this backup. Writes raise that revision, and a restore may keep all IDs. So the finding
- * stays until the cluster has the last saved change, or has more revisions than its own writes can explain.
+ * Detects a cluster that has lost the backup's data. etcd does not report whether it started empty. But if its revision
+ * is below every restorable revision, it has neither kept its data nor been restored from this backup.
+ *
+ * New writes raise the revision, and a restore may keep all IDs. So the `earlier` finding stays until the cluster has
+ * the last saved change, or has more revisions than its own writes can explain.
  */
 function dataLossOf({ cluster, histories }: Situation, earlier: DataLoss | undefined): DataLoss | undefined {
   const { revision, hasStartedEmpty, matches, minStartRevision = 0 } = cluster;
   const firsts = histories.flatMap(({ firstRevision }) => firstRevision ?? []);
   if (firsts.length === 0 || hasStartedEmpty === false) return undefined;
-  // A backup that is as old as its cluster can restore the empty state too.
+  // A backup that began with its cluster includes the empty revision, so the comparison with `firsts` below would miss
+  // an empty cluster.
   const lacksAllWrites = revision === EMPTY_REVISION && histories.some(({ lastRevision }) => lastRevision > revision);
   if (hasStartedEmpty === true || lacksAllWrites) return { maxStartRevision: 0 };
-  // It may come from a snapshot that is too old, and that restore must not count later.
+  // The cluster may have been restored from a snapshot that is too old. Set the bound so that a later call does not
+  // mistake that restore for a recovery.
   if (revision < Math.min(...firsts)) return { maxStartRevision: minStartRevision > 0 ? revision : 0 };
   if (earlier === undefined || matches !== undefined) return undefined;
   return minStartRevision > earlier.maxStartRevision ? undefined : earlier;

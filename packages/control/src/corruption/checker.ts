@@ -22,21 +22,24 @@ import { MixedChecker, type MixedPace } from "./mixed-checker.ts";
 import { HASH_TIMEOUT_MS, revisionToAsk } from "./peer-hash.ts";
 import { areSame, corruptMembers, WHOLE_CLUSTER } from "./verdict.ts";
 
-/** A store up to this size is hashed in a moment, so its HashKV at a compacted revision stays exactly as in etcd. */
+/**
+ * A store up to this size is quick to hash, so its compactions always compute etcd's hash. HashKV at a compacted
+ * revision then behaves exactly as in etcd.
+ */
 const ALWAYS_HASHED_BYTES = 4 * 1024 * 1024;
 
 const REPLICA_DIFFERS =
   "this read replica has other data than the voters: move its directory aside, and join again with --replica --replace";
 
 export type CorruptionCheckerOptions = {
-  /** Between two comparisons of all data; 0 turns them off. */
+  /** The interval between comparisons of all data; 0 turns them off. */
   readonly intervalMs: number;
-  /** Between two comparisons of compaction hashes; 0 turns them off. */
+  /** The interval between comparisons of compaction hashes; 0 turns them off. */
   readonly compactionIntervalMs: number;
   readonly mixedPace?: MixedPace;
   /** Replaces `ALWAYS_HASHED_BYTES`. */
   readonly alwaysHashedBytes?: number;
-  /** Without it, every mismatch raises the alarm. */
+  /** Lets corrupt members repair themselves. If it is absent, every mismatch raises the CORRUPT alarm. */
   readonly repair?: Pick<RepairMonitor, "mode" | "check">;
 };
 
@@ -95,7 +98,10 @@ export class CorruptionChecker {
     if (intervalMs > 0) this.#timers.push(this.#deps.server.timers.every(intervalMs, tick));
   }
 
-  /** A leader that is an etcd may have its checks turned off. */
+  /**
+   * Whether this member runs the checks. Normally the leader does. In a mixed cluster the Quorate member with the
+   * lowest ID does, because the leader may be an etcd whose checks are turned off.
+   */
   get #isInCharge(): boolean {
     const { kinds } = this.#mixed;
     if (isReplica(this.#deps.server)) return !kinds.isMixed;
@@ -116,8 +122,9 @@ export class CorruptionChecker {
   }
 
   /**
-   * Compares the newest hash first, and stops at one that all members have. A peer that compacts more slowly is asked
-   * again in the next check, but no more: one that lost its hashes in a restart would read all its data every time.
+   * Compares compaction hashes, newest first, until it finds a hash that all members have. An incomplete comparison is
+   * repeated in the next check, for peers that compact slowly. It is repeated only once, because a peer that lost its
+   * hashes in a restart reads all its data for each request.
    */
   #compactHashCheck(done: () => void): void {
     const { server, logger } = this.#deps;
@@ -138,14 +145,17 @@ export class CorruptionChecker {
     check(newest, 1);
   }
 
-  /** Acts if a hash differs. Calls back with true if the comparison was complete. */
+  /** Compares `own` with the peers' hashes, and handles a mismatch. Calls back with true if no hash was missing. */
   #compare(own: HashResult, done: (isComplete: boolean) => void): void {
     // If no key is left, the hash depends on how far a member has compacted.
     if (!own.isComparable) return done(false);
     compareHashes(this.#deps, own, HASH_TIMEOUT_MS, (comparison) => this.#judge(comparison, revisionToAsk(own), done));
   }
 
-  /** Acts if a hash differs. @param asked The revision at which blamed members can repeat the comparison. */
+  /**
+   * Handles the result of a comparison. A mismatch may lead to a repair or to the CORRUPT alarm.
+   * @param asked The revision at which blamed members can repeat the comparison.
+   */
   #judge(comparison: Comparison, asked: number, done: (isComplete: boolean) => void): void {
     const { server, logger } = this.#deps;
     const { revision, hashes, isComplete } = comparison;
@@ -166,7 +176,10 @@ export class CorruptionChecker {
     done(isComplete);
   }
 
-  /** A replica that differs from the voters repairs itself or exits. Beside a sole voter, its copy may be right. */
+  /**
+   * Makes a read replica that differs from the voters repair itself or exit. If only a single voter contradicts it, the
+   * replica's data may be the correct copy, so it exits without a repair.
+   */
   #judgeReplica(corrupt: readonly bigint[], comparison: Comparison, revision: number): void {
     const { server, logger } = this.#deps;
     const isBlamed = corrupt.includes(server.memberId);
@@ -176,7 +189,10 @@ export class CorruptionChecker {
     else server.fail?.(new Error(REPLICA_DIFFERS));
   }
 
-  /** @param revision At which the blamed members can repeat the comparison. */
+  /**
+   * Asks the blamed members to repair themselves, or raises the CORRUPT alarm if they cannot.
+   * @param revision The revision at which the blamed members can repeat the comparison.
+   */
   #blame(blamed: readonly bigint[], comparison: Comparison, revision: number, done: () => void): void {
     const { server, get, logger } = this.#deps;
     assert(blamed.length > 0, "a mismatch blames a member or the whole cluster");

@@ -31,7 +31,7 @@ export type Comparison = {
 };
 
 export type Mismatch = Pick<Comparison, "revision" | "hashes"> & {
-  /** Tells "etcd" from "quorate" in a mixed cluster. */
+  /** Returns whether a member of a mixed cluster runs "etcd" or "quorate". */
   readonly kindOf?: (id: bigint) => string | undefined;
 };
 
@@ -70,7 +70,8 @@ export function compareHashes(
 
 /**
  * Has all members hash their data at the same time, so that no compaction comes between them however long it takes.
- * Calls back with undefined if this member has no comparable hash. @param wanted A revision, or 0 for the current one.
+ * Calls back with undefined if this member has no comparable hash.
+ * @param wanted A revision, or 0 for the current one.
  */
 export function hashTogether(
   deps: CheckerDeps,
@@ -117,7 +118,10 @@ function awaitPeerHash(
   ask(1);
 }
 
-/** Read replicas compare themselves with the others, so that none of them can delay a check or cause an alarm. */
+/**
+ * Returns the members whose hashes are compared. Other read replicas are left out, so that they cannot delay a check or
+ * cause an alarm. Each replica runs its own comparison instead.
+ */
 export function comparedMembers({ machine, memberId }: EtcdServer): ClusterMember[] {
   return withoutOtherReplicas(machine.parts.cluster.list(), memberId);
 }
@@ -126,7 +130,7 @@ export function connectedPeers(server: EtcdServer): ClusterMember[] {
   return comparedMembers(server).filter(({ id }) => id !== server.memberId && server.activeSince(id) !== undefined);
 }
 
-/** Tells how much of the cluster the compared members are. */
+/** Reports whether the compared members include all voters, and also all connected learners. */
 export function coverageOf(
   server: EtcdServer,
   compared: Pick<ReadonlySet<bigint>, "has">,

@@ -13,10 +13,13 @@ import { type CheckerDeps, type Comparison, connectedPeers, coverageOf, hashToge
 import { type DigestReport, digestReportOf, requestDigests } from "./digest-report.ts";
 import { areSame } from "./verdict.ts";
 
-/** While a mismatch lasts, the pause between two hashes is this many times as long as one took. */
+/** While a mismatch lasts, the pause before hashing again is this multiple of the time that the last hash took. */
 const PAUSE_FACTOR = 10;
 
-/** Acts on hashes that differ. @param revision At which the blamed members can repeat the comparison. */
+/**
+ * Handles hashes that differ.
+ * @param revision The revision at which the blamed members can repeat the comparison.
+ */
 type Judge = (comparison: Comparison, revision: number, done: () => void) => void;
 
 /** How a peer's digest relates to this member's, at the newest compaction that both have. */
@@ -25,14 +28,14 @@ type Match = {
   /** The peer's current revision. */
   readonly revision: number;
   readonly compactRevision: number;
-  /** It is 0 for equal data. Otherwise it stays the same for as long as the same rows differ. */
+  /** The difference of the two digests: 0 for equal data, and otherwise constant while the same rows differ. */
   readonly difference: number;
 };
 
 export class DigestCheck {
   readonly #deps: CheckerDeps;
   readonly #judge: Judge;
-  /** The newest compactions for which a check, and a successful one, have been logged. */
+  /** The newest compaction revisions that have been logged as checked, and as equal on all members. */
   readonly #logged = { checked: -1, equal: -1 };
   /** A hash reads all data, so these differences are not examined again until `untilMs`. */
   #examined: { readonly differences: string; readonly untilMs: number } | undefined;
@@ -62,7 +65,7 @@ export class DigestCheck {
     );
   }
 
-  /** Logs etcd's two lines, each once for a compaction. */
+  /** Logs the same two messages as etcd's compaction hash check, each at most once per compaction. */
   #log(matches: readonly Match[], revision: number): void {
     const { server, logger } = this.#deps;
     const equal = matches.filter(({ compactRevision }) => compactRevision === revision).map(({ id }) => id);

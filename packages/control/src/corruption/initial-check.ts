@@ -37,7 +37,7 @@ export type InitialMismatch = {
   readonly revision: number;
   /** These peers have other data than this member at `revision`. */
   readonly peers: readonly bigint[];
-  /** The member must be repaired, and not refused. */
+  /** If true, the member is repaired instead of being refused at startup. */
   readonly isRepairable: boolean;
 };
 

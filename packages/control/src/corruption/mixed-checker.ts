@@ -18,7 +18,7 @@ import { PeerKinds } from "./peer-kinds.ts";
 import { areSame, confirmedHashes, corruptMembers, type MemberHashes, WHOLE_CLUSTER } from "./verdict.ts";
 
 export type MixedPace = {
-  /** Between two polls of the membership. */
+  /** The interval between polls of the membership. */
   readonly pollMs: number;
   /** The shortest pause between two comparisons. */
   readonly pauseMs: number;
@@ -31,10 +31,13 @@ const DEFAULT_PACE: MixedPace = { pollMs: 1_000, pauseMs: 2_000, pauseFactor: 10
 const BYTES_PER_MS = 20 * 1024;
 /** Longer than any member needs for a database of the largest size. */
 const TIMEOUT_MS = 60_000;
-/** Comparisons in a row, once one has found a mismatch. */
+/** The maximum number of comparisons in a round that has found a mismatch. */
 const MAX_ATTEMPTS = 10;
 const RETRY_MS = 100;
-/** Equal data that has not changed is compared again after as long as it has been so, but at least this often. */
+/**
+ * While the data is equal and unchanged, the pause between comparisons is as long as the data has been unchanged, up to
+ * this limit.
+ */
 const MAX_UNCHANGED_PAUSE_MS = 3_600_000;
 
 export class MixedChecker {
@@ -49,16 +52,20 @@ export class MixedChecker {
   /** No round compares before this time. It is 0 if the next poll should compare. */
   #dueMs = 0;
   /**
-   * The revision to compare next: the latest at the time of the last comparison. Every member that keeps up has it by
-   * now, even one that missed a write and so counts fewer revisions. It does not advance while a mismatch is open.
+   * The revision to compare next, which was the current revision at the last comparison. Every member that keeps up has
+   * reached it by now, even a member whose revisions lag because it missed a write. It does not advance while a
+   * mismatch is being confirmed.
    */
   #revision = -1;
-  /** The cluster is mixed, or has not had a complete and equal comparison since it was. */
+  /** Set while the cluster is mixed, and afterwards until a complete comparison has found equal data. */
   #needsCheck = false;
   /** All members have had the same data at this revision since `sinceMs`. */
   #unchanged: { readonly revision: number; readonly sinceMs: number; dueMs: number } | undefined;
 
-  /** Starts checking. Each round ends by scheduling the next poll. @param polled is called at each poll. */
+  /**
+   * Starts checking. Each round ends by scheduling the next poll.
+   * @param polled is called at each poll.
+   */
   constructor(deps: CheckerDeps, polled: () => void, pace: MixedPace = DEFAULT_PACE) {
     this.#polled = polled;
     this.#deps = deps;

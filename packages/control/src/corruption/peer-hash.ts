@@ -4,7 +4,7 @@ import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
 import { type PeerAddress, requestPeer } from "../peer-request.ts";
 import type { PeerGet } from "../ports.ts";
 
-/** The peer has to read all its data. This is etcd's timeout for any request. */
+/** The timeout for a hash request, for which the peer reads all its data. It equals etcd's request timeout. */
 export const HASH_TIMEOUT_MS = 7_000;
 /** No member needs longer to hash a database of the largest size. */
 export const LONGEST_HASH_MS = 120_000;
@@ -53,7 +53,10 @@ export function requestPeerHash(request: HashRequest, peer: PeerAddress, done: (
 /** The rows that a hash covers. */
 export type HashScope = { readonly revision: number; readonly compactRevision: number };
 
-/** The revision to ask a member for. For the compacted one it would return that compaction's hash, of other rows. */
+/**
+ * Returns the revision to put in a hash request, where 0 means the latest. The compacted revision is avoided, because
+ * the member would return the stored hash of that compaction, which covers other rows.
+ */
 export function revisionToAsk({ revision, compactRevision }: HashScope): number {
   return revision > compactRevision ? revision : 0;
 }
@@ -69,7 +72,10 @@ export function requestMatchingHash(
   requestPeerHash({ ...request, revision }, peer, (theirs) => done(matchingHash(scope, revision, theirs)));
 }
 
-/** Returns a peer's hash if it covers the same rows. @param revision The one that the peer was asked for. */
+/**
+ * Returns a peer's hash if it covers the rows of `scope`.
+ * @param revision The revision that was requested from the peer.
+ */
 export function matchingHash(scope: HashScope, revision: number, theirs: PeerHash): number | undefined {
   // A different compaction leaves different rows, so that peer cannot be compared until it has caught up.
   const isMatch = theirs.kind === "hashed" && theirs.compactRevision === scope.compactRevision;

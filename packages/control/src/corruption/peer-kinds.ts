@@ -48,7 +48,7 @@ export class PeerKinds {
     );
   }
 
-  /** Undefined while it is not known. */
+  /** Returns whether the member runs Quorate or etcd, or undefined if that is not known yet. */
   kindOf(id: bigint): MemberKind | undefined {
     return id === this.#deps.server.memberId ? "quorate" : this.#known.find((peer) => peer.id === id)?.kind;
   }
@@ -63,7 +63,10 @@ export class PeerKinds {
     return this.#known.some(({ hasDigests }) => !hasDigests);
   }
 
-  /** Whether this member has the lowest id of the running Quorate members other than replicas. They all agree. */
+  /**
+   * Whether this member has the lowest ID among the running Quorate members, not counting read replicas. Each member
+   * computes the same order, so no election is needed.
+   */
   get isFirst(): boolean {
     const { server } = this.#deps;
     if (isReplica(server)) return false;
@@ -72,7 +75,7 @@ export class PeerKinds {
     );
   }
 
-  /** Keeps what was known if the peer has not reconnected, or does not respond. */
+  /** Finds out what a peer runs. Keeps the previous result if the peer has not reconnected, or does not respond. */
   #identify({ id, peerUrls }: ClusterMember, done: (known: Known | undefined) => void): void {
     const { server, get } = this.#deps;
     const before = this.#known.find((peer) => peer.id === id);

@@ -5,15 +5,16 @@
  */
 import type { Peer } from "../ports.ts";
 
-/** By member id. */
+/** Maps member IDs to hashes. */
 export type MemberHashes = ReadonlyMap<bigint, number>;
 
 /** The member id of an alarm for which no single member can be blamed, as in etcd. */
 export const WHOLE_CLUSTER = 0n;
 
 /**
- * Returns the members that differ from a majority of the voters, or the whole cluster if no hash has one. A sole voter
- * needs a learner that agrees: otherwise its data may be the wrong one, and would replace the only good copy.
+ * Returns the members whose hash differs from that of a majority of the voters, or `WHOLE_CLUSTER` if there is no
+ * majority. A sole voter counts as a majority only if a learner agrees with it. Otherwise the voter might be corrupt,
+ * and a repair would overwrite the only good copy.
  */
 export function corruptMembers(hashes: MemberHashes, members: readonly Peer[]): readonly bigint[] {
   const found = [...hashes.values()];

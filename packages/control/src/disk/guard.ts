@@ -9,7 +9,7 @@ import { gather } from "../gather.ts";
 import { DiskMonitor, type DiskMonitorDeps } from "./monitor.ts";
 import { type DiskActions, DiskPolicy } from "./policy.ts";
 
-/** At a gigabyte a second a disk could fill up between two measurements; members write far less. */
+/** The interval between measurements. Members write far too slowly to use up the reserve within this time. */
 const MEASURE_MS = 1_000;
 
 type PeerVersion = { readonly server: string; readonly isDiskLow: boolean };
@@ -63,12 +63,12 @@ export class DiskGuard {
     return this.#policy.refusesGrowth || (this.#isClusterLow && this.#deps.isLeader());
   }
 
-  /** Whether this member takes part in nothing until its disk has space. */
+  /** Whether this member has stopped serving clients and peers until its disk has space again. */
   get isAway(): boolean {
     return this.#policy.state === "away";
   }
 
-  /** For a peer, as of the last poll. */
+  /** Whether a member has enough disk space. For a peer, the result is from the last poll. */
   hasSpace(id: bigint): boolean {
     return id === this.#deps.memberId ? this.monitor.level === "enough" : this.#responses.get(id)?.isDiskLow === false;
   }

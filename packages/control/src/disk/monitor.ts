@@ -11,7 +11,7 @@ import { assert, messageOf } from "@quorate/base";
 import { gather } from "../gather.ts";
 import type { Log } from "../ports.ts";
 
-/** `low`: data should grow elsewhere. `full`: nothing more should be written. */
+/** At `low`, the member should not lead. At `full`, it should write nothing more. */
 export type DiskLevel = "enough" | "low" | "full";
 
 export type DiskMonitorDeps = {
@@ -26,7 +26,7 @@ export type DiskMonitorDeps = {
 
 /** With less than this free, a disk is full: writes in progress may still need the rest. */
 const FULL_BYTES = 16 * 1024 * 1024;
-/** A level is left only this far above its threshold, so that it does not change with every file. */
+/** Free space must reach this multiple of a level's threshold to leave the level, which keeps it from flapping. */
 const RECOVERY = { low: 1.25, full: 2 };
 
 type Measurement = { readonly dir: string; readonly level: DiskLevel; readonly freeBytes: number };
@@ -94,7 +94,7 @@ export class DiskMonitor {
     freeBytes(dir, measured, failed);
   }
 
-  /** A disk that cannot be measured is treated as it would be without this monitor, whatever it last reported. */
+  /** Drops the last measurement of a directory that can no longer be measured, so that it restricts nothing. */
   #forget(dir: string, error: unknown): void {
     if (!this.#unreadable.has(dir))
       this.#deps.logger.warn("cannot measure free disk space", { dir, error: messageOf(error) });

@@ -47,12 +47,14 @@ export class DiskPolicy {
     return this.#state;
   }
 
-  /** Whether requests that add data are refused, because neither this member nor a majority can take them. */
+  /**
+   * Whether requests that add data are refused, because the disk is short of space and other members cannot take over.
+   */
   get refusesGrowth(): boolean {
     return this.#refusesGrowth;
   }
 
-  /** Acts on a measurement. One that arrives while the last is still being acted on is ignored. */
+  /** Acts on a measured disk level. The call is ignored while the previous update is still in progress. */
   update(level: DiskLevel): void {
     if (this.#isActing) return;
     if (level === "enough") return this.#finish("enough", false);
@@ -60,7 +62,8 @@ export class DiskPolicy {
     const { checkMajority, isLeader, transferLeadership } = this.#deps;
     checkMajority((hasSpace) => {
       if (!hasSpace) return this.#finish(level, true);
-      // This comes first, so that two members that are low on space do not pass leadership back and forth.
+      // Enter "low" before the transfer, so that two members that are low on space do not pass leadership back and
+      // forth.
       if (this.#state === "enough") this.#enter("low");
       if (isLeader()) transferLeadership(() => this.#stepAside(level));
       else this.#stepAside(level);

@@ -8,8 +8,9 @@
  * peers, which means that it exchanges records with them, when something has changed and while it has no leader.
  *
  * A member takes or draws an ID only in a claim: a linearizable read, then a survey of the members as of that read. It
- * draws one only if every member that has ever served replies that it has none. Only such a member claims, so of two
- * claims the later one surveys the earlier one's member. That either has its ID by then, or one of the two yields.
+ * generates a new ID only if every member that has ever served replies that it has none. Only members that have served
+ * may claim, so if two members claim, the later member surveys the earlier member. Either the earlier member has its ID
+ * by then, or one of the two yields.
  *
  * own-history.ts has the stages of the ID, and survey-schedule.ts decides when to survey. See docs/adr/0008.
  */
@@ -31,7 +32,7 @@ import {
   type HistoryReply,
   type HistoryRequest,
   hasServed,
-  isLed,
+  historyHasLeader,
   parseHistoryRequest,
   refusalOf,
   type Surveyor,
@@ -53,14 +54,14 @@ export type HistoryKeeperDeps = {
   readonly log: LogBounds;
   /** Makes the record durable. Calls back once, with false if that failed. */
   readonly save: (record: HistoryRecord, done: (isSaved: boolean) => void) => void;
-  /** Random, and not 0. */
+  /** Returns a random ID other than 0. */
   readonly newId: () => bigint;
   /** The time as ISO 8601. */
   readonly date: () => string;
   readonly get: PeerGet;
   readonly timers: Pick<Timers, "every">;
   readonly logger: Log;
-  /** The member must exit. */
+  /** Called when the member must exit because its peers hold another history. */
   readonly onRefused: (refusal: StartError) => void;
 };
 
@@ -77,12 +78,12 @@ type State = "stopped" | "idle" | "surveying" | "claiming";
 
 export class HistoryKeeper implements HistoryView {
   readonly #deps: HistoryKeeperDeps;
-  /** A restore by etcd's tools leaves no record, and shows only in the log. */
+  /** Whether the log began with a restore. etcd's restore tools write no history record, so only the log shows it. */
   readonly #hasRestoredLog: boolean;
   readonly #own: OwnHistory;
   readonly #schedule = new SurveySchedule();
   #state: State = "stopped";
-  /** The member cannot show an ID soon: a claim has failed, a peer cannot store one, or its own disk cannot. */
+  /** No history ID is expected soon, because a claim has failed, a peer does not support IDs, or saving has failed. */
   #hasGivenUp = false;
   /** The ID, or the kind of record, that each peer showed last. */
   readonly #peerLabels = new Map<bigint, string>();
@@ -110,7 +111,10 @@ export class HistoryKeeper implements HistoryView {
     return this.#own.header;
   }
 
-  /** Clients see an ID only once most voters have stored it. Until then it could be lost, and another one drawn. */
+  /**
+   * The history ID for clients. It is 0 until a majority of the voters has stored the ID, because until then the ID
+   * could be lost and replaced by a new one.
+   */
   get id(): bigint {
     const { history } = this.label;
     if (this.#own.stage === "stored") this.#own.confirmAmong(this.#members);
@@ -135,7 +139,10 @@ export class HistoryKeeper implements HistoryView {
     return this.#isSuperseded && !this.#hasLeader;
   }
 
-  /** A learner never campaigns, so it remembers a leader that is long gone. */
+  /**
+   * Whether this member is the leader or is connected to it. `raft.lead` alone is not enough: a learner never
+   * campaigns, so it remembers a leader that is long gone.
+   */
   get #hasLeader(): boolean {
     const { server } = this.#deps;
     const { lead } = server.raft;
@@ -162,7 +169,10 @@ export class HistoryKeeper implements HistoryView {
     this.#cancelTimer();
   }
 
-  /** Claims as soon as the member has published itself, so that a new cluster has its ID before it has data. */
+  /**
+   * Claims a history ID as soon as the member has published its attributes, so that a new cluster has its ID before it
+   * has data.
+   */
   afterStep(): void {
     if (this.#hasServed) return;
     const { machine, memberId } = this.#deps.server;
@@ -171,13 +181,16 @@ export class HistoryKeeper implements HistoryView {
     if (this.#hasServed) this.#tick();
   }
 
-  /** Whether to serve a peer's request. @param header Undefined from etcd or an earlier release. */
+  /**
+   * Whether to serve a peer's request.
+   * @param header The request's `HISTORY_HEADER`. etcd and earlier releases do not send it.
+   */
   admits(header: string | undefined): boolean {
     const label = parseLabel(header);
     if (label === undefined) return true;
     this.#note(label);
     if (!conflicts(this.label, label) || this.#wasRemovedWhileClaiming(label)) return true;
-    // The peer may have been silent in the last survey.
+    // The last survey may have missed this conflicting peer, so schedule another.
     this.#schedule.surveyAfterPause(this.#deps.server.now());
     return false;
   }
@@ -189,9 +202,9 @@ export class HistoryKeeper implements HistoryView {
     if (this.#wasRemovedWhileClaiming(request.label))
       return respond({ status: 410, body: '{"message":"the member has been removed"}' });
     const { server, name, dataDir } = this.#deps;
-    const reply = (isStranger: boolean): void => {
-      const isBusy = this.#meetClaim(request);
-      const report = { label: this.label, name, dataDir, isStored: this.#own.isStored, isBusy, isStranger };
+    const reply = (callerServedElsewhere: boolean): void => {
+      const isBusy = this.#resolveClaims(request);
+      const report = { label: this.label, name, dataDir, isStored: this.#own.isStored, isBusy, callerServedElsewhere };
       const peerUrls = this.#members.flatMap((member) => member.peerUrls);
       respond({ status: 200, body: formatReport({ ...report, hasLeader: this.#hasLeader, peerUrls }) });
       this.#note(request.label);
@@ -201,8 +214,9 @@ export class HistoryKeeper implements HistoryView {
   }
 
   /**
-   * Later claims do not ask a removed member, so it can be left with an ID that nobody shares. That is no other
-   * history, and the transport must get to tell the member that it was removed.
+   * Whether the label is from a member that was removed while it claimed an ID. Later claims skip removed members, so
+   * it can have an ID that no other member shares. It still belongs to this history, and its requests must reach the
+   * transport, which tells it that it was removed.
    */
   #wasRemovedWhileClaiming({ clusterId, memberId, history }: HistoryLabel): boolean {
     const own = this.label.history;
@@ -211,19 +225,22 @@ export class HistoryKeeper implements HistoryView {
     return history.holders.length === 0 && this.#deps.server.machine.parts.cluster.removed.has(memberId);
   }
 
-  /** Of two claims, that of the lower member ID continues. Returns true if the caller must yield. */
-  #meetClaim({ label, isClaiming }: HistoryRequest): boolean {
+  /** Resolves concurrent claims in favor of the lower member ID. Returns true if the requesting peer must yield. */
+  #resolveClaims({ label, isClaiming }: HistoryRequest): boolean {
     if (!isClaiming || this.#state !== "claiming") return false;
     if (this.label.memberId < label.memberId) return true;
     this.#state = "surveying";
     return false;
   }
 
-  /** A member without an ID has served according to its own data, but not according to this member's. */
+  /**
+   * Whether a requesting peer without a history ID must have served in another history: its own data says that it has
+   * served, but this member's data says that it has not.
+   */
   #hasServedElsewhere({ label, hasServed }: HistoryRequest): boolean {
     const { history, clusterId } = this.label;
     if (!hasServed || label.clusterId !== clusterId || label.history.kind === "known") return false;
-    // Old versions of etcd left attributes out of the backend.
+    // After an upgrade, missing attributes prove nothing, because old versions of etcd left them out of the backend.
     if (history.kind !== "known" || history.origin === "upgrade") return false;
     const { members, removed } = this.#deps.server.machine.parts.cluster;
     const listed = members.get(label.memberId);
@@ -298,7 +315,7 @@ export class HistoryKeeper implements HistoryView {
       return this.#deps.onRefused(refusal);
     }
     this.#logConflict(foreign);
-    if (isLed(this.#surveyor, replies)) this.#isSuperseded = false;
+    if (historyHasLeader(this.#surveyor, replies)) this.#isSuperseded = false;
     this.#noteSuperseding(supersedingPeers(this.#surveyor, replies));
     const own = replies.map((reply) => (foreign.some(({ peer }) => peer === reply.peer) ? silenced(reply) : reply));
     if (this.#state === "claiming") this.#endClaim(own);
@@ -334,11 +351,12 @@ export class HistoryKeeper implements HistoryView {
     return { origin: "upgrade", since: date(), id: newId(), ...(!this.#hasRestoredLog && { isContinued: true }) };
   }
 
-  /** Returns true if there is nothing more to learn from these peers until one of them reconnects. */
+  /** Records which peers have stored the history ID. Returns true if no survey is needed until a peer reconnects. */
   #noteHolders(replies: readonly HistoryReply[]): boolean {
     const { history } = this.label;
     if (history.kind !== "known") return false;
-    // A member that has gone back to etcd or an earlier release may return with a directory that was made there.
+    // A peer that now runs etcd or an earlier release stops counting as a holder, because it may come back with a new
+    // data directory that has no ID.
     const holds = ({ peer, report }: HistoryReply): boolean =>
       report === "silent" ? history.holders.includes(peer.id) : report !== "unsupported" && report.isStored;
     const holders = replies.filter(holds).map(({ peer }) => peer.id);
@@ -347,7 +365,7 @@ export class HistoryKeeper implements HistoryView {
     return replies.every((reply) => holds(reply) || reply.report === "unsupported" || !isStarted(reply.peer));
   }
 
-  /** A failed write is repeated after a later survey. */
+  /** Writes the history record if it has changed. A failed write is retried after a later survey. */
   #save(): void {
     const record = this.#own.beginWrite();
     if (record === undefined) return;
@@ -364,7 +382,10 @@ export class HistoryKeeper implements HistoryView {
     });
   }
 
-  /** The data stays old when those peers stop, so only a leader of its own history lets the member serve again. */
+  /**
+   * Marks this member as superseded by the history of `peers`. Its data is stale even if those peers stop, so it serves
+   * again only when its own history has a leader.
+   */
   #noteSuperseding(peers: readonly ForeignPeer[]): void {
     if (peers.length === 0 || this.#isSuperseded) return;
     this.#isSuperseded = true;

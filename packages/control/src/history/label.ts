@@ -10,12 +10,12 @@ import { idFromHex, idToHex } from "@quorate/base";
 import { fieldsOf } from "../repair/json-fields.ts";
 import { type HistoryRecord, historyFromJson, historyToJson, type KnownHistory } from "./record.ts";
 
-/** etcd and earlier releases neither send nor read it. */
+/** The request header that carries the sender's label. etcd and earlier releases neither send nor read it. */
 export const HISTORY_HEADER = "x-quorate-history";
 
 export type HistoryLabel = { readonly clusterId: bigint; readonly memberId: bigint; readonly history: HistoryRecord };
 
-/** ASCII JSON, which is a valid header value. */
+/** Formats the label as ASCII JSON, which is a valid header value. */
 export function formatLabel({ clusterId, memberId, history }: HistoryLabel): string {
   return JSON.stringify({ cluster: idToHex(clusterId), member: idToHex(memberId), ...historyToJson(history) });
 }
@@ -35,7 +35,7 @@ export function conflicts(a: HistoryLabel, b: HistoryLabel): boolean {
   return beganDifferently(a.history, b.history) || lacksStoredId(a, b) || lacksStoredId(b, a);
 }
 
-/** Whether `own` has no ID, although `peer` saw its member store one. */
+/** Whether the first label has no history ID, although the second label says that the same member has stored it. */
 export function lacksStoredId({ memberId, history }: HistoryLabel, { history: peer }: HistoryLabel): boolean {
   const isWithoutId = history.kind === "new" || history.kind === "unmarked";
   return isWithoutId && peer.kind === "known" && peer.holders.includes(memberId);
@@ -46,29 +46,34 @@ function beganDifferently(a: HistoryRecord, b: HistoryRecord): boolean {
   return first !== undefined && second !== undefined && first !== second;
 }
 
-/** A member can fail just after it drew the ID. Its peers then draw none until it is back. */
+/**
+ * Whether the peer may still be waiting for this member's history ID. If a member fails right after it generates the
+ * ID, its peers stay without an ID until it returns.
+ */
 function waitsForId(peer: HistoryRecord | undefined, { origin, holders }: KnownHistory): boolean {
   if (holders.length > 0) return false;
   return peer?.kind === "new" ? peer.origin === origin : peer?.kind === "unmarked" && origin === "upgrade";
 }
 
-/** 0 for an empty store. */
+/** Returns the revision at which the history began: 0 for an empty start, or undefined if it is unknown. */
 function firstRevision(record: HistoryRecord): number | undefined {
   if (record.kind === "learning" || record.kind === "unmarked") return undefined;
   return record.origin === "bootstrap" ? 0 : record.revision;
 }
 
 /**
- * Whether a repair may replace the data of `own` with that of `source`. It discards data, so the absence of a conflict
- * is not enough. `source` is undefined for an earlier release.
- * @param hasServedThere the source's data shows that the member of `own` has served in its cluster.
+ * Whether a repair may replace the data of `own` with the data of `source`. A repair discards data, so this test is
+ * stricter than `conflicts`.
+ * @param source Undefined if the source runs an earlier release.
+ * @param hasServedThere Whether the source's data shows that this member has served in the source's cluster.
  */
 export function mayCopyFrom(own: HistoryLabel, source: HistoryLabel | undefined, hasServedThere = false): boolean {
   if (source !== undefined && conflicts(own, source)) return false;
   const theirs = source?.history;
   if (own.history.kind === "known")
     return theirs?.kind === "known" || (hasServedThere && waitsForId(theirs, own.history));
-  // A directory from before IDs may be the real volume of a cluster that has since started again without it.
+  // A directory without a history record may hold the real data of a cluster that has since restarted empty. So it
+  // accepts a source with an ID only if that ID came from an upgrade.
   if (own.history.kind !== "unmarked" || theirs?.kind !== "known") return true;
   return theirs.origin === "upgrade";
 }

@@ -23,7 +23,9 @@ export class OwnHistory {
   /** This is always `formatLabel(#label)`. It is cached because every request to a peer carries it. */
   #header: string;
 
-  /** @param label has the record that is on disk. */
+  /**
+   * @param label The member's label, with the history record that is on disk.
+   */
   constructor(label: HistoryLabel) {
     this.#stage = label.history.kind === "known" ? "stored" : "missing";
     this.#label = label;

@@ -1,32 +1,37 @@
-/** What a data directory knows about the history that it holds, and the JSON of that. See docs/adr/0008. */
+/** Defines the record of which history a data directory holds, and its JSON format. See docs/adr/0008. */
 import { crc32c, idFromHex, idToHex } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";
 import { type LogObservation, observationFromJson } from "../backup/lineage.ts";
 import { fieldsOf, textsOf, wholeOf } from "../repair/json-fields.ts";
 
-/** `upgrade`: the cluster was already running, with etcd or an earlier release. */
+/** How a history began. `upgrade` means that the cluster was already running etcd or an earlier release. */
 const ORIGINS = ["bootstrap", "restore", "force-new-cluster", "upgrade"] as const;
 export type HistoryOrigin = (typeof ORIGINS)[number];
 
 /** How and when a history began. */
 export type Beginning = {
   readonly origin: HistoryOrigin;
-  /** As ISO 8601. No decision of a member depends on it. */
+  /** When the history began, as ISO 8601. Members base no decision on this time. */
   readonly since: string;
   /** The revision that a restore began with. */
   readonly revision?: number | undefined;
   /** The time of the state that --restore-from restored, in milliseconds since 1970. */
   readonly savedMs?: number | undefined;
-  /** Says which backup a restore came from, and how far that had come. */
+  /** The backup that was restored, and where its log ended at that time. */
   readonly source?: LogObservation | undefined;
-  /** An upgrade drew the ID, on a log that showed no restore. The same data may have had another ID before. */
+  /**
+   * Set if the ID was generated in an upgrade and the log showed no restore. The same data may have had another ID
+   * before.
+   */
   readonly isContinued?: true | undefined;
 };
 
 export type KnownHistory = Beginning & {
   readonly kind: "known";
   readonly id: bigint;
-  /** The other members that have stored this ID. A directory of theirs that lacks it is not the one they used. */
+  /**
+   * The other members that have stored this ID. If such a member appears without the ID, its directory was replaced.
+   */
   readonly holders: readonly bigint[];
 };
 
@@ -34,7 +39,7 @@ export type HistoryRecord =
   | KnownHistory
   /** Created by a bootstrap or a restore, whose members have not agreed on an ID yet. */
   | (Beginning & { readonly kind: "new" })
-  /** Takes the ID of its peers: the member has joined, or its record was damaged. */
+  /** The member will adopt the ID of its peers, because it has just joined or its record was damaged. */
   | { readonly kind: "learning" }
   /** There is no record: etcd or an earlier release created the directory. */
   | { readonly kind: "unmarked" };
@@ -42,7 +47,7 @@ export type HistoryRecord =
 export const LEARNING: HistoryRecord = { kind: "learning" };
 export const UNMARKED: HistoryRecord = { kind: "unmarked" };
 
-/** A history that begins with one member, which needs nobody's agreement. */
+/** Returns the history that --force-new-cluster begins. It has only one member, so its ID needs no agreement. */
 export function forcedHistory(id: bigint, since: string): KnownHistory {
   return { kind: "known", id, origin: "force-new-cluster", since, holders: [] };
 }
@@ -84,7 +89,7 @@ export function formatHistoryFile(record: HistoryRecord): string {
   return `${JSON.stringify({ ...history, checksum: checksumOf(history) })}\n`;
 }
 
-/** Undefined if the file is damaged. The checksum covers fields that a later release may add. */
+/** Returns undefined if the file is damaged. The checksum also covers unknown fields from later releases. */
 export function parseHistoryFile(text: string): HistoryRecord | undefined {
   const { checksum, ...history } = fieldsOf(text);
   return checksum === checksumOf(history) ? historyFromJson(history) : undefined;
@@ -94,7 +99,7 @@ function checksumOf(history: Readonly<Record<string, unknown>>): number {
   return crc32c(encodeUtf8(JSON.stringify(history)));
 }
 
-/** Continues "this directory holds". */
+/** Describes the history in a phrase that can follow "this directory holds" in a message. */
 export function describeHistory(record: HistoryRecord): string {
   if (record.kind === "unmarked") return "a history without an ID, begun by etcd or an earlier release";
   if (record.kind === "learning") return "a history whose ID it has not learned yet";

@@ -6,8 +6,8 @@
  *
  * If every member exited on a conflict, one stray directory could stop a healthy cluster. So a member with data only
  * refuses those peers, as long as its own history can have a quorum. It exits if too few voters are left for one, or if
- * their quorum confirms that it never served there. A member with a blank log gives way without counting voters, and so
- * does a read replica whose cluster has been replaced. See `refusalOf`.
+ * a quorum of the other history confirms that the member never served in that history. A member with a blank log exits
+ * without counting voters, and so does a read replica whose cluster has been replaced. See `refusalOf`.
  */
 import { idToHex, StartError } from "@quorate/base";
 import { type ClusterMember, isStarted } from "@quorate/machine";
@@ -32,7 +32,7 @@ export type HistoryRequest = {
   readonly label: HistoryLabel;
   /** According to the caller's data, the caller has published its attributes. */
   readonly hasServed: boolean;
-  /** The caller is about to take or draw an ID. */
+  /** The caller is claiming: it is about to adopt or generate a history ID. */
   readonly isClaiming: boolean;
 };
 
@@ -42,17 +42,20 @@ export type HistoryReport = {
   readonly dataDir: string;
   /** The responder's history ID is on its disk. */
   readonly isStored: boolean;
-  /** The responder is claiming too, and goes first. */
+  /** The responder is also claiming a history ID and has precedence, so the caller must yield. */
   readonly isBusy: boolean;
-  /** The responder's quorum has confirmed that the caller never served in its history. The name is on the wire. */
-  readonly isStranger: boolean;
+  /**
+   * The caller's data comes from another history: the caller says that it has served, but the responder has confirmed
+   * with a linearizable read that it never served in the responder's history. Sent as `isStranger`.
+   */
+  readonly callerServedElsewhere: boolean;
   /** The member is in contact with a leader. Release 0.2.0 does not report this. */
   readonly hasLeader: boolean;
   /** The peer URLs of all members of its cluster. Release 0.2.0 does not report them. */
   readonly peerUrls: readonly string[];
 };
 
-/** `unsupported`: etcd, or an earlier release. */
+/** One peer's result in a survey. `unsupported` means that the peer runs etcd or an earlier release. */
 export type HistoryReply = {
   readonly peer: ClusterMember;
   readonly report: HistoryReport | "unsupported" | "silent";
@@ -61,19 +64,19 @@ export type HistoryReply = {
 };
 export type ForeignPeer = { readonly peer: ClusterMember; readonly report: HistoryReport };
 
-/** A member as far as the comparison needs it. */
+/** The member that runs a survey, with the facts needed to compare its history with its peers'. */
 export type Surveyor = {
   readonly label: HistoryLabel;
   readonly dataDir: string;
-  /** The members that it knows, including itself. */
+  /** The members that the surveying member knows, including itself. */
   readonly members: readonly ClusterMember[];
-  /** Its log has no entry from a leader. */
+  /** The member's log has no entry from a leader. */
   readonly isBlank: boolean;
   /** The member is running, and in contact with a leader. */
   readonly hasLeader?: boolean;
 };
 
-/** The endpoints at which a member finds out which history a peer holds. All others refuse another history. */
+/** Whether the endpoint also serves members of another history. Only the endpoints that report the history do. */
 export function isOpenToOtherHistories(path: string): boolean {
   return path === HISTORY_PATH || path === REPAIR_PATH;
 }
@@ -82,7 +85,7 @@ export function hasServed({ label, members }: Surveyor): boolean {
   return members.some((member) => member.id === label.memberId && isStarted(member));
 }
 
-/** Asks all peers at once. */
+/** Requests the history reports of all peers concurrently. */
 export function survey(own: Surveyor, get: PeerGet, isClaiming: boolean, done: (all: HistoryReply[]) => void): void {
   const { label, members } = own;
   const body = encodeUtf8(JSON.stringify({ label: formatLabel(label), hasServed: hasServed(own), isClaiming }));
@@ -100,7 +103,10 @@ export function survey(own: Surveyor, get: PeerGet, isClaiming: boolean, done: (
   );
 }
 
-/** Another member may have taken over the URL. It matters only if it holds another history. */
+/**
+ * Whether the report counts for `peer`. If another member has taken over the peer's URL, its report counts only if it
+ * shows a conflicting history.
+ */
 function isAbout(peer: ClusterMember, own: HistoryLabel, { label }: HistoryReport): boolean {
   return (label.clusterId === own.clusterId && label.memberId === peer.id) || conflicts(own, label);
 }
@@ -108,12 +114,17 @@ function isAbout(peer: ClusterMember, own: HistoryLabel, { label }: HistoryRepor
 export function foreignPeers(own: HistoryLabel, replies: readonly HistoryReply[]): ForeignPeer[] {
   return replies.flatMap(({ peer, report }) => {
     if (typeof report !== "object") return [];
-    return conflicts(own, report.label) || (report.isStranger && own.history.kind !== "known") ? { peer, report } : [];
+    return conflicts(own, report.label) || (report.callerServedElsewhere && own.history.kind !== "known")
+      ? { peer, report }
+      : [];
   });
 }
 
 /** Whether the member, or a peer that has the same history ID, is in contact with a leader. */
-export function isLed({ label: { history }, hasLeader }: Surveyor, replies: readonly HistoryReply[]): boolean {
+export function historyHasLeader(
+  { label: { history }, hasLeader }: Surveyor,
+  replies: readonly HistoryReply[],
+): boolean {
   const isOwn = (other: HistoryRecord): boolean =>
     other.kind === "known" && history.kind === "known" && other.id === history.id;
   return (
@@ -123,17 +134,18 @@ export function isLed({ label: { history }, hasLeader }: Surveyor, replies: read
 }
 
 /**
- * Returns the members of another history that have taken over from this member's: they have a leader while it has none,
- * and respond at the URLs of its peers. An unrelated cluster that has only been given such an address does not count.
+ * Returns the members of another history that has replaced this member's history. They respond at the URLs of this
+ * member's peers, and have a leader while this member has none. An unrelated cluster that merely reuses a peer's
+ * address does not count.
  */
 export function supersedingPeers(own: Surveyor, replies: readonly HistoryReply[]): ForeignPeer[] {
-  if (isLed(own, replies)) return [];
+  if (historyHasLeader(own, replies)) return [];
   return [...foreignPeers(own.label, replies), ...occupantsIn(replies)].filter(
     ({ report }) => report.hasLeader && (isRecovered(report.label.history) || listsUrlOf(own, report)),
   );
 }
 
-/** A member that responds at several URLs counts once. */
+/** Returns the members of other clusters that responded at the peers' URLs, each member once. */
 function occupantsIn(replies: readonly HistoryReply[]): ForeignPeer[] {
   const all = replies.flatMap(({ peer, occupant }) => (occupant === undefined ? [] : { peer, report: occupant }));
   return [...new Map(all.map((one) => [one.report.label.memberId, one])).values()];
@@ -150,12 +162,13 @@ function listsUrlOf({ label, members }: Surveyor, { peerUrls }: HistoryReport): 
 }
 
 /**
- * Returns why the member must exit, or undefined if it may run and refuse those peers. A stray member must not stop a
- * healthy cluster, so a member with data runs as long as its own history can have a quorum.
+ * Returns why the member must exit, or undefined if it may keep running and refuse peers of other histories. A stray
+ * member must not stop a healthy cluster, so a member with data runs while its own history can have a quorum.
  */
 export function refusalOf(own: Surveyor, replies: readonly HistoryReply[]): StartError | undefined {
-  // A leader proves a quorum, whoever responds at the peers' URLs. Without an ID it may be another history's leader.
-  if (isLed(own, replies) && own.label.history.kind === "known") return undefined;
+  // A leader proves that this history has a quorum, whatever the survey found. This holds only if the member has a
+  // history ID, because otherwise the leader may belong to another history.
+  if (historyHasLeader(own, replies) && own.label.history.kind === "known") return undefined;
   const superseding = supersedingPeers(own, replies);
   if (isReplica(own) && superseding.length > 0) return otherHistory(own, superseding);
   // A restore from a backup changes the cluster ID. Such a cluster counts only if it expects a member at this URL.
@@ -179,12 +192,16 @@ function refusalBeside(own: Surveyor, foreign: readonly ForeignPeer[]): StartErr
   );
   const voters = members.filter(({ isLearner }) => !isLearner).length;
   const lost = countVoters(members, staying);
-  const lacksQuorum = (lost > 0 && 2 * (voters - lost) <= voters) || staying.some(({ report }) => report.isStranger);
+  const lacksQuorum =
+    (lost > 0 && 2 * (voters - lost) <= voters) || staying.some(({ report }) => report.callerServedElsewhere);
   if (isBlank ? staying.length === 0 : !lacksQuorum) return undefined;
   return otherHistory(own, foreign);
 }
 
-/** A member may respond at the URLs of others too. It counts once, and in its own role if it is listed. */
+/**
+ * Counts the voters in `foreign`. A member that responds at several URLs counts once. Its role comes from its own entry
+ * in `members`, or else from the peer at whose URL it responded.
+ */
 function countVoters(members: readonly ClusterMember[], foreign: readonly ForeignPeer[]): number {
   const ids = foreign.flatMap(({ peer, report: { label } }) => {
     const { isLearner } = members.find(({ id }) => id === label.memberId) ?? peer;
@@ -234,8 +251,8 @@ export function parseHistoryRequest(body: Uint8Array): HistoryRequest | undefine
   return label && { label, hasServed: fields["hasServed"] === true, isClaiming: fields["isClaiming"] === true };
 }
 
-export function formatReport(report: HistoryReport): string {
-  return JSON.stringify({ ...report, label: formatLabel(report.label) });
+export function formatReport({ callerServedElsewhere, ...report }: HistoryReport): string {
+  return JSON.stringify({ ...report, label: formatLabel(report.label), isStranger: callerServedElsewhere });
 }
 
 function parseReport(json: string | undefined): HistoryReport | undefined {
@@ -248,13 +265,13 @@ function parseReport(json: string | undefined): HistoryReport | undefined {
     dataDir: printable(fields["dataDir"]),
     isStored: fields["isStored"] === true,
     isBusy: fields["isBusy"] === true,
-    isStranger: fields["isStranger"] === true,
+    callerServedElsewhere: fields["isStranger"] === true,
     hasLeader: fields["hasLeader"] === true,
     peerUrls: textsOf(fields["peerUrls"]),
   };
 }
 
-/** The text ends up on an operator's terminal. */
+/** Truncates a peer's text and replaces control characters, because the text is shown on an operator's terminal. */
 function printable(text: unknown): string {
   return typeof text === "string" ? text.slice(0, MAX_TEXT).replace(/\p{C}/gu, "?") : "?";
 }

@@ -4,8 +4,9 @@
  * has shown that it has no entry from a leader and no vote from this one. Silence never counts: with an unreachable
  * peer it waits, so it cannot start a second cluster or vote twice.
  *
- * What a peer has shown once stays valid, because this process has not voted since. A request shows the same about its
- * sender. So when the first member bootstraps, all others already know that it had no data.
+ * A peer needs to confirm this only once, because this process does not vote while it decides. A peer also confirms it
+ * by sending its own request, which only a member without data does. So when the first member bootstraps, all others
+ * already know that it had no data.
  */
 import { idToHex, runTask, type Task, wait } from "@quorate/base";
 import { ClusterService, decodeUtf8 } from "@quorate/proto";
@@ -17,12 +18,12 @@ import type { PeerResponse } from "../ports.ts";
 import { isDenied, type JoinRuntime } from "./ports.ts";
 import { retryPause } from "./retry.ts";
 
-/** Peer endpoint of a member that is still deciding. The cluster's id and the sender's follow. */
+/** The peer endpoint of a member that is still deciding. The path ends with the cluster ID and the sender's ID. */
 const FOUNDING_PATH = "/quorate/founding/";
 
 export type FoundingVerdict = "bootstrap" | "join";
 
-/** `id` and `members` are those that the flags give a new cluster. */
+/** `id` and `members` are derived from the flags, as for a new cluster. */
 export type FoundingDeps = JoinRuntime & LostDiskDeps & { readonly clusterId: bigint };
 
 export class Founding {
@@ -68,7 +69,7 @@ export class Founding {
     };
     requestPeer(get, peer, { path: this.#pathFrom(id) }, (waiting) => {
       if (waiting?.status === 200) return finish(true);
-      // It may have bootstrapped before this process started.
+      // The peer may have bootstrapped before this process started, so check whether its log is still blank.
       const path = `${PROGRESS_REPORT_PATH}${idToHex(id)}`;
       requestPeer(get, peer, { path }, (response) => finish(showsBlankLog(response, members.length)));
     });
@@ -79,7 +80,10 @@ export class Founding {
   }
 }
 
-/** Whether a peer's progress report shows one entry for each initial member, and nothing from the caller. */
+/**
+ * Whether a peer's progress report shows only the bootstrap entries (one per initial member), and no vote or
+ * acknowledgement from this member.
+ */
 export function showsBlankLog(response: PeerResponse | undefined, members: number): boolean {
   const report = response?.status === 200 ? parseProgressReport(decodeUtf8(response.body) ?? "") : undefined;
   if (report === undefined || report.isRestored) return false;

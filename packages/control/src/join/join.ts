@@ -27,10 +27,13 @@ import { type CallError, callCluster, isDenied, type JoinRuntime } from "./ports
 import { type RetryPause, retryPause } from "./retry.ts";
 
 const NEEDS_ROOT = "--join needs root's rights: set --join-user and ETCD_JOIN_PASSWORD, or --join-cert and --join-key";
-/** Each refused login costs the cluster a password check. */
+/** The pause after rejected credentials. It is long, because each login costs the cluster a password check. */
 const DENIED_PAUSE_MS = 10_000;
-/** Even a refused addition enters the log. Meanwhile raft drops other changes, such as the removal that makes room. */
-const NO_ROOM_PAUSE_MS = 60_000;
+/**
+ * The pause after an addition was refused for too many learners. Even a refused addition enters the log, and while it
+ * is pending raft drops other membership changes, such as the removal that would free a slot.
+ */
+const LEARNER_LIMIT_PAUSE_MS = 60_000;
 const CATCH_UP_POLL_MS = 100;
 
 export type JoinOptions = Joiner & {
@@ -43,7 +46,7 @@ export type JoinDeps = JoinRuntime & {
   readonly askVersion: (member: ClusterMember, done: (response: VersionResponse | undefined) => void) => void;
 };
 
-/** The new identity. No other process has ever had it. */
+/** The identity that the cluster has given the new member. No other process has ever used this member ID. */
 export type Admission = {
   readonly id: bigint;
   readonly clusterId: bigint;
@@ -71,14 +74,17 @@ class Join {
   readonly #options: JoinOptions;
   readonly #deps: JoinDeps;
   readonly #pause: RetryPause;
-  /** Since when each member is being probed. A predecessor that responds ends the join, so it has been silent since. */
+  /**
+   * When each member was first probed. A response from a predecessor ends the join, so a predecessor has been silent
+   * since this time.
+   */
   readonly #probedSinceMs = new Map<bigint, number>();
   /** When each member last responded. A learner that was started without --join does not renew its lease. */
   readonly #respondedMs = new Map<bigint, number>();
   /** The IDs of the learners in the last list, joined into one string for comparison. */
   #learners = "";
-  /** The last refusal for too many learners. The cluster's --max-learners is not known otherwise. */
-  #noRoom: { readonly learners: string; readonly untilMs: number; readonly reason: string } | undefined;
+  /** The last refusal for too many learners. Only such a refusal reveals the cluster's --max-learners. */
+  #learnerLimit: { readonly learners: string; readonly untilMs: number; readonly reason: string } | undefined;
 
   constructor(options: JoinOptions, deps: JoinDeps) {
     this.#options = options;
@@ -96,7 +102,7 @@ class Join {
   *#attempt(): Attempt {
     const list = yield* callCluster(this.#deps, ClusterService.memberList, { linearizable: true });
     if (list.error !== undefined) {
-      // Nobody is probed meanwhile, so that time is no evidence of silence.
+      // No member is probed while the list is unavailable, so this time must not count as silence.
       this.#probedSinceMs.clear();
       return yield* this.#callFailed("nothing is changed until a member with a quorum responds", list.error);
     }
@@ -112,7 +118,7 @@ class Join {
     return yield* this.#take(step, versionToJoin(versions, "the running cluster"));
   }
 
-  /** Finds out for how long each member has been silent, and each learner has not renewed its lease. */
+  /** Measures how long each member has been silent, and how long ago each learner last renewed its lease. */
   *#viewOf(members: readonly ClusterMember[], responding: ReadonlySet<bigint>): Task<ClusterView> {
     const { now } = this.#deps;
     for (const { id } of members) if (!this.#probedSinceMs.has(id)) this.#probedSinceMs.set(id, now());
@@ -135,7 +141,7 @@ class Join {
     if (clusterVersion === undefined) return yield* this.#pause("the cluster has not decided on its version");
     let version: string;
     try {
-      // This comes before any change, so that a member that cannot run removes nobody.
+      // Check the version before any membership change, so that an incompatible member removes nobody.
       version = claimVersion(this.#options.advertiseVersion, clusterVersion);
     } catch (error) {
       return { error };
@@ -155,11 +161,12 @@ class Join {
 
   *#add(version: string): Attempt {
     const { logger, now } = this.#deps;
-    if (this.#noRoom?.learners === this.#learners && now() < this.#noRoom.untilMs)
-      return yield* this.#pause(this.#noRoom.reason);
+    if (this.#learnerLimit?.learners === this.#learners && now() < this.#learnerLimit.untilMs)
+      return yield* this.#pause(this.#learnerLimit.reason);
     const { isReplica, peerUrls } = this.#options;
     const own = { peerURLs: [...peerUrls] };
-    // A member that does not know replicas refuses the empty list, instead of adding a plain learner.
+    // A replica leaves `peerURLs` empty, so that a server without support for replicas refuses the request instead of
+    // adding a plain learner.
     const request = { ...(isReplica ? { peerURLs: [], replica: own } : own), isLearner: true };
     const result = yield* callCluster(this.#deps, ClusterService.memberAdd, request);
     if (result.error !== undefined) return yield* this.#notAdded(result.error);
@@ -184,13 +191,16 @@ class Join {
         return refusal(`a member at the endpoints of --join ${NO_REPLICA_SUPPORT}: upgrade all members first`);
     }
     if (this.#learners !== "" && error.message.includes("too many learner")) {
-      const untilMs = this.#deps.now() + NO_ROOM_PAUSE_MS;
-      this.#noRoom = { learners: this.#learners, untilMs, reason: `${state}: ${error.message}` };
+      const untilMs = this.#deps.now() + LEARNER_LIMIT_PAUSE_MS;
+      this.#learnerLimit = { learners: this.#learners, untilMs, reason: `${state}: ${error.message}` };
     }
     return yield* this.#callFailed(state, error);
   }
 
-  /** A change that failed may still have been applied. The next list shows it. */
+  /**
+   * Ends the join on a permanent error, and otherwise pauses. The next member list shows whether a failed change was
+   * applied anyway.
+   */
   *#callFailed(state: string, error: CallError): Attempt {
     if (isDenied(error)) return refusal(`${error.message}; ${NEEDS_ROOT}`);
     if (error.reason === "InvalidArgument" || error.reason === "Unimplemented") return refusal(error.message);
@@ -202,7 +212,7 @@ function refusal(reason: string): JoinEnd {
   return { error: new StartError("JoinFailed", `cannot join the cluster: ${reason}`) };
 }
 
-/** A running member, as far as it has applied the log. */
+/** The parts of a running member that `finishJoin` reads. They reflect the entries that it has applied. */
 export type JoinedMember = {
   readonly memberId: bigint;
   readonly raft: { readonly isPublished: boolean };
@@ -223,7 +233,8 @@ function* promote(member: JoinedMember, lease: HeldLease, deps: JoinRuntime): Ta
   const { memberId: id } = member;
   const pause = retryPause(deps, "waiting to be promoted");
   for (;;) {
-    // The member publishes itself through the log, so by then it has applied all entries from before its start.
+    // The member publishes its attributes through the log. Once that entry is applied, so are all entries from before
+    // its start.
     const own = member.raft.isPublished ? member.machine.parts.cluster.members.get(id) : undefined;
     if (own !== undefined && !own.isLearner) break;
     const error = own && (yield* callCluster(deps, ClusterService.memberPromote, { ID: id })).error;

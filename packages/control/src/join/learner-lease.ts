@@ -11,10 +11,10 @@ import { assert, type Cancel } from "@quorate/base";
 import { LeaseService } from "@quorate/proto";
 import { type CallError, isDenied, type JoinRuntime } from "./ports.ts";
 
-/** A year. It also tells the lease from a client's with the same id. */
+/** The TTL is one year. It also distinguishes this lease from a client's lease with the same ID. */
 export const LEARNER_LEASE_SECONDS: number = 365 * 24 * 3_600;
 const RENEW_MS = 1_000;
-/** After a refusal, as under an alarm or without valid credentials. */
+/** The pause after the cluster refuses a call, for example during an alarm or for invalid credentials. */
 const REFUSED_PAUSE_MS = 10_000;
 
 type Calls = Pick<JoinRuntime, "call">;
@@ -28,7 +28,7 @@ export function revokeLearnerLease(memberId: bigint, { call }: Calls, done: () =
   call(LeaseService.leaseRevoke, { ID: leaseIdOf(memberId) }, () => done());
 }
 
-/** Calls back with the time since the last renewal, or with undefined unless a --join is known to have added it. */
+/** Calls back with the time since the learner's lease was renewed, or with undefined if no such lease is found. */
 export function askIdleMs(memberId: bigint, { call }: Calls, done: (idleMs: number | undefined) => void): void {
   call(LeaseService.leaseTimeToLive, { ID: leaseIdOf(memberId), keys: false }, (result) => {
     if (result.error !== undefined) return done(undefined);
@@ -81,7 +81,7 @@ export function holdLearnerLease(memberId: bigint, deps: JoinRuntime): HeldLease
   };
 }
 
-/** Lease ids are positive and signed. */
+/** Drops the top bit of the member ID, because a lease ID is a positive int64. */
 function leaseIdOf(memberId: bigint): bigint {
   return BigInt.asUintN(63, memberId);
 }

@@ -12,7 +12,7 @@ import type { JoinRuntime } from "./ports.ts";
 /** Matches POD.SERVICE.NAMESPACE.svc, with or without a scheme and the cluster's domain. */
 const POD_NAME = /^(?:\w+:\/\/)?[^./]+\.([^.]+\.[^.]+)\.svc(?:[.:]|$)/;
 
-/** Returns undefined unless the members at `peerUrls` cannot be those that the endpoints name. */
+/** Returns a message if `peerUrls` are pods of another Service than the endpoints name, and otherwise undefined. */
 export function describeNeighbour(endpoints: readonly string[], peerUrls: readonly string[]): string | undefined {
   const wanted = endpoints.flatMap((endpoint) => serviceOf(endpoint) ?? []);
   const found = peerUrls.map(serviceOf);
@@ -22,7 +22,8 @@ export function describeNeighbour(endpoints: readonly string[], peerUrls: readon
 }
 
 /**
- * Makes a neighbour's member list look like an outage. Every change of a join follows such a list.
+ * Wraps `call` so that a member list from a neighbouring cluster becomes an Unavailable error. That is enough to
+ * protect the neighbour, because a join lists the members before every change.
  * @param redial Closes the connection, so that the names are resolved again.
  */
 export function withoutNeighbours(

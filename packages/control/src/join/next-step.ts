@@ -25,7 +25,7 @@ export type Joiner = {
 };
 
 export type ClusterView = {
-  /** From a linearizable read. */
+  /** The member list, from a linearizable read. */
   readonly members: readonly ClusterMember[];
   /** The members that have just responded. */
   readonly responding: ReadonlySet<bigint>;
@@ -52,7 +52,8 @@ export function nextStep(joiner: Joiner, view: ClusterView): JoinStep {
     const objection = objectionToRemoving(member, joiner, responding);
     if (objection !== undefined) return { kind: "refuse", reason: `${describe(member)} ${objection}` };
   }
-  // With fewer, the quorum may depend on the member to be removed, or this one could not reach its peers.
+  // A majority of the voters must respond. Otherwise the quorum may depend on the member to be removed, or the new
+  // member may be unable to reach its peers.
   const voters = members.filter(({ isLearner }) => !isLearner);
   const silent = voters.filter(({ id }) => !responding.has(id));
   if (silent.length >= voters.length / 2) {

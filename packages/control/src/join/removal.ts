@@ -7,7 +7,7 @@ import type { JoinRuntime } from "./ports.ts";
 
 export type RemovedMember = { readonly clusterId: bigint; readonly memberId: bigint };
 
-/** Calls back with undefined if a quorum of the member's own cluster works without it, and otherwise with the doubt. */
+/** Calls back with undefined if a linearizable read confirms the removal, and otherwise with the reason for doubt. */
 export function confirmRemoval(own: RemovedMember, call: JoinRuntime["call"], done: (doubt?: string) => void): void {
   call(ClusterService.memberList, { linearizable: true }, (result) => {
     if (result.error !== undefined) return done(result.error.message);

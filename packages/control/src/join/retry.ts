@@ -8,7 +8,9 @@ const REPEAT_MS = 10_000;
 
 export type RetryPause = (reason: string, pauseMs?: number) => Task<undefined>;
 
-/** @param line What is being waited for. */
+/**
+ * @param line The log message, which says what the member is waiting for.
+ */
 export function retryPause({ now, timers, logger }: Omit<JoinRuntime, "call">, line: string): RetryPause {
   let last = { reason: "", atMs: 0 };
   return (reason, pauseMs = PAUSE_MS) => {

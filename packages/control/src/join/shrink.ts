@@ -77,7 +77,10 @@ export function nextShrinkStep<M extends Listed>(set: MemberSet, view: ShrinkVie
   return { kind: "remove", member, through: first };
 }
 
-/** A member that has never started has no name, so the first label of its host stands for it. */
+/**
+ * Returns the member's number in the set. A member that has never started has no name, so the first label of its host
+ * name is used.
+ */
 function ordinalOf(set: MemberSet, { name, peerUrls }: Listed): number | undefined {
   const label = name || (/\/\/([^.:]+)/.exec(peerUrls[0] ?? "")?.[1] ?? "");
   const [, prefix, digits] = /^(.+)-(0|[1-9]\d*)$/.exec(label) ?? [];

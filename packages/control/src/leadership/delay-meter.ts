@@ -10,7 +10,7 @@ import { type Delays, type LeaderPolicyOptions, SIGNALS, type Signal } from "./o
 
 const KEPT_VALUES = 10;
 const SUSTAINED_VALUES = 7;
-/** An idle disk yields no values, so its last ones expire. */
+/** Values expire after this many slots. An idle disk yields no new values that would replace them. */
 const EXPIRY_SLOTS = 60;
 
 export const NO_DELAYS: Delays = { loop: 0, wal: 0, commit: 0, apply: 0 };
@@ -60,9 +60,12 @@ class Series {
 }
 
 export class DelayMeter {
-  /** The delays that seven of the ten values reach. They are the evidence that this member is slow. */
+  /** For each signal, the delay reached in seven of the last ten values. It decides whether this member is slow. */
   sustained: Delays = NO_DELAYS;
-  /** The delays that a quarter of the values reach, which peers compare themselves with. None is below `sustained`. */
+  /**
+   * For each signal, the delay reached in the worst quarter of the values, which is never below `sustained`. Peers
+   * compare their own delays with it.
+   */
   recent: Delays = NO_DELAYS;
   readonly #options: Pick<LeaderPolicyOptions, "tickMs" | "slotMs" | "floorsMs">;
   readonly #series: Readonly<Record<Signal, Series>> = {
@@ -74,7 +77,8 @@ export class DelayMeter {
   /** The time of the last tick. It is undefined before the first. */
   #tickedMs: number | undefined;
   /**
-   * The commit index at an earlier tick, and that tick's time. Its age until it is applied is the delay of applying.
+   * The commit index at an earlier tick, and the time of that tick. The apply delay is the time that passes until this
+   * index is applied.
    */
   #applyGoal = { index: 0, sinceMs: 0 };
 
@@ -104,9 +108,9 @@ export class DelayMeter {
     const { loop, wal, commit, apply } = this.#series;
     const beforeMs = this.#tickedMs ?? nowMs;
     this.#tickedMs = nowMs;
-    // Weighted by time, as a request that arrives at a random moment meets it.
+    // Weight the delay by the elapsed time, because a request is more likely to arrive during a long stall.
     loop.add(Math.max(0, nowMs - beforeMs - tickMs), nowMs - beforeMs);
-    // An operation that has just begun says nothing yet.
+    // Unfinished operations count only once they have taken as long as the signal's floor.
     if (work.logWaitMs >= floorsMs.wal) wal.raise(work.logWaitMs);
     const commitMs = nowMs - (work.commitStartedMs ?? nowMs);
     if (commitMs >= floorsMs.commit) commit.raise(commitMs);
@@ -116,7 +120,7 @@ export class DelayMeter {
     return Math.floor(nowMs / slotMs) > Math.floor(beforeMs / slotMs);
   }
 
-  /** Updates the figures. */
+  /** Ends the current slot, and recomputes `sustained` and `recent`. */
   closeSlot(nowMs: number): void {
     const slot = Math.floor(nowMs / this.#options.slotMs);
     const sustained = { ...NO_DELAYS };

@@ -1,6 +1,6 @@
 /** The thresholds and times of the leader policy. docs/adr/0010 gives the reasons. */
 
-/** What a member times, in the order in which they are blamed: each can make the later ones look slow. */
+/** The delays that a member measures. The first slow signal is blamed, because it can make later ones look slow. */
 export const SIGNALS = ["loop", "wal", "commit", "apply"] as const;
 export type Signal = (typeof SIGNALS)[number];
 
@@ -16,7 +16,7 @@ export type LeaderTuning = {
   readonly stableMs: number;
   /** The pause after a first automatic transfer. */
   readonly firstBackoffMs: number;
-  /** The pause after a second one. Further ones double it. */
+  /** The pause after a second automatic transfer. Further transfers double it. */
   readonly longBackoffMs: number;
   /** How long an operator's transfer outweighs priorities. */
   readonly manualHoldMs: number;
@@ -34,8 +34,8 @@ export const DEFAULT_LEADER_TUNING: LeaderTuning = {
 export type LeaderPolicyOptions = LeaderTuning & {
   /** The interval at which `tick` is called. */
   readonly tickMs: number;
-  /** As `--leader-priority`. */
+  /** The value of `--leader-priority`. */
   readonly priority: number;
-  /** False: the member measures and reports, but never gives up its leadership. */
+  /** If false, the member measures and reports its delays, but never gives up its leadership. */
   readonly transfers: boolean;
 };

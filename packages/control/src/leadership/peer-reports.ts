@@ -5,7 +5,7 @@ import { type LeadershipReport, parseReport } from "./report.ts";
 
 /** A report counts as evidence for this many slots. */
 const FRESH_SLOTS = 3;
-/** A peer that has not responded after this many slots delays no decision. */
+/** Decisions wait at most this many slots for a peer's response. */
 const PATIENCE_SLOTS = 2;
 
 type PeerState = {
@@ -35,7 +35,7 @@ export class PeerReports {
     this.#deps = deps;
   }
 
-  /** Follows the membership. */
+  /** Adds and removes peers to match raft's current voters. */
   updateVoters(): void {
     const { memberId, raft } = this.#deps.member;
     const { voters } = raft.confState;
@@ -47,7 +47,10 @@ export class PeerReports {
     this.#requestWhere(() => true);
   }
 
-  /** Asks those that have not responded in this term and on this connection: a priority changes only with a restart. */
+  /**
+   * Requests reports from peers that have not responded in this term and on their current connection. Once is enough to
+   * learn a peer's priority, which changes only with a restart.
+   */
   requestUnknown(): void {
     const { term } = this.#deps.member.raft;
     this.#requestWhere(({ last }, activeSince) => last?.term !== term || last.activeSince !== activeSince);
@@ -58,7 +61,7 @@ export class PeerReports {
     return this.#peers.get(id)?.last?.report;
   }
 
-  /** The reports that count as evidence; undefined while a missing one is likely to arrive. */
+  /** Returns the reports that are recent enough for a decision, or undefined while a response is still expected. */
   fresh(): Map<bigint, LeadershipReport> | undefined {
     const { member, slotMs } = this.#deps;
     const nowMs = member.now();
@@ -80,7 +83,7 @@ export class PeerReports {
       peer.requestedMs = member.now();
       due.push([id, peer, activeSince]);
     }
-    // All are marked first, so that even an immediate response finds the others outstanding.
+    // Send only after all requests are marked as open, so that even a synchronous response waits for the others.
     for (const request of due) this.#request(...request);
   }
 

@@ -4,8 +4,8 @@
  * the leadership around when all members are overloaded, so a member is slow only in comparison with its peers.
  *
  * Every member measures itself in slots of time, and asks its peers only while its own delays are above a floor. Only
- * the leader decides. It also asks each voter once in a term, which tells it the priorities and the transfers before
- * its time. It uses raft's normal transfer and takes no part in elections, so an absent member never blocks one.
+ * the leader decides. It also asks each voter once in a term, which tells it the priorities and the transfers of
+ * earlier leaders. It uses raft's normal transfer and takes no part in elections, so an absent member never blocks one.
  *
  *     phase         next          when
  *     following     settling      The member leads at the end of a slot.
@@ -37,16 +37,17 @@ type Attempt = {
   readonly reason: Exclude<TransferReason, "stall">;
   readonly target: bigint;
   readonly term: number;
-  /** 1 for the first of its term. */
+  /** Counts the attempts within a term, starting at 1. */
   readonly number: number;
   /**
-   * Until then a new term counts as its result, and no other transfer starts. It is infinite while the transfer runs.
+   * Until this time no other transfer starts, and a new term counts as the success of this attempt. It is infinite
+   * while the transfer runs.
    */
   untilMs: number;
 };
 
 export class LeaderPolicy {
-  /** Takes the durations of the disk's operations. */
+  /** Measures this member's delays. The caller reports the durations of disk operations to it. */
   readonly meter: DelayMeter;
   /** How often this member has given up its leadership. */
   readonly counts: Record<TransferReason, number> = { slow: 0, priority: 0, stall: 0 };
@@ -60,7 +61,7 @@ export class LeaderPolicy {
   #tenure: { readonly term: number; readonly sinceMs: number; readonly wasSlow: boolean } | undefined;
   /** The last transfer that this member has started. It is cleared when that term is over. */
   #attempt: Attempt | undefined;
-  /** The commit index at the end of the last slot, and of the one before, which a target must have reached. */
+  /** The commit index at the end of each of the last two slots. A transfer's target must have reached `slotBefore`. */
   #committed = { lastSlot: 0, slotBefore: 0 };
   /** When this member last stepped down because it could not commit. */
   #steppedDownMs = Number.NEGATIVE_INFINITY;
@@ -92,7 +93,10 @@ export class LeaderPolicy {
     return finding && { cause: finding.cause, ownMs: finding.ownMs, peersMs: finding.peersMs };
   }
 
-  /** Whether this member has stepped down lately. The cluster works again then, but the fault may still be there. */
+  /**
+   * Whether this member recently stepped down because it could not commit. The fault may persist even though the
+   * cluster works again.
+   */
   get hasSteppedDown(): boolean {
     return this.#deps.member.now() - this.#steppedDownMs < this.#options.longBackoffMs;
   }
@@ -112,7 +116,10 @@ export class LeaderPolicy {
     };
   }
 
-  /** A peer's priority for the hand-over at a stop: 0 if it is unknown, or if health speaks against it. */
+  /**
+   * Returns a peer's priority as a successor when this member stops. It is 0 if the priority is unknown, if the peer is
+   * clearly slower than this member, or if a slow leader was replaced recently.
+   */
   preferenceFor(id: bigint): number {
     const report = this.#peers.lastOf(id);
     if (report === undefined || this.#history.isAfterSlowness(this.#deps.member.now())) return 0;
@@ -132,7 +139,7 @@ export class LeaderPolicy {
     if (this.#isStopped) return;
     this.#settleAttempt();
     const isSlotOver = this.meter.tick(nowMs, member.raft);
-    // Members defragment in turn, so the leadership would be passed around.
+    // Ignore disk delays during a defragmentation. Members defragment in turn, so each would lose the leadership.
     if (isDefragmenting()) this.meter.excuseDisk();
     if (isSlotOver) this.#endSlot(nowMs);
   }
@@ -213,7 +220,7 @@ export class LeaderPolicy {
       voters: member.raft.confState.voters,
       reaches: this.#stableVoters(),
       settledIndex: this.#committed.slotBefore,
-      // A short stall of a healthy leader must not make a slow member look as good.
+      // A healthy leader uses its sustained delays, so that a short stall does not make a slow peer look acceptable.
       delaysMs: this.#finding === undefined ? this.meter.sustained : this.meter.recent,
       floorsMs: this.#options.floorsMs,
     };

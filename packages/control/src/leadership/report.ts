@@ -7,18 +7,21 @@ import { type RecentTransfers, TRANSFER_KINDS } from "./transfer-history.ts";
 /** Sent as JSON. */
 export type LeadershipReport = {
   readonly priority: number;
-  /** It has disk space, has not found itself slow, and is not stopping, defragmenting or being repaired. */
+  /** The member has disk space, has not found itself slow, and is not stopping, defragmenting or being repaired. */
   readonly canLead: boolean;
   readonly appliedIndex: number;
-  /** The voters with which it has had a connection for a while, as hexadecimal ids. */
+  /** The hexadecimal IDs of the voters to which the member has been connected for at least `stableMs`. */
   readonly reaches: readonly string[];
   readonly delaysMs: Delays;
   readonly transfers: RecentTransfers;
-  /** For a while it has been ready to store entries, and no part of any has arrived. Releases before 0.4.0 lack it. */
+  /**
+   * The member has been ready to store entries for a while, but has received none, not even in part. Releases before
+   * 0.4.0 omit this field.
+   */
   readonly isStarved?: boolean;
 };
 
-/** Returns "unsupported" for etcd and older releases, and undefined if the response says nothing. */
+/** Returns "unsupported" for etcd and older releases, and undefined if the request failed or the body is not JSON. */
 export function parseReport(response: PeerResponse | undefined): LeadershipReport | "unsupported" | undefined {
   if (response?.status === 404) return "unsupported";
   if (response?.status !== 200) return undefined;

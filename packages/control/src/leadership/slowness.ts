@@ -7,7 +7,7 @@ import { type Delays, SIGNALS, type Signal } from "./options.ts";
 
 /** A member is much slower than another if its delay is this many times as long. */
 const SLOW_RATIO = 4;
-/** A delay above the floor is tolerated in a new leader up to this multiple of the old leader's. */
+/** A new leader's delay may exceed the floor only if it is below this multiple of the old leader's delay. */
 const TOLERATED_RATIO = 2;
 
 export const SLOW_CAUSES = ["disk", "event_loop", "apply"] as const;
@@ -36,17 +36,20 @@ export function findSlowness(own: Delays, peers: readonly Delays[], floorsMs: De
   return undefined;
 }
 
-/** Whether a peer is free of the slowness that was found. */
+/** Whether a peer is much faster than this member in the signal in which this member is slow. */
 export function isMuchFaster(peer: Delays, { signal, ownMs }: Finding): boolean {
   return ownMs >= SLOW_RATIO * comparableMs(peer, signal);
 }
 
-/** Whether a peer would be clearly worse than the leader in no signal. */
+/** Whether each of the peer's delays is below the floor, or below `TOLERATED_RATIO` times the leader's delay. */
 export function isNoWorse(peer: Delays, leader: Delays, floorsMs: Delays): boolean {
   return SIGNALS.every((signal) => peer[signal] < Math.max(floorsMs[signal], TOLERATED_RATIO * leader[signal]));
 }
 
-/** A stalled event loop delays everything, and a slow WAL delays what follows it, though not on all members alike. */
+/**
+ * Returns the peer's delay for a comparison in `signal`. A stalled event loop or a slow WAL also inflates later
+ * signals, but not equally on all members, so the largest of these delays is used.
+ */
 function comparableMs(peer: Delays, signal: Signal): number {
   return signal === "loop" ? peer.loop : Math.max(peer.loop, peer.wal, peer[signal]);
 }

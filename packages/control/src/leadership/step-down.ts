@@ -1,7 +1,8 @@
 /**
- * Decides whether a leader that cannot commit should step down. If its large packets are lost, its heartbeats still
- * keep it in office. But a thin link and slow disks look the same from the leader, and an election would not help.
- * Only a follower knows the difference, so it counts as cut off from the entries only if its own report says so.
+ * Decides whether a leader that cannot commit should step down. If the network drops only large packets, heartbeats
+ * still arrive and prevent an election. To the leader, a slow link or slow disks look the same, but there an election
+ * would not help. Only a follower can tell these cases apart, so it counts as cut off only if it reports that no
+ * entries arrive.
  */
 import { idToHex } from "@quorate/base";
 import type { LeadershipReport } from "./report.ts";
@@ -9,17 +10,20 @@ import type { LeadershipReport } from "./report.ts";
 /** A voter that answers the leader's heartbeats. */
 export type RespondingVoter = {
   readonly id: bigint;
-  /** It lacks entries, and has accepted none for several election timeouts. */
+  /** The voter lacks entries, and has accepted none for several election timeouts. */
   readonly isStuck: boolean;
   readonly report: LeadershipReport | undefined;
 };
 
-/** @param voters the number of all voters, with the leader. */
+/**
+ * @param voters The number of voters, including the leader.
+ */
 export function shouldStepDown(voters: number, responding: readonly RespondingVoter[]): boolean {
   const isQuorum = (count: number): boolean => 2 * count > voters;
   const mayAccept = responding.filter(({ isStuck, report }) => !isStuck || report?.isStarved !== true);
   if (isQuorum(1 + mayAccept.length)) return false;
-  // The old leader has the longest log and votes for nobody. If it were elected again, reads would fail too.
+  // Step down only if a follower can reach a quorum without this leader, which has the longest log and so votes for
+  // nobody. If this leader were elected again, it could not commit in its new term, and reads would fail too.
   return responding.some(({ report }) =>
     isQuorum(1 + responding.filter(({ id }) => report?.reaches.includes(idToHex(id))).length),
   );

@@ -19,7 +19,7 @@ export type LeaderView = {
   readonly voters: readonly bigint[];
   /** The other voters with which the leader has had a connection for a while. */
   readonly reaches: readonly bigint[];
-  /** What was committed a moment ago. A member that has it all is caught up. */
+  /** A recent commit index. A member that has stored and applied it counts as caught up. */
   readonly settledIndex: number;
   readonly delaysMs: Delays;
   readonly floorsMs: Delays;
@@ -33,7 +33,10 @@ export function targetsForSlowness(leader: LeaderView, finding: Finding, candida
   return ranked(leader, candidates.filter(isBetter));
 }
 
-/** The targets with a higher priority, best first. Each must have a quorum, and leave no member without a leader. */
+/**
+ * Returns the targets with a higher priority, best first. Each must reach a quorum, and every voter that the current
+ * leader reaches.
+ */
 export function targetsForPriority(leader: LeaderView, candidates: readonly Candidate[]): bigint[] {
   const isPreferred = (candidate: Candidate): boolean =>
     candidate.report.priority > leader.priority &&
@@ -58,7 +61,7 @@ function isReady(leader: LeaderView, { id, match, report }: Candidate): boolean 
   );
 }
 
-/** A member reaches itself. */
+/** Counts the `members` to which the candidate is connected, including the candidate itself. */
 function countReached({ id, report }: Candidate, members: readonly bigint[]): number {
   return members.filter((member) => member === id || report.reaches.includes(idToHex(member))).length;
 }

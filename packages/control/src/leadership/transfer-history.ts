@@ -11,7 +11,10 @@ import type { LeaderTuning } from "./options.ts";
 export const TRANSFER_REASONS = ["slow", "priority", "stall"] as const;
 export type TransferReason = (typeof TRANSFER_REASONS)[number];
 
-/** A leader that steps down in a stall counts as slow, so both share one back-off, also with earlier releases. */
+/**
+ * The kinds of transfer that have a back-off. Stepping down in a stall is recorded as "slow", so that it shares that
+ * back-off and earlier releases understand it.
+ */
 export const TRANSFER_KINDS = ["slow", "priority", "manual"] as const;
 export type TransferKind = (typeof TRANSFER_KINDS)[number];
 
@@ -47,7 +50,11 @@ export class TransferHistory {
     return recent;
   }
 
-  /** @param requestedMs when the report was requested. With the time of its arrival, each copy would look newer. */
+  /**
+   * Merges the transfers that a peer reports.
+   * @param requestedMs When the report was requested. Counting ages from its arrival would make a transfer look more
+   *   recent each time that it is passed on.
+   */
   merge(recent: RecentTransfers, requestedMs: number): void {
     for (const kind of TRANSFER_KINDS) {
       const theirs = recent[kind];
@@ -60,12 +67,16 @@ export class TransferHistory {
     }
   }
 
-  /** @param wasSlowBefore the leader was slow before it began to lead, so an operator who chose it may have known. */
+  /**
+   * Whether the back-off allows a slow leader to transfer its leadership now.
+   * @param wasSlowBefore The member was already slow when it became leader, so an operator may have chosen it
+   *   knowingly.
+   */
   allowsSlow(nowMs: number, wasSlowBefore: boolean): boolean {
     const { firstBackoffMs, longBackoffMs } = this.#tuning;
     if (wasSlowBefore && nowMs - this.#streaks.manual.lastMs < 2 * firstBackoffMs) return false;
     const { count, lastMs } = this.#streak("slow", nowMs);
-    // A transfer for priority never delays the first transfer for health, but it counts towards the second.
+    // A recent transfer for priority never delays the first transfer for slowness, but lengthens later back-offs.
     const extra = count > 0 && nowMs - this.#streaks.priority.lastMs < longBackoffMs ? 1 : 0;
     return nowMs - lastMs >= this.#backoffMs(count + extra);
   }
@@ -76,13 +87,16 @@ export class TransferHistory {
     return nowMs - lastMs >= this.#backoffMs(count) && !this.isAfterSlowness(nowMs);
   }
 
-  /** A member that was slow as the leader may look healthy as a follower, so priorities rest for a long pause. */
+  /**
+   * Whether a slow leader was replaced recently. Priorities are then ignored, because that member may look healthy as a
+   * follower and would get the leadership back.
+   */
   isAfterSlowness(nowMs: number): boolean {
     const { count, lastMs } = this.#streak("slow", nowMs);
     return nowMs - lastMs < this.#backoffMs(count + 1);
   }
 
-  /** A streak ends when the pause that one more transfer would cause has passed twice. */
+  /** Returns the current run of transfers of this kind. It expires after twice the next longer back-off. */
   #streak(kind: TransferKind, nowMs: number): Streak {
     const streak = this.#streaks[kind];
     return nowMs - streak.lastMs < 2 * this.#backoffMs(streak.count + 1) ? streak : NO_STREAK;

@@ -12,15 +12,15 @@
 import { assert, type StartError } from "@quorate/base";
 import type { Message } from "@quorate/proto";
 
-/** For all senders together. Further messages are dropped, as a network might drop them. */
+/** The limit on queued messages from all senders together. Further messages are dropped, which raft tolerates. */
 const MAX_WAITING = 1_000;
 
 export type BlankLogGateDeps = {
   /** Asks one peer. Calls back with undefined if it has no objection or does not respond. */
   readonly check: (id: bigint, done: (refusal: StartError | undefined) => void) => void;
-  /** True once what peers know about this member may come from the current run. */
+  /** Whether this process may have published its client URLs. If so, a peer that lists them proves no earlier run. */
   readonly mayHavePublished: () => boolean;
-  /** The member must stop. That peer's messages are dropped. */
+  /** Called when a peer knows this member from an earlier run. The member must stop. */
   readonly onRefused: (refusal: StartError) => void;
 };
 
@@ -38,7 +38,10 @@ export class BlankLogGate {
     this.#deps = deps;
   }
 
-  /** Delivers a message now, or in order after its sender's response. Returns false only if `deliver` just did. */
+  /**
+   * Delivers a message, or queues it until its sender has been checked. Returns false only if `deliver` was called at
+   * once and returned false.
+   */
   receive(message: Message, deliver: Deliver): boolean {
     const state = this.#senders.get(message.from);
     if (state === "accepted") return deliver(message);

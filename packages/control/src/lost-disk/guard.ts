@@ -27,7 +27,7 @@ import {
 export type LostDiskDeps = {
   /** Identifies the member that is starting. */
   readonly id: bigint;
-  /** The members that it knows. May include itself. */
+  /** The members that the starting member knows, possibly including itself. */
   readonly members: readonly PeerAddress[];
   readonly get: PeerGet;
 };
@@ -59,7 +59,10 @@ export function checkFirstStart(deps: LostDiskDeps, isFounder: boolean, done: Ve
   });
 }
 
-/** Checks a member that has a log, which may be an old copy. @param dataDir For the message. */
+/**
+ * Checks a member that has a log, which may be an old copy.
+ * @param dataDir Appears in the error message.
+ */
 export function checkRestart(deps: LostDiskDeps, start: RestartedLog, dataDir: string, done: Verdict): void {
   askPeers(deps, isBlankLog(start.log), (lists, reports) => {
     if (isPublished(deps.id, lists)) return done(alreadyBootstrapped(deps.id));
@@ -69,10 +72,9 @@ export function checkRestart(deps: LostDiskDeps, start: RestartedLog, dataDir: s
 }
 
 /**
- * Returns the gate through which the member must receive its messages, or undefined if its log needs none.
- *
- * @param clusterVersion As the running member has applied it.
- * @param onRefused The member must stop.
+ * Returns the gate through which the member must receive its messages, or undefined if its log is not blank.
+ * @param clusterVersion Returns the cluster version that the running member has applied.
+ * @param onRefused Called if the member must stop.
  */
 export function blankLogGateOf(
   deps: LostDiskDeps,
@@ -85,7 +87,7 @@ export function blankLogGateOf(
     const one = { ...deps, members: deps.members.filter(({ id }) => id === sender) };
     askLists(one, (lists) => {
       if (isPublished(deps.id, lists)) return done(alreadyBootstrapped(deps.id));
-      // A running founder has its own first entries. A member that joins has none until it receives some.
+      // A member that bootstraps the cluster writes its first entries itself. A joining member starts with no entries.
       const isFounder = log.firstIndex() === 1 && log.lastIndex() > 0;
       if (isFounder)
         askReports(one, (reports) => done(reports.get(sender)?.isRestored ? othersWereRestored() : undefined));
@@ -122,13 +124,13 @@ function findRegression(id: bigint, { log, confState, backend }: RestartedLog, r
 }
 
 /**
- * The first entries of a restored log and of a new one are equal, so raft would never notice the missing data. A
- * restore can change all IDs, so founders are recognized by their peer URLs too. A restored cluster that has none of
- * them is unrelated, and has only been given a founder's address.
+ * Refuses to bootstrap if other initial members were restored from a snapshot. A restored log and a new log begin
+ * alike, so raft would never notice the missing data. A restore can change all IDs, so members are also matched by peer
+ * URL. A restored cluster that lists no initial member is unrelated, and merely reuses an address.
  */
 function checkNotRestored({ id, members }: LostDiskDeps, lists: Lists, reports: Reports): StartError | undefined {
   const responders = [...reports].flatMap(([responder, { isRestored }]) => (isRestored ? responder : []));
-  // A founder whose list has not arrived probably has the same members as this one.
+  // If a restored initial member did not send its member list, assume that the list includes this member.
   if (members.some((one) => responders.includes(one.id) && !lists.has(one.id))) return othersWereRestored();
   const listed = responders.flatMap((responder) => lists.get(responder) ?? []);
   const restored = members.filter((founder) => listed.some((one) => sharesIdOrUrl(one, founder)));
@@ -172,7 +174,7 @@ function olderThanLastState(dataDir: string, lost: string): StartError {
   );
 }
 
-/** Sends both kinds of request at once, so that the start is delayed by one round trip. */
+/** Requests member lists and progress reports concurrently, so that the start is delayed by only one round trip. */
 function askPeers(deps: LostDiskDeps, asksMembers: boolean, done: (lists: Lists, reports: Reports) => void): void {
   let lists: Lists | undefined = asksMembers ? undefined : new Map();
   let reports: Reports | undefined;
@@ -205,8 +207,8 @@ function askReports(deps: LostDiskDeps, done: (reports: Reports) => void): void 
 }
 
 /**
- * Asks all peers at once, and collects the valid responses by the ID of the responder. What a member knows about this
- * one is true at whichever URL it responds.
+ * Asks all peers concurrently, and collects the valid responses by the responder's ID. A response from an unexpected
+ * member is accepted too, because its knowledge of this member does not depend on its URL.
  */
 function askAll<T>(
   { id, members, get }: LostDiskDeps,

@@ -51,10 +51,12 @@ export class PeerAckTracker {
   /** What each sender has sent since this process started. Terms and `ledCommit` never decrease. */
   readonly #peers = new Map<bigint, PeerAcks>();
   readonly #log: LogBounds;
-  /** Compaction can also leave a log that starts in term 1, but only while the member runs. */
+  /** Whether the log looked restored at startup. Later, compaction can also leave a log that starts in term 1. */
   readonly #startedRestored: boolean;
 
-  /** @param log This member's own durable log. */
+  /**
+   * @param log This member's own durable log.
+   */
   constructor(log: LogBounds) {
     this.#log = log;
     this.#startedRestored = startsInTermOne(log);
@@ -66,7 +68,10 @@ export class PeerAckTracker {
     return { ...acks, lastIndex: this.#log.lastIndex(), isRestored };
   }
 
-  /** Records a received message. Except for a leader's commit index, all of this is durable before it is sent. */
+  /**
+   * Records a received message. Peers make votes and acknowledgements durable before sending them, but not a leader's
+   * commit index.
+   */
   note({ type, from, to, term, index, commit, reject }: Message): void {
     switch (type) {
       case MessageType.MsgVote:
@@ -115,8 +120,7 @@ export function startsInTermOne(log: LogBounds): boolean {
 /**
  * Describes what the member's disk has lost, or returns undefined if it has everything that the peers know of. An
  * intact disk always passes, because everything compared here was durable before it was sent.
- *
- * @param reports By the id of the peer that responded.
+ * @param reports The peers' reports, keyed by the responder's ID.
  */
 export function checkLogRegression(
   own: LogPosition,

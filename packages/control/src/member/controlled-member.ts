@@ -51,13 +51,13 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
   readonly housekeeping: TickTimers;
   /** Refuses writes before the disk is full. */
   readonly diskGuard: DiskGuard;
-  /** Keeps members with other data apart. A repair needs its label even if it is turned off. */
+  /** Refuses peers of another history. It exists even if that policy is off, because repairs need its label. */
   readonly historyKeeper: HistoryKeeper;
   /** The history keeper, unless it is turned off. */
   readonly history: HistoryKeeper | undefined;
   /** Guards the memory, defragments, and advises on retention. */
   readonly controller: Controller;
-  /** Notices when work does not get done. */
+  /** Detects stalls in storing, committing and applying entries. */
   readonly progress: ProgressMonitor;
   /** Moves the leadership to a better member. */
   readonly leadership: LeaderPolicy;
@@ -71,9 +71,9 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
   onTransferred: ((target: bigint) => void) | undefined = undefined;
   readonly #options: ControlOptions;
   readonly #ports: ControlPorts;
-  /** It exists from `startPolicies` on, unless it is turned off. */
+  /** Created by `startPolicies`, unless corruption checks are turned off. */
   #corruptionChecker: CorruptionChecker | undefined;
-  /** It is set by `startPolicies`, and ends the services' check for a lost leader. */
+  /** Cancels the services' periodic check for a lost leader. Set by `startPolicies`. */
   #stopPolling: Cancel | undefined;
 
   constructor(host: MemberHost<B, I>, options: ControlOptions, ports: ControlPorts) {
@@ -107,7 +107,11 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
   abstract exportImage(done: (image: ImageExport) => void, failed: Failed): void;
   abstract hashBackend(...callbacks: Parameters<EtcdServer["hashBackend"]>): void;
 
-  /** @param events the process's own handlers. Its `afterStep` runs last, and the others replace those here. */
+  /**
+   * Starts the host and the policies.
+   * @param events The process's own handlers. `events.afterStep` runs after the policies' work for a step. The other
+   *   handlers override the defaults.
+   */
   protected startPolicies(events: Omit<HostEvents, "askVersions"> & Partial<HostEvents>): void {
     assert(this.#stopPolling === undefined, "a member starts once");
     const { get, logger } = this.#ports;
@@ -144,7 +148,10 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
     this.housekeeping.tick();
   }
 
-  /** Streams end only after the hand-over, so that their clients find a leader at the next member. */
+  /**
+   * Begins the shutdown. Client streams end only after the leadership transfer, so that clients find a leader when they
+   * reconnect to another member.
+   */
   leave(handsOver: boolean, done: () => void): void {
     this.#corruptionChecker?.stop();
     this.leadership.stop();
@@ -158,7 +165,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
       this.#ports.services().stop();
       done();
     };
-    // A member that fails during the transfer never reports its end.
+    // The timer is needed because the transfer never calls back if the member fails during it.
     const cancelTimer = this.timers.after(this.limits.requestTimeoutMs, finish);
     if (handsOver) this.#handOver(finish);
     else finish();
@@ -182,7 +189,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
     return this.diskGuard.hasSpace(this.memberId);
   }
 
-  /** On a leader, this is also true if too few other voters have space. */
+  /** Whether new data is refused for lack of disk space. A leader also refuses it if too few voters have space. */
   get isDiskLow(): boolean {
     return this.diskGuard.refusesGrowth;
   }
@@ -191,14 +198,14 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
     return this.controller.isMemoryLow;
   }
 
-  /** What the policies of the peers get from `requestStatus`. */
+  /** The status that this member returns to a peer's `requestStatus`. */
   get status(): MemberStatus {
-    // A member without the leader policy models a release that reports neither.
+    // The simulator turns the leader policy off to model older releases, which send neither of these fields.
     const own = this.#runs("leadership") && { leadership: this.leadership.report(), replicaFormat: REPLICA_FORMAT };
     return { ...this.controller.status, serving: this.serving.report, ...own };
   }
 
-  /** A peer without a connection counts as silent at once. */
+  /** Requests a peer's status. If the peer is not connected, calls back with undefined at once. */
   readonly requestStatus: ClusterPort["requestStatus"] = (id, done) =>
     this.activeSince(id) === undefined ? done(undefined) : this.#askPeer(id, { path: STATUS_PATH }, done);
 
@@ -212,7 +219,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
     this.controller.defragmenter.runManually(done, failed);
   }
 
-  /** An operator's request, which the leader policy respects for a while. */
+  /** Transfers leadership at an operator's request. The leader policy respects that choice for a while. */
   override moveLeader(target: bigint, confirmed: Confirmed): void {
     this.leadership.noteManualTransfer();
     super.moveLeader(target, confirmed);
@@ -223,7 +230,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
     return error;
   }
 
-  /** A transfer that the member has decided on itself. */
+  /** Runs a leadership transfer that the member itself, and not an operator, has decided on. */
   #transfer(target: bigint, done: Confirmed, observe: ((target: bigint) => void) | undefined): void {
     observe?.(target);
     super.moveLeader(target, (failure) => {
@@ -264,7 +271,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
     });
   }
 
-  /** It never calls back synchronously. */
+  /** Sends a request to the peer with this ID. Never calls back synchronously. */
   #askPeer(id: bigint, request: AddressedRequest, done: Respond): void {
     const peerUrls = this.machine.parts.cluster.members.get(id)?.peerUrls ?? [];
     if (peerUrls.length === 0) this.timers.nextTurn(() => done(undefined));
@@ -339,7 +346,8 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
       isAway: () => this.diskGuard.isAway,
       requestStatus: this.requestStatus,
       onChange: (state) => {
-        // The connections come first, so that a client does not repeat a refused call on the same one.
+        // Update the connections before the services, so that a client does not retry a refused call on the same
+        // connection.
         this.#ports.onServingChanged(state);
         this.#ports.services().servingChanged();
       },

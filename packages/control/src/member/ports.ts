@@ -20,7 +20,7 @@ export type ControlOptions = Pick<EtcdServer, "clusterId" | "version" | "limits"
     readonly foundsAlone: boolean;
     /** The flag --initial-election-tick-advance. */
     readonly advancesTicks: boolean;
-    /** The size from which old revisions get a warning. It is undefined if the member compacts by itself. */
+    /** The quota for the warning that old revisions fill the database. Undefined if auto-compaction is on. */
     readonly retentionQuotaBytes: number | undefined;
     readonly leadership: { readonly transfers: boolean; readonly priority: number };
     readonly noSpace: { readonly disarms: boolean; readonly settleMs?: number };
@@ -30,7 +30,7 @@ export type ControlOptions = Pick<EtcdServer, "clusterId" | "version" | "limits"
     readonly off?: { readonly [P in OptionalPolicy]?: boolean };
   };
 
-/** No port is called before `startPolicies`. */
+/** The I/O that the policies use. None of these functions is called before `startPolicies`. */
 export type ControlPorts = Pick<EtcdServer, "timers" | "signedTokens"> & {
   readonly logger: Log;
   readonly random: Random;
@@ -51,7 +51,7 @@ export type ControlPorts = Pick<EtcdServer, "timers" | "signedTokens"> & {
   /** Opens or closes the client ports. */
   readonly onServingChanged: (state: ServingState) => void;
   readonly onRepair: RepairMonitorDeps["begin"];
-  /** The last two are for the simulator's checkers. They are called when a transfer or a hand-over begins. */
+  /** This hook and `observeHandOver` tell the simulator's checkers that a leadership transfer begins. */
   readonly onPolicyTransfer?: (target: bigint) => void;
   readonly observeHandOver?: () => HandOverObserver;
 };

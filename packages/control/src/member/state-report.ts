@@ -30,7 +30,7 @@ export type ReportingMember = EtcdServer & {
   readonly progress: Pick<ProgressMonitor, "report" | "checkReads">;
 };
 
-/** Also makes the member check a read index, for the next report. */
+/** Builds the report. It also requests a read index, so that the next report shows whether reads complete. */
 export function reportState(
   member: ReportingMember,
 ): MemberReport & { readonly raft: RaftReport; readonly health: HealthReport } {

@@ -8,13 +8,15 @@ export class TickTimers implements Pick<Timers, "every"> {
   readonly #tickMs: number;
   readonly #repeats = new Set<Repeat>();
 
-  /** @param timers for periods that are no multiple of the tick. */
+  /**
+   * @param timers Real timers, used for intervals that are not a multiple of the tick.
+   */
   constructor(timers: Pick<Timers, "every">, tickMs: number) {
     this.#timers = timers;
     this.#tickMs = tickMs;
   }
 
-  /** The first call may be up to a tick late. */
+  /** Calls `wake` every `ms`; the first call may be up to a tick late. Returns a function that cancels it. */
   every(ms: number, wake: () => void): () => void {
     const ticks = ms / this.#tickMs;
     if (!Number.isInteger(ticks)) return this.#timers.every(ms, wake);

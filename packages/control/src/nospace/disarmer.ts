@@ -22,10 +22,12 @@ import { gather } from "../gather.ts";
 import type { Log, PeerResponse } from "../ports.ts";
 import { parseSpaceReply, type SpaceReply, type SpaceReport, WELL_BELOW_SHARE } from "./space-report.ts";
 
-/** Tools that free space and then disarm the alarm themselves expect to find it. */
+/**
+ * The wait before the alarm is disarmed. Tools that free space and then disarm the alarm expect it to be still raised.
+ */
 const SETTLE_MS = 10_000;
 const POLLS_PER_SETTLING = 10;
-/** The settling time doubles with each recent disarming, at most so often. */
+/** The wait doubles with each recent disarming, at most this many times. */
 const MAX_DOUBLINGS = 5;
 const RECENT_MS = 3_600_000;
 
@@ -43,11 +45,11 @@ export class NoSpaceDisarmer {
   readonly #isOn: boolean;
   readonly #settleMs: number;
   readonly #deps: NoSpaceDeps;
-  /** The cause of the alarm that names this member. One that is older than the process counts as "byQuota". */
+  /** The cause of the alarm that names this member. An alarm from before this process started counts as "byQuota". */
   #ownAlarm: "none" | "byQuota" | "byHand" = "byQuota";
   /** A poll is waiting for responses. At most one is. */
   #isPolling = false;
-  /** Every poll since then has found no obstacle. */
+  /** The time since which no poll has found a reason to keep the alarm. */
   #clearSinceMs: number | undefined;
   /** When this member last disarmed alarms, oldest first. It has at most `MAX_DOUBLINGS` entries. */
   #disarmedAtMs: readonly number[] = [];
@@ -56,7 +58,9 @@ export class NoSpaceDisarmer {
   /** Cancels the timer. It is undefined before `start` and after `stop`, when nothing is disarmed. */
   #cancel: Cancel | undefined;
 
-  /** @param isOn The flag --auto-disarm-nospace. */
+  /**
+   * @param isOn The flag --auto-disarm-nospace.
+   */
   constructor(isOn: boolean, deps: NoSpaceDeps, settleMs: number = SETTLE_MS) {
     this.#isOn = isOn;
     this.#settleMs = settleMs;
@@ -100,7 +104,7 @@ export class NoSpaceDisarmer {
     return backendSize.sizeBytes <= WELL_BELOW_SHARE * limits.quotaBytes;
   }
 
-  /** The members that NOSPACE alarms name, if it is this member's turn to decide. */
+  /** The members that NOSPACE alarms name. The list is empty unless this member is the leader and is running. */
   get #alarmed(): bigint[] {
     const { raft, machine } = this.#deps.server;
     if (this.#cancel === undefined || !raft.isLeader) return [];
@@ -138,7 +142,8 @@ export class NoSpaceDisarmer {
     const { server, logger } = this.#deps;
     const alarmed = this.#alarmed;
     if (alarmed.length === 0) return;
-    // An alarm that names no member is an operator's. Those of removed members are disarmed elsewhere.
+    // Select the alarms to disarm. An alarm that names no member was raised by an operator, and stays. Alarms of
+    // removed members are disarmed elsewhere.
     const ended = replies.filter(
       ({ member, reply }) =>
         alarmed.includes(member.id) && (typeof reply === "object" ? !reply.isRaisedByHand : member.isLearner),
@@ -161,7 +166,7 @@ export class NoSpaceDisarmer {
     for (const { member } of ended) this.#disarm(member.id);
   }
 
-  /** If the proposal is lost, later polls still find the alarm. */
+  /** Proposes to disarm a member's alarm. If the proposal is lost, a later poll finds the alarm and tries again. */
   #disarm(memberID: bigint): void {
     const { server, logger } = this.#deps;
     logger.info("disarming the NOSPACE alarm: every voter is well below its quota", { from: idToHex(memberID) });
@@ -172,7 +177,7 @@ export class NoSpaceDisarmer {
 
 function obstacleIn({ member, reply }: MemberReply): string | undefined {
   const who = `member ${member.name === "" ? "" : `${member.name} `}(${idToHex(member.id)})`;
-  // One that has never started has no data, and may never come.
+  // Do not wait for a member that has never started: it has no data, and may never start.
   if (reply === "silent") return isStarted(member) && !member.isLearner ? `${who} does not respond` : undefined;
   if (reply === "unsupported") return `${who} runs etcd or an earlier release: disarm it with \`quorate alarm disarm\``;
   if (!reply.allowsDisarming) return `${who} has --auto-disarm-nospace=false`;

@@ -13,11 +13,14 @@ export type RetentionPort = { readonly store: () => Store; readonly quotaBytes: 
 type Deps = Pick<Runtime, "now" | "logger"> & { readonly backend: Pick<BackendPort, "size"> };
 
 const HOUR_MS = 3_600_000;
-/** Another member's periodic compaction may pause for an hour. */
+/** After this long without a compaction, nobody is assumed to compact. Periodic compaction may pause for an hour. */
 const UNATTENDED_MS = 2 * HOUR_MS;
-/** The history is estimated again, and the warning repeated, after an hour or a growth by this part of the quota. */
+/** The estimate and the warning are repeated after an hour, or when the database grows by this share of the quota. */
 const GROWTH_PART = 0.05;
-/** Rows can take twice their size in pages, so old rows of this part of the used size may occupy half of it. */
+/**
+ * Old revisions must exceed this share of the used size for a warning. Rows can take twice their size on disk, so they
+ * may then fill half of the database.
+ */
 const MIN_OBSOLETE_PART = 0.25;
 const WARNING =
   "old revisions are filling the database, and nothing compacts them; set --auto-compaction-retention=1h on each member";
@@ -60,14 +63,16 @@ export class RetentionAdvisor {
       this.#deps.logger.warn(WARNING, { "current-db-size-in-use-bytes": usedBytes, "quota-size-bytes": quotaBytes });
   }
 
-  /** Undefined until the sample is complete. */
+  /**
+   * Advances the sample, and returns whether old revisions dominate. Returns undefined until the sample is complete.
+   */
   #isMostlyHistory(store: Store, usedBytes: number): boolean | undefined {
     this.#sample ??= new HistorySample();
     try {
       const estimate = this.#sample.step(store);
       return estimate && estimate.obsoleteBytes > Math.max(estimate.currentBytes, MIN_OBSOLETE_PART * usedBytes);
     } catch (error) {
-      // Damage is a matter for the store's scan and for the repair.
+      // Only log the error. The store's own scan reports damage, and the repair handles it.
       this.#deps.logger.debug("cannot estimate the size of the old revisions", { error: messageOf(error) });
       return false;
     }

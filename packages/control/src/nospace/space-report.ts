@@ -7,16 +7,18 @@ import type { PeerResponse } from "../ports.ts";
 import { fieldsOf } from "../repair/json-fields.ts";
 
 export const SPACE_PATH = "/quorate/space";
-/** Up to this share of its quota a database is well below it. Under the alarm, a larger file is defragmented. */
+/** A database is "well below" its quota up to this share. During a NOSPACE alarm, a larger file is defragmented. */
 export const WELL_BELOW_SHARE = 0.7;
 
 /** Sent as JSON. */
 export type SpaceReport = {
-  /** By the member's own quota. */
+  /** The member's database takes at most `WELL_BELOW_SHARE` of the member's own quota. */
   readonly isWellBelowQuota: boolean;
-  /** Its --auto-disarm-nospace. */
+  /** The value of the member's --auto-disarm-nospace. */
   readonly allowsDisarming: boolean;
-  /** The alarm that names it appeared while no request could have exceeded its quota. */
+  /**
+   * An operator must have raised this member's alarm, because no request could have exceeded the quota at that time.
+   */
   readonly isRaisedByHand: boolean;
 };
 

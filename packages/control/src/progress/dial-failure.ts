@@ -1,6 +1,6 @@
 /** Reduces the error of a dial to a fixed word, which a member may report to a caller without a login. */
 
-/** The first match counts. */
+/** Patterns of error messages. The first pattern that matches gives the result. */
 const FAILURES = [
   ["rejected", /^the peer refused the stream|^the peer's version/],
   ["refused", /ECONNREFUSED|ENOENT/],

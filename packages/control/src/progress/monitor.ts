@@ -22,7 +22,7 @@ export const STALLS = ["disk", "commit", "append", "apply", "read", "write"] as 
 export type Stall = (typeof STALLS)[number];
 
 const STALL_ELECTIONS = 3;
-/** It is below the 5 s after which clients commonly give up, so whoever then looks finds the stall. */
+/** The minimum duration of a stall. Clients commonly time out after 5 s, and the stall should be reported by then. */
 const MIN_STALL_MS = 4_000;
 
 const WARNINGS: Readonly<Record<Stall, string>> = {
@@ -36,7 +36,7 @@ const WARNINGS: Readonly<Record<Stall, string>> = {
 
 type Timing = { readonly tickMs: number; readonly electionTicks: number };
 
-/** The counters whose change is progress. */
+/** Counters that are sampled at each tick. A change in a counter means progress. */
 type Sample = Readonly<Record<"stored" | "committed" | "applied" | "proposals" | "partialBytes", number>>;
 
 /** How long work must wait without progress to be a stall. */
@@ -56,7 +56,7 @@ export class ProgressMonitor {
   readonly #waited: Record<Stall, number> = { disk: 0, commit: 0, append: 0, apply: 0, read: 0, write: 0 };
   /** For how many ticks in a row this member could have stored entries, and received no part of any. */
   #starvedTicks = 0;
-  /** The last tick before which a part of a message arrived from the leader. */
+  /** The last tick at which part of a message from the leader had newly arrived. */
   #receivedPartAt = Number.NEGATIVE_INFINITY;
   #read: "none" | "wanted" | "pending" = "none";
   #stall: Stall | undefined;
@@ -72,12 +72,15 @@ export class ProgressMonitor {
     return this.#stall;
   }
 
-  /** If the leader has entries for this member, then neither a thin link nor this member is what holds them up. */
+  /**
+   * Whether this follower has been ready to store entries for a while, but has received none, not even in part. If the
+   * leader is sending entries, this rules out a slow link or a slow follower as the cause.
+   */
   get isStarved(): boolean {
     return this.#starvedTicks >= this.#stallTicks;
   }
 
-  /** Asks for a read index at the next tick, so that a later look shows whether it completes. */
+  /** Requests a read index at the next tick, so that a later report shows whether reads complete. */
   checkReads(): void {
     if (this.#read === "none") this.#read = "wanted";
   }
@@ -128,8 +131,8 @@ export class ProgressMonitor {
   }
 
   /**
-   * A member that has no leader or is catching up says so, and that time does not count. The time before it still does,
-   * or frequent elections would hide that no request succeeds.
+   * Counts how long reads and writes have waited. The counts pause while the member has no leader or is catching up,
+   * which is reported separately. They are not reset, or frequent elections would hide that no request succeeds.
    */
   #countRequests({ proposals }: Sample, last: Sample): void {
     const { member } = this.#deps;

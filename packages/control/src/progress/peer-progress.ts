@@ -1,4 +1,7 @@
-/** Counts for how long each peer could not be dialled and, on a leader, has been silent or has accepted no entries. */
+/**
+ * Tracks how long dialling each peer has failed. On a leader, it also tracks how long each peer has been silent or has
+ * accepted no entries.
+ */
 import type { PeerHealth } from "@quorate/proto";
 import { ProgressState } from "@quorate/raft";
 import { dialFailureOf } from "./dial-failure.ts";
@@ -30,7 +33,9 @@ export class PeerProgress {
     this.#deps = deps;
   }
 
-  /** @param now the number of this tick. */
+  /**
+   * @param now the number of this tick.
+   */
   tick(now: number, lastIndex: number): void {
     const { member, linkTo } = this.#deps;
     const { isLeader } = member.raft;

@@ -1,6 +1,6 @@
 /** Reads JSON from a peer or a disk, without throwing. */
 
-/** The fields of an object, or of the JSON text of one. Anything else has none. */
+/** Returns the fields of an object, which may be given as JSON text. Any other value gives an empty object. */
 export function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
   try {
     const parsed: unknown = typeof value === "string" ? JSON.parse(value) : value;
@@ -10,7 +10,7 @@ export function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
   }
 }
 
-/** 0 for anything but a safe integer that is not negative. */
+/** Returns the value if it is a non-negative safe integer, and otherwise 0. */
 export function wholeOf(value: unknown): number {
   return Number.isSafeInteger(value) ? Math.max(0, Number(value)) : 0;
 }

@@ -42,7 +42,7 @@ const ACCEPTED: RepairHttpResponse = { status: 202, body: "{}" };
 export type RepairMonitorDeps = CheckerDeps & {
   readonly server: EtcdServer & { readonly backend: Pick<HostBackend, "committed" | "requestCommit"> };
   readonly history: () => HistoryLabel;
-  /** Sends this message with an image of the backend, as for raft. */
+  /** Sends this message with an image of the backend, in the same way as a raft snapshot. */
   readonly sendSnapshot: (message: Message) => void;
   /** The member must transfer its leadership, stop, and be repaired. Called once at most. */
   readonly begin: (request: RepairRequest, error?: unknown) => void;
@@ -51,7 +51,9 @@ export type RepairMonitorDeps = CheckerDeps & {
 export class RepairMonitor {
   readonly mode: RepairMode;
   readonly #deps: RepairMonitorDeps;
-  /** The state in which damage was found. A snapshot from the leader replaces it, and so repairs it too. */
+  /**
+   * The state machine in which damage was found. A snapshot from the leader replaces the machine, and so the damage.
+   */
   #damaged: Machine | undefined;
   /** `deps.begin` has been called. It stays true, because the repaired member gets a new monitor. */
   #hasBegun = false;
@@ -134,7 +136,7 @@ export class RepairMonitor {
     if (![REPAIR_PATH, CHECK_PATH, SNAPSHOT_REQUEST_PATH].includes(path)) return refusal(404, "unknown path");
     if (method !== (path === REPAIR_PATH ? "GET" : "POST")) return refusal(405, "method not allowed");
     if (path === REPAIR_PATH) {
-      // A source must have committed as far as the damaged member's log begins.
+      // Commit the backend now. To be a source, its stored index must reach the start of the damaged member's log.
       this.#deps.server.backend.requestCommit();
       return stateResponse(this.#state);
     }
@@ -195,7 +197,7 @@ export class RepairMonitor {
     return ACCEPTED;
   }
 
-  /** Members that can wait take turns, so that the others keep their quorum. */
+  /** Begins the repair once a source is available and no other voter is repairing, so that the quorum is kept. */
   #awaitSource(error: unknown): void {
     const { server, get, history } = this.#deps;
     if (this.#isStopped || this.#damaged !== server.machine) return;

@@ -28,20 +28,20 @@ import { hardStateWith, peerUrlsInLog, restartedLogOf, type StoredLog } from "./
 
 /** How long a member looks for a source, in election timeouts. After an outage its peers may still be starting. */
 const PATIENCE = 15;
-/** Between two attempts, in election timeouts. */
+/** The pause between two attempts, in election timeouts. */
 const RETRY = 0.5;
 const MAX_TRANSFERS = 5;
 
-/** After an error of the local disk nothing calls back: the owner of the files ends the repair. */
+/** The file operations of a repair. After a disk error they do not call back; their implementation ends the repair. */
 export type RepairFiles = {
   /** Frees disk space for a snapshot of this size, if that is needed. It may delete the old backend. */
   readonly makeRoom: (sizeBytes: number, done: () => void) => void;
   /**
-   * Accepts one snapshot from this member and none from others. Calls back once: when its image is durable, or with
-   * undefined if the transfer fails or stalls. Returns a function that stops the wait without a call.
+   * Accepts one snapshot, only from the member `from`. Calls back once: when the image is durable, or with undefined if
+   * the transfer fails or stalls. Returns a function that cancels the wait without calling back.
    */
   readonly receive: (from: bigint, done: (snapshot: Snapshot | undefined) => void) => () => void;
-  /** Puts the backend, and everything derived from it, where no start will use it. */
+  /** Moves the backend and all files derived from it aside, so that a restart does not use them. */
   readonly setAside: (done: () => void) => void;
   /** Makes the received image the backend. */
   readonly install: (snapshot: SnapshotMetadata, done: () => void) => void;
@@ -50,9 +50,9 @@ export type RepairFiles = {
 export type RepairDeps = {
   readonly id: bigint;
   readonly clusterId: bigint;
-  /** Identifies the data of its cluster. A source must have the same. */
+  /** The member's history record. A source must hold the same history. */
   readonly history: HistoryRecord;
-  /** For messages. */
+  /** Used only in messages. */
   readonly dataDir: string;
   readonly stored: StoredLog;
   readonly log: DurableLog;
@@ -89,7 +89,8 @@ function* repair(deps: RepairDeps, seeds: Seeds): Task<RepairEnd> {
     const found = yield* awaitSource(deps, seeds);
     if (found.kind === "none") return { kind: "failed", why: found.why };
     const { source, peers: members } = found;
-    // The snapshot would hide from the next start that the log has lost votes or entries too.
+    // Check now whether the log has also lost votes or entries. Once the snapshot is installed, the check at startup
+    // could no longer detect that.
     const refusal = yield* wait<StartError | undefined>((done) =>
       checkRestart({ id, members, get }, restartedLogOf(stored), dataDir, done),
     );
@@ -128,7 +129,7 @@ function* receive(deps: RepairDeps, source: RepairState & PeerAddress): Task<Sna
   logger.info("requesting a snapshot for the repair", { "source-member-id": from, "size-bytes": source.sizeBytes });
   yield* wait((done) => files.makeRoom(source.sizeBytes, done));
   return yield* wait<Snapshot | undefined>((done) => {
-    // The snapshot travels separately, so it can be complete before the request fails. It is then used.
+    // The snapshot arrives on another connection. If it is complete before the request fails, it is still used.
     let isOver = false;
     const cancel = files.receive(source.id, (snapshot) => {
       isOver = true;
@@ -142,13 +143,13 @@ function* receive(deps: RepairDeps, source: RepairState & PeerAddress): Task<Sna
   });
 }
 
-/** The log is written before the backend, which must never be ahead of it. */
+/** Installs the snapshot. The log is written first, because the backend must never be ahead of the log. */
 function* install({ stored, log, files }: RepairDeps, snapshot: Snapshot, source: RepairState): Task<RepairEnd> {
   const { metadata } = snapshot;
   assert(metadata.index >= logStartOf(stored), "the new backend leaves no gap before the log");
   const hardState = hardStateWith(stored, metadata, source.term);
   yield* wait((done) => files.setAside(done));
-  // It is undefined if the log has the snapshot's entry.
+  // If the log already has the snapshot's entry, `hardState` is undefined and the log stays unchanged.
   if (hardState !== undefined) {
     assert(hardState.term >= stored.hardState.term, "a repair never lowers the term");
     yield* wait((done) => log.saveSnapshot(snapshot, done));

@@ -18,10 +18,10 @@ import { fieldsOf, textsOf, wholeOf } from "./json-fields.ts";
 export const REPAIR_PATH = "/quorate/repair";
 export const CHECK_PATH = "/quorate/repair/check";
 export const SNAPSHOT_REQUEST_PATH = "/quorate/repair/snapshot";
-/** No leader has this term, so raft ignores such a snapshot if it arrives after the repair. */
+/** The term of a repair's snapshot message. No leader has term 1, so raft ignores a message that arrives late. */
 const REPAIR_TERM = 1;
 
-/** `damaged`: it still runs, but its data is known or alleged to be wrong. */
+/** A `damaged` member still runs, but its data is known or suspected to be wrong. */
 const HEALTH = ["healthy", "damaged", "repairing"] as const;
 
 /** Release 0.2.0 does not say which members are learners, so all that it lists count as voters. */
@@ -30,20 +30,20 @@ export type ListedMember = PeerAddress & { readonly isLearner: boolean };
 export type RepairState = {
   readonly clusterId: bigint;
   readonly id: bigint;
-  /** `foreign`: the caller's own finding that the member may hold another history. */
+  /** `foreign` is never sent. The caller sets it if the member may hold another history. */
   readonly health: (typeof HEALTH)[number] | "foreign";
-  /** Undefined from an earlier release, and during a repair. */
+  /** The member's history record. Earlier releases and members under repair omit it. */
   readonly history?: HistoryRecord | undefined;
   readonly repairsDivergence: boolean;
   readonly term: number;
-  /** A snapshot that it sends has at least this index. */
+  /** The index of the member's last backend commit. A snapshot from the member has at least this index. */
   readonly storedIndex: number;
   readonly sizeBytes: number;
   /** Lists the members that have ever served; the others have no data to compare. */
   readonly members: readonly ListedMember[];
 };
 
-/** `unsupported`: etcd, or an earlier release. */
+/** `unsupported` means that the peer runs etcd or an earlier release. */
 export type StateReply = RepairState | "unsupported" | "silent";
 
 export type RepairHttpRequest = { readonly method: string; readonly path: string; readonly body: Uint8Array };
@@ -72,7 +72,7 @@ export function isHealthy(reply: StateReply): reply is RepairState {
   return typeof reply === "object" && reply.health === "healthy";
 }
 
-/** A member of another cluster counts as silent. */
+/** Requests a peer's repair state. A response from a member of another cluster counts as "silent". */
 export function requestState(asker: Asker, peer: Addressee, done: (reply: StateReply) => void): void {
   requestPeer(asker.get, peer, { path: REPAIR_PATH }, (response) => {
     if (response?.status === 404) return done("unsupported");
@@ -100,7 +100,7 @@ export function post(
   requestPeer(asker.get, peer, { method: "POST", path, body }, (response) => done(response?.status === 202));
 }
 
-/** The host fills in the snapshot when it takes the image. */
+/** Builds the message for a repair's snapshot. The host adds the snapshot when it takes the backend's image. */
 export function repairSnapshotMessage(from: bigint, to: bigint): Message {
   return newMessage({ type: MessageType.MsgSnap, from, to, term: REPAIR_TERM });
 }

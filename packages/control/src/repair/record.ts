@@ -1,6 +1,6 @@
 /**
- * What a member remembers about its repairs across restarts: one that is unfinished, and when the last ones ended.
- * Times are Unix milliseconds.
+ * The record of a member's repairs that survives restarts: the unfinished repair, if any, and when recent repairs
+ * ended. Times are Unix milliseconds.
  */
 import { fieldsOf, wholeOf } from "./json-fields.ts";
 
@@ -17,16 +17,16 @@ export type PendingRepair = RepairRequest & { readonly sinceMs: number };
 export type RepairRecord = {
   readonly pending: PendingRepair | undefined;
   readonly totals: Readonly<Record<RepairCause, number>>;
-  /** Oldest first. */
+  /** When the latest repairs ended, oldest first. */
   readonly endedMs: readonly number[];
 };
 
 export type RepairStatus = {
   readonly isInProgress: boolean;
-  /** Finished in the last 24 hours. */
+  /** The number of repairs that finished in the last 24 hours. */
   readonly recent: number;
   readonly totals: RepairRecord["totals"];
-  /** 0 if there was none. */
+  /** When the last repair ended, or 0 if there was none. */
   readonly lastEndedMs: number;
 };
 
@@ -35,10 +35,10 @@ export const NO_REPAIRS: RepairRecord = { pending: undefined, totals: { damage: 
 export const SUSPECT_DISK_REPAIRS = 3;
 const RECENT_MS = 24 * 3_600_000;
 const MAX_REMEMBERED = 100;
-/** In election timeouts. */
+/** The longest pause between two repairs, in election timeouts. */
 const MAX_BACKOFF = 64;
 
-/** An unfinished repair stays as it is. */
+/** Marks a repair as pending, unless an unfinished repair is already recorded. */
 export function withPending(record: RepairRecord, { cause, reason }: RepairRequest, nowMs: number): RepairRecord {
   return record.pending === undefined ? { ...record, pending: { cause, reason, sinceMs: nowMs } } : record;
 }
@@ -68,7 +68,7 @@ export function backoffMs(record: RepairRecord, nowMs: number, electionMs: numbe
   return Math.max(0, pauseMs - Math.max(0, nowMs - lastEndedMs));
 }
 
-/** Reads the JSON of a record. What is unreadable counts as absent: the record is on the disk that is in doubt. */
+/** Parses a record. Unreadable fields count as absent, because the record is stored on a disk that may be failing. */
 export function parseRepairRecord(json: string): RepairRecord {
   const { pending, totals, endedMs } = fieldsOf(json);
   const { cause: name, reason, sinceMs } = fieldsOf(pending);

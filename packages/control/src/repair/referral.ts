@@ -10,9 +10,11 @@ import { askPeers, type PeerState } from "./source.ts";
 /** `undecided`: a blamed member does not respond, as when it has just stopped for its repair. */
 export type Remedy = "repair" | "alarm" | "undecided";
 
-/** @param peers The members that were compared, except the one that decides. */
+/**
+ * @param peers The members that were compared, except this member.
+ */
 export function remedyFor(blamed: readonly bigint[], peers: readonly PeerState[]): Remedy {
-  // Beside another implementation, the majority may be the one with the bug.
+  // If some members run another implementation, the mismatch may come from a bug that the majority shares.
   if (peers.some(({ reply }) => reply === "unsupported")) return "alarm";
   const replies = peers.filter(({ id }) => blamed.includes(id)).map(({ reply }) => reply);
   if (replies.some((reply) => typeof reply === "object" && !reply.repairsDivergence)) return "alarm";

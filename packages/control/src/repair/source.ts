@@ -17,7 +17,7 @@ import {
   type StateReply,
 } from "./protocol.ts";
 
-/** How a peer's data relates to a candidate's. The candidate itself agrees. */
+/** How a peer's data compares with the data of a candidate source. The candidate counts as agreeing with itself. */
 export type Opinion = "agrees" | "differs" | "damaged" | "unknown";
 
 export type PeerState = ListedMember & { readonly reply: StateReply };
@@ -25,20 +25,23 @@ export type PeerState = ListedMember & { readonly reply: StateReply };
 export type Search = Required<Asker> & {
   /** Identifies the member that needs the repair. */
   readonly id: bigint;
-  /** The peer URLs of each member that it knows of. The list may be out of date. */
+  /** The peer URLs of each member that the damaged member knows. The list may be out of date. */
   readonly seeds: readonly (readonly string[])[];
-  /** Where its log begins. An older state would leave a gap. */
+  /** The index at which the damaged member's log begins. An older snapshot would leave a gap before the log. */
   readonly minIndex: number;
 };
 
 export type Found =
   | { readonly kind: "source"; readonly source: RepairState & PeerAddress; readonly peers: readonly PeerAddress[] }
-  /** @param isFinal Waiting will not help. */
+  /** No source was found. `isFinal` means that waiting will not help. */
   | { readonly kind: "none"; readonly why: string; readonly isFinal: boolean };
 
 type PeerOpinion = { readonly isLearner: boolean; readonly opinion: Opinion };
 
-/** @param opinions One for each member except the one that needs the repair, which counts as a voter that differs. */
+/**
+ * Whether a candidate's data may be copied.
+ * @param opinions The opinions of all members except the damaged member, which counts as a voter that differs.
+ */
 export function isTrusted(opinions: readonly PeerOpinion[]): boolean {
   const votes = opinions.filter(({ isLearner }) => !isLearner);
   const agreeing = votes.filter(({ opinion }) => opinion === "agrees").length;
@@ -98,13 +101,19 @@ function noSource({ label }: Search, replies: readonly StateReply[]): Found {
   return { kind: "none", why: `${why}; keep the directory: it may be the only copy of its data`, isFinal: false };
 }
 
-/** While most voters are healthy they decide alone, so a slow or distant learner is neither awaited nor copied. */
+/**
+ * Returns the peers to compare. If a majority of the voters is healthy, learners are left out, so that a slow or
+ * distant learner neither delays the repair nor becomes its source.
+ */
 function consulted(peers: readonly PeerState[]): readonly PeerState[] {
   const voters = peers.filter(({ isLearner }) => !isLearner);
   return 2 * voters.filter(({ reply }) => isHealthy(reply)).length > voters.length + 1 ? voters : peers;
 }
 
-/** The one that is furthest behind comes first, because the others have its revision. */
+/**
+ * Returns the possible sources. The member that is furthest behind comes first, because all others can hash their data
+ * at its revision.
+ */
 function candidatesOf(peers: readonly PeerState[], minIndex: number): (RepairState & PeerAddress)[] {
   return peers
     .flatMap(({ reply, peerUrls }) => (isHealthy(reply) && reply.storedIndex >= minIndex ? { ...reply, peerUrls } : []))
@@ -131,7 +140,10 @@ function collectOpinions(
   });
 }
 
-/** Undefined if it depends on the peer's hash. etcd and earlier releases can confirm a source, but not be one. */
+/**
+ * Returns the peer's opinion, or undefined if its hash is needed. etcd and earlier releases can confirm a source with
+ * their hash, although they cannot be a source.
+ */
 function opinionWithoutHash(reply: StateReply): Opinion | undefined {
   if (reply === "silent" || (reply !== "unsupported" && reply.health === "foreign")) return "unknown";
   return reply === "unsupported" || isHealthy(reply) ? undefined : "damaged";

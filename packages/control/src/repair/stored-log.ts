@@ -1,4 +1,6 @@
-/** What a repair reads from the member's log, and what it must add to it. The backend cannot be asked. */
+/**
+ * Reads what a repair needs from the member's log, since the backend is damaged, and computes what to add to the log.
+ */
 
 import { idFromHex } from "@quorate/base";
 import { decodeMembershipEntry } from "@quorate/machine";
@@ -22,7 +24,7 @@ import { fieldsOf, textsOf } from "./json-fields.ts";
 export type StoredLog = {
   readonly hardState: HardState;
   readonly snapshot: Snapshot | undefined;
-  /** After the snapshot. */
+  /** The entries after the snapshot. */
   readonly entries: readonly Entry[];
 };
 
@@ -46,7 +48,7 @@ export function urlsInLog({ snapshot, entries }: Pick<StoredLog, "snapshot" | "e
     const change = decodeMembershipEntry(entry);
     if (change === undefined || change.type === ConfChangeType.ConfChangeRemoveNode) continue;
     const { nodeId, context } = change;
-    // A promotion has none.
+    // The entry for a promotion has no peer URLs.
     const given = textsOf(fieldsOf(context && decodeUtf8(context))["peerURLs"]);
     if (given.length > 0) urls.set(nodeId, given);
   }
@@ -66,7 +68,7 @@ function urlsInSnapshot(snapshot: Snapshot | undefined): Map<bigint, string[]> {
   );
 }
 
-/** The log as the lost-disk check wants it, as if nothing after its snapshot were applied. */
+/** Converts the log for `checkRestart`, as if no entry after the snapshot had been applied. */
 export function restartedLogOf({ hardState, snapshot, entries }: StoredLog): RestartedLog {
   const metadata = snapshot?.metadata ?? newSnapshotMetadata({ confState: newConfState() });
   const log = new MemoryStorage();
@@ -78,10 +80,9 @@ export function restartedLogOf({ hardState, snapshot, entries }: StoredLog): Res
 
 /**
  * Returns the hard state to save after the received snapshot, or undefined if the log has the snapshot's entry and so
- * stays as it is. This is raft's rule for a snapshot from the leader: the entries that are given up either are in the
- * snapshot, or conflict with it and can never be committed.
- *
- * @param sourceTerm The member enters the sender's term, as with any message.
+ * stays as it is. This is raft's rule for a snapshot from the leader: the discarded entries either are in the snapshot,
+ * or conflict with it and can never be committed.
+ * @param sourceTerm The sender's term. The member adopts it if it is higher, as with any raft message.
  */
 export function hardStateWith(log: StoredLog, received: SnapshotMetadata, sourceTerm: number): HardState | undefined {
   const found: FoundLog = { ...log, snapshot: log.snapshot?.metadata };

@@ -36,13 +36,13 @@ import {
 } from "./report.ts";
 import { RestoreWorker, type WorkerDeps } from "./worker.ts";
 
-/** `install`: the staged directory becomes the member's. `bootstrap`: it starts as it would without the flag. */
+/** `install` makes the staged directory the data directory. `bootstrap` starts the member as without --restore-from. */
 export type RestoreVerdict = "install" | "bootstrap" | "join";
 
 export type RestoreDeps = Omit<JoinRuntime, "call"> &
   Founders &
   WorkerDeps & {
-    /** Undefined without --join. */
+    /** Calls the endpoints of --join. It is undefined without that flag. */
     readonly call: JoinRuntime["call"] | undefined;
     readonly random: Random;
     /** Milliseconds since 1970. */
@@ -52,18 +52,21 @@ export type RestoreDeps = Omit<JoinRuntime, "call"> &
 type Step = RestoreVerdict | { readonly waitsFor: string };
 type EmptyPeer = Extract<PeerView, { readonly kind: "empty" }>;
 
-/** For a listing that no coordinator has asked for. */
+/** The attempt ID under which this member lists the backup when no coordinator has asked for it. */
 const OWN_ATTEMPT = "";
 
 export class RestoreAgreement {
   readonly #deps: RestoreDeps;
   readonly #worker: RestoreWorker;
   readonly #peers: readonly PeerAddress[];
-  /** The peers that may hold a vote of this member under the id of its flags. As in `Founding`, it only shrinks. */
+  /**
+   * The peers that have not yet shown that they hold no earlier vote from this member, under the ID derived from its
+   * flags. As in `Founding`, the set only shrinks.
+   */
   readonly #unconfirmed: Set<PeerAddress>;
-  /** Only the coordinator has an attempt. It gets its plan once all have listed the backup, and then keeps it. */
+  /** The coordinator's current attempt. `plan` is set once all members have listed the backup, and never changes. */
   #attempt: { readonly id: string; readonly plan?: RestorePlan } | undefined;
-  /** Another attempt that finds the same point continues with this plan, and with what is staged for it. */
+  /** A later attempt that finds the same backup point reuses this plan, so staged directories need not be rebuilt. */
   #lastPlan: RestorePlan | undefined;
 
   constructor(deps: RestoreDeps) {
@@ -104,7 +107,7 @@ export class RestoreAgreement {
     return ids === undefined ? this.#withoutCluster(views) : this.#beside(ids, views);
   }
 
-  /** The endpoints of --join serve a cluster with these members. */
+  /** Chooses the step when the endpoints of --join serve a running cluster, whose member IDs are `ids`. */
   #beside(ids: readonly bigint[], views: readonly PeerView[]): Step {
     const { staged, report } = this.#worker;
     const sawNoBackup = report.listing !== undefined && report.listing.point === undefined;
@@ -117,7 +120,7 @@ export class RestoreAgreement {
   #withoutJoin(views: readonly PeerView[]): Step {
     const withData = views.filter((view) => view.kind === "running" && !view.isBlank);
     if (withData.length === 0) return this.#withoutCluster(views);
-    // A founder that is late. The checks of every first start follow.
+    // This is an initial member that starts later than the others. The usual checks of a first start still follow.
     if (isAwaited(withData, this.#deps.id)) return "bootstrap";
     return { waitsFor: `${waitFor(withData).waitsFor}; to enter its cluster, use --join ENDPOINTS --replace` };
   }
@@ -150,7 +153,7 @@ export class RestoreAgreement {
 
   #coordinate(others: readonly EmptyPeer[]): Step {
     const problems = [this.#worker.report, ...others.map(({ report }) => report)].map(({ problem }) => problem);
-    // The retention may have removed a file of the plan.
+    // Begin a new attempt if a member could not restore the plan. The retention may have deleted one of its files.
     const hasFailed = problems.some((one) => one?.attempt === this.#attempt?.id);
     if (this.#attempt?.plan !== undefined && hasFailed) this.#attempt = undefined;
     this.#attempt ??= { id: this.#drawId() };
@@ -158,7 +161,10 @@ export class RestoreAgreement {
     return plan === undefined ? this.#choose(id, others) : this.#commit(id, plan, others);
   }
 
-  /** The coordinator lists last. A backup only grows, so a member that saw more, or something else, reads another. */
+  /**
+   * Chooses the plan once all peers have listed the backup. The coordinator lists last, and a backup only grows. So a
+   * peer that saw a later revision or another history must be reading a different backup.
+   */
   #choose(attempt: string, others: readonly EmptyPeer[]): Step {
     const late = others.filter(({ report }) => report.listing?.attempt !== attempt);
     if (late.length > 0) return waitFor(late);
@@ -208,7 +214,7 @@ function isBlank(view: PeerView): boolean {
   return view.kind === "running" && view.isBlank;
 }
 
-/** Whether running peers have this member, and none knows that it has ever served. */
+/** Whether running peers list this member, and all of those lists show it as never started. */
 function isAwaited(views: readonly PeerView[], memberId: bigint | undefined): boolean {
   const listed = views.flatMap((view) => (view.kind === "running" ? view.members : []));
   const own = listed.filter(({ id }) => id === memberId);

@@ -1,6 +1,7 @@
 /**
- * Ends a join whose cluster has disappeared. Volumes are rarely lost at one instant: the first empty member still finds
- * a survivor, and would wait for its quorum for ever, while the others wait for that member to show that it is empty.
+ * Ends a join whose cluster has disappeared, which would otherwise deadlock a restore. Volumes are rarely lost at the
+ * same instant, so the first empty member may find a survivor and begin to join. It would wait forever for a quorum,
+ * while the other members wait for it to report that it is empty.
  */
 import { findCluster } from "../join/founding.ts";
 import { isDenied, type JoinRuntime } from "../join/ports.ts";

@@ -2,7 +2,7 @@
 
 /** The newest state that a backup can restore. */
 export type BackupPoint = {
-  /** Which of the location's histories. */
+  /** The name of the history at the backup location. */
   readonly history: string;
   /** The name of the snapshot that the changes are applied to. */
   readonly snapshot: string;
@@ -12,9 +12,9 @@ export type BackupPoint = {
 };
 
 export type RestorePlan = BackupPoint & {
-  /** Random, and part of the new cluster's token: the directories of two plans have different ids. */
+  /** A random ID. It is part of the new cluster's token, so different plans give different cluster and member IDs. */
   readonly id: string;
-  /** The revision is raised to this, and marked as compacted. */
+  /** The restore raises the store's revision to this value, and marks it as compacted. */
   readonly startRevision: number;
 };
 
@@ -25,14 +25,15 @@ export type Staged = { readonly planId: string; readonly memberId: bigint; reado
 const EPOCH_MS = 1_767_225_600_000;
 /** No cluster sustains a million revisions a second. */
 const REVISIONS_PER_MS = 1_000;
-/** A clock that gives more is wrong by over a century, and would use up the safe integers. */
+/** A higher revision means that the clock is wrong by over a century, and would use up the safe integers. */
 const MAX_CLOCK_REVISION = 2 ** 52;
-/** If the clock is of no use. */
+/** Added to the backup's highest revision if the clock gives a revision that is too low or too high. */
 const FALLBACK_BUMP = 1_000_000_000;
 
 /**
- * A fixed bump would repeat revisions if the same backup is restored twice, because the backup may know nothing of the
- * cluster in between. So the revision comes from the clock, which runs faster than any cluster writes.
+ * Returns the first revision of the restored cluster. Adding a fixed number would repeat revisions if the same backup
+ * is restored twice, since the first restored cluster may never have been backed up. So the revision is derived from
+ * the clock, at a rate that no cluster's writes can reach.
  */
 export function startRevisionOf({ highestRevision }: Pick<BackupPoint, "highestRevision">, wallMs: number): number {
   const byClock = Math.floor(wallMs - EPOCH_MS) * REVISIONS_PER_MS;
@@ -43,7 +44,7 @@ export function isSamePoint(a: BackupPoint, b: BackupPoint): boolean {
   return a.history === b.history && a.snapshot === b.snapshot && a.revision === b.revision;
 }
 
-/** Whether one backup can show both, `later` after `earlier`. Undefined is a location without a backup. */
+/** Whether two successive listings can come from the same backup. Undefined means that a listing found no backup. */
 export function mayFollow(earlier: BackupPoint | undefined, later: BackupPoint | undefined): boolean {
   if (earlier === undefined || later === undefined) return earlier === later;
   return earlier.history === later.history && earlier.revision <= later.revision;

@@ -26,31 +26,31 @@ export type Listing = { readonly attempt: string; readonly point: BackupPoint | 
 export type Problem = { readonly attempt: string; readonly text: string };
 
 export type RestoreReport = {
-  /** Only the coordinator has these two. Without a plan, the attempt asks for listings. */
+  /** Only the coordinator sets `attempt` and `plan`. An attempt without a plan asks the peers to list the backup. */
   readonly attempt: string | undefined;
   readonly plan: RestorePlan | undefined;
   readonly listing: Listing | undefined;
-  /** The cluster id is in hex. */
+  /** Identifies the member's staged directory, if it has one. The cluster ID is in hexadecimal. */
   readonly staged: { readonly planId: string; readonly clusterId: string } | undefined;
   readonly problem: Problem | undefined;
 };
 
 export type PeerView = { readonly peer: PeerAddress } & (
   | { readonly kind: "silent" }
-  /** It is deciding without --restore-from or for another cluster, or it is repairing itself. */
+  /** The peer is starting without --restore-from, is starting for another cluster, or is repairing itself. */
   | { readonly kind: "other" }
-  /** A member with another ID responds at its URL. */
+  /** A member with another ID responds at the peer's URL. */
   | { readonly kind: "misdirected" }
   | { readonly kind: "empty"; readonly report: RestoreReport }
-  /** `isBlank`: it has bootstrapped an empty cluster, and has nothing from a leader or from the caller. */
+  /** `isBlank` means that the peer has bootstrapped, but has no entry from a leader and no vote from this member. */
   | { readonly kind: "running"; readonly members: readonly ClusterMember[]; readonly isBlank: boolean }
 );
 
-/** The ids are those that the flags give a new cluster. */
+/** The initial members, with the IDs that are derived from the flags for a new cluster. */
 export type Founders = {
   readonly id: bigint;
   readonly clusterId: bigint;
-  /** Includes this member. */
+  /** All initial members, including this member. */
   readonly members: readonly PeerAddress[];
   readonly get: PeerGet;
 };
@@ -84,7 +84,10 @@ function viewRunning(
   });
 }
 
-/** A peer that was restored or replaced has a new ID. Its cluster then lists that ID with the peer's URL. */
+/**
+ * Handles a response from an unexpected member ID. The responder counts as the restored or replaced peer if its cluster
+ * lists it with the peer's URL.
+ */
 function viewSuccessor({ get }: Founders, peer: PeerAddress, done: (view: PeerView) => void): void {
   requestPeer(get, peer, { path: "/members", acceptsOthers: true }, (list) => {
     const members = membersIn(list) ?? [];

@@ -1,4 +1,7 @@
-/** Decides what a location without a backup means. Nothing in it tells a first start from a mistyped prefix. */
+/**
+ * Implements --restore-required. An empty backup location can mean a first start or a mistyped prefix, and only the
+ * operator can tell which.
+ */
 import type { WorkerDeps } from "./worker.ts";
 
 const NO_BACKUP = "there is none, and --restore-required forbids an empty cluster; check --restore-from";

@@ -15,9 +15,9 @@ const MAX_PAUSE_MS = 30_000;
 export type WorkResult<T> = { readonly value: T; readonly error?: undefined } | { readonly error: string };
 
 export type WorkerDeps = Pick<Runtime, "now" | "logger"> & {
-  /** What an earlier process has left. */
+  /** The staged directory that an earlier process has left, if any. */
   readonly staged: Staged | undefined;
-  /** Gives undefined only if the location can be read and has no backup. */
+  /** Finds the newest restorable point. The value is undefined only if the location is readable and has no backup. */
   readonly findLatest: (done: (result: WorkResult<BackupPoint | undefined>) => void) => void;
   /** Discards the staged directory, and durably stages one for the plan. */
   readonly stage: (plan: RestorePlan, done: (result: WorkResult<Staged>) => void) => void;
@@ -27,10 +27,7 @@ export class RestoreWorker {
   readonly #deps: WorkerDeps;
   /** The last successful listing, which may belong to an earlier attempt. */
   #listing: Listing | undefined;
-  /**
-   * The complete restored directory. It is undefined from the start of a restore, which discards it, until one
-   * succeeds.
-   */
+  /** The complete restored directory. Each restore discards it, so it is undefined until that restore succeeds. */
   #staged: Staged | undefined;
   /** The last failure. The next success clears it. */
   #problem: Problem | undefined;
@@ -87,7 +84,10 @@ export class RestoreWorker {
     return undefined;
   }
 
-  /** @param text Continues "this member". */
+  /**
+   * Records a failure, and delays the next piece of work.
+   * @param text A phrase that can follow "this member" in a message.
+   */
   fail(attempt: string, text: string): void {
     this.#problem = { attempt, text };
     this.#notBeforeMs = this.#deps.now() + this.#pauseMs;

@@ -14,7 +14,7 @@ export class LagMeter {
   /** The result of the last tick. */
   lag: Lag = "none";
   readonly #limits: LagLimits;
-  /** What was committed at each tick since the oldest that is not applied yet. There are at most `farTicks`. */
+  /** The commit index at each recent tick, oldest first, without those already applied. At most `farTicks` are kept. */
   readonly #marks: number[] = [];
 
   constructor(limits: LagLimits) {
@@ -29,7 +29,7 @@ export class LagMeter {
     const marks = this.#marks;
     marks.push(Math.max(commitIndex, leader.commitIndex, leader.snapshotIndex));
     while (marks.length > farTicks || (marks.length > 0 && marks[0]! <= appliedIndex)) marks.shift();
-    // Nothing is applied until a snapshot is installed, so only a small one is worth waiting for.
+    // Nothing is applied until a snapshot is installed, so waiting longer than `nearTicks` for it counts as "far".
     const awaitsSnapshot = leader.snapshotIndex > appliedIndex;
     if (marks.length <= nearTicks) this.lag = "none";
     else this.lag = marks.length === farTicks || awaitsSnapshot ? "far" : "near";

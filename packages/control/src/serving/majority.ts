@@ -35,7 +35,10 @@ export function askMajority(query: MajorityQuery, done: (hasMajority: boolean) =
   }
 }
 
-/** etcd and earlier releases send no report. They never close when they lag, so they count if they respond. */
+/**
+ * Extracts a peer's serving report. etcd and earlier releases send none and never refuse clients because of lag, so
+ * they count as "current" if they respond.
+ */
 function reportIn(response: PeerResponse | undefined): unknown {
   if (response?.status === 404) return "current";
   if (response?.status !== 200) return "unavailable";

@@ -45,11 +45,14 @@ import { askMajority, type ServingReport } from "./majority.ts";
 
 /** After this many election timeouts without a leader, a member serves what it has. */
 const LEADERLESS_ELECTIONS = 3;
-/** The wait before a member changes its mind doubles with each closing, up to this many election timeouts. */
+/** The limit for `#backoffTicks`, in election timeouts. The back-off doubles each time that lag closes the member. */
 const MAX_BACKOFF_ELECTIONS = 64;
-/** After this many election timeouts of serving, earlier closings no longer count. */
+/** The back-off starts over once the member has served for this many election timeouts. */
 const FORGET_ELECTIONS = 600;
-/** A closed member opens after this many surveys in a row without a majority, since one may meet a lost request. */
+/**
+ * A lagging member accepts clients again after this many surveys in a row find no serving majority. A single survey
+ * could fail because of a lost request.
+ */
 const MAX_FAILED_SURVEYS = 2;
 
 export type ServingOptions = {
@@ -67,7 +70,7 @@ export type ServingDeps = {
     confirmRead(confirmed: Confirmed): void;
   };
   readonly leaderPosition: Pick<LeaderPosition, "commitIndex" | "snapshotIndex">;
-  /** Returns this member as its own state lists it. */
+  /** Returns this member's entry in the membership that it has applied. */
   readonly ownListing: () => ClusterMember | undefined;
   /** Whether the member ignores its peers because its disk is full. */
   readonly isAway: () => boolean;
@@ -76,7 +79,7 @@ export type ServingDeps = {
   readonly logger: Log;
 };
 
-/** The state, and what is forgotten when it changes. */
+/** The serving state, with the values that are reset whenever it changes. */
 type CurrentState = {
   readonly state: ServingState;
   readonly enteredAt: number;
@@ -87,7 +90,7 @@ type CurrentState = {
 type StartProgress = {
   /** The member has applied a read index and published itself. From then on it is "serving" or "behind". */
   isOver: boolean;
-  /** For how many ticks of its start the member has had a leader. A long time without one resets it. */
+  /** The number of ticks with a leader during startup. It is reset after a long time without a leader. */
   ticksWithLeader: number;
   /** A read index has been applied, so the member has all that was committed before it started. */
   hasAppliedRead: boolean;
@@ -102,7 +105,9 @@ type Requests = {
 };
 
 type Reads = Requests & {
-  /** Since this tick every read index has been applied promptly. A late or failed read clears it, as closing does. */
+  /**
+   * Every read index since this tick was applied promptly. Cleared by a late or failed read, or when the member closes.
+   */
   promptSince: number | undefined;
 };
 
@@ -120,9 +125,12 @@ export class ServingPolicy {
   readonly #surveys: Requests = { isPending: false, sentAt: Number.NEGATIVE_INFINITY };
   /** The last tick at which the member knew a leader, or 0. */
   #leaderSeenAt = 0;
-  /** The member has been "serving" at some time since its start, so it knows who may renew a lease. */
+  /** The member has been "serving" since it started, so its auth state is recent enough to authorize lease renewals. */
   #hasServed = false;
-  /** How long the member must keep up before it opens, and serve before it closes. It is 0 until lag closes it. */
+  /**
+   * How long the member must keep up before it accepts clients again, and how long it must serve before it refuses them
+   * again. It is 0 until the member first refuses clients because of lag.
+   */
   #backoffTicks = 0;
   /** The member is shutting down, and the state no longer changes. */
   #isStopped = false;
@@ -149,12 +157,15 @@ export class ServingPolicy {
     return !this.isOpen && !this.#deps.isAway();
   }
 
-  /** A member that has closed because it lags still keeps its clients' leases alive. */
+  /** Whether lease renewals are still forwarded although the member refuses other requests because it lags. */
   get forwardsRenewals(): boolean {
     return this.state === "behind" && this.#hasServed && !this.#deps.isAway();
   }
 
-  /** A member is unavailable while it asks whether it may close, so two members never count on each other. */
+  /**
+   * Tells peers whether this member can take their clients. It reports "unavailable" during its own survey, so that two
+   * members never both close while relying on each other.
+   */
   get report(): ServingReport {
     const { lag } = this.#meter;
     const isLeaving = this.#isStopped || this.#surveys.isPending || lag === "far";
@@ -183,7 +194,7 @@ export class ServingPolicy {
     if (this.state === "leaderless") this.#enter("waiting", "waiting for a read index from the leader");
     if (!this.#start.hasAppliedRead || !isCurrent) this.#read();
     if (!this.#start.hasAppliedRead || !isPublished) return;
-    // A member that applies its reads late is from now on treated like one that has fallen behind.
+    // Startup also ends for a member that is "behind". From now on, `#tickBehind` decides when it serves.
     this.#start.isOver = isCurrent || this.state === "behind";
     if (isCurrent) this.#enter("serving", "caught up with the leader; serving clients");
   }
@@ -200,7 +211,10 @@ export class ServingPolicy {
     return this.#now - this.#leaderSeenAt >= LEADERLESS_ELECTIONS * this.#options.electionTicks;
   }
 
-  /** A member publishes itself through the log, so one that has applied that entry has everything before it. */
+  /**
+   * Whether the member began with data or has caught up once. A member publishes its attributes through the log, so if
+   * it has applied that entry, it has all earlier entries.
+   */
   get #hasEverCaughtUp(): boolean {
     const { history } = this.#options;
     const own = this.#deps.ownListing();
@@ -257,7 +271,7 @@ export class ServingPolicy {
 
   /** Asks for a read index, at most once in a tick, and notes whether it is applied promptly. */
   #read(): void {
-    // The round trips of a distant member are no lag.
+    // A slow read counts as late only if the member also lags. Otherwise the member may just be far from the leader.
     const isLate = (): boolean => this.#now - this.#reads.sentAt > this.#limits.nearTicks && this.#meter.lag !== "none";
     if (isLate()) this.#reads.promptSince = undefined;
     if (this.#reads.isPending || this.#reads.sentAt === this.#now || !this.#hasLeader) return;
