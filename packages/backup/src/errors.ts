@@ -2,17 +2,17 @@
 import { CodedError } from "@quorate/base";
 
 export type BackupErrorCode =
-  /** The folder is no backup, or has a newer format. */
+  /** The folder is not a backup, or has a newer format. */
   | "NotABackup"
   | "Damaged"
   | "Missing"
-  /** No snapshot and log lead to the revision. */
+  /** The revision cannot be rebuilt from the saved snapshots and changes. */
   | "NotRestorable"
-  /** The backup does not know the revision of that time. */
+  /** The backup cannot tell which revision was current at the requested time. */
   | "UnknownTime"
-  /** The cluster is not the one whose changes the folder holds. */
+  /** The folder holds the changes of a different cluster. */
   | "OtherHistory"
-  /** A later history has ended the one that is being written. */
+  /** A later history has replaced the history that is being written. */
   | "Replaced"
   /** A recipient or identity is invalid, missing, or not that of the backup. */
   | "BadKey"

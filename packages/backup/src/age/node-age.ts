@@ -1,18 +1,22 @@
-/** The age format, from its library. This module is a bundle of its own, which is loaded on first use. */
+/** Encrypts and decrypts with the age library. This module is a separate bundle, which is loaded on first use. */
 import { Decrypter, Encrypter, type Stanza } from "age-encryption";
 import type { Chunks } from "../store/store.ts";
 
-/** Turns one whole file into another. An error of the input is thrown as it is. */
+/** Encrypts or decrypts a whole file. Errors from reading `input` are rethrown unchanged. */
 export type Cipher = (input: Chunks | readonly Uint8Array[]) => AsyncGenerator<Uint8Array, void>;
 
-/** @throws Error if a recipient is invalid. */
+/**
+ * @throws Error if a recipient is invalid.
+ */
 export function encryptTo(recipients: readonly string[]): Cipher {
   const encrypter = new Encrypter();
   for (const recipient of recipients) encrypter.addRecipient(recipient);
   return (input) => through(input, (stream) => encrypter.encrypt(stream));
 }
 
-/** @throws Error if an identity is invalid. */
+/**
+ * @throws Error if an identity is invalid.
+ */
 export function decryptWith(identities: readonly string[]): Cipher {
   const decrypter = new Decrypter();
   decrypter.addIdentity({ unwrapFileKey: checkStanzas });
@@ -20,7 +24,10 @@ export function decryptWith(identities: readonly string[]): Cipher {
   return (input) => through(input, (stream) => decrypter.decrypt(stream));
 }
 
-/** Applies the two rules of the specification for a whole header that the library leaves out. Unwraps no key. */
+/**
+ * Enforces two header rules of the age specification that the library does not check. It is registered as an identity,
+ * but never returns a key.
+ */
 function checkStanzas(stanzas: readonly Stanza[]): null {
   if (stanzas.length === 0) throw new Error("the header has no recipient");
   if (stanzas.length > 1 && stanzas.some(({ args }) => args[0] === "scrypt"))

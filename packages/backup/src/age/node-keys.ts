@@ -7,16 +7,19 @@ import type { Cipher, decryptWith, encryptTo } from "./node-age.ts";
 export type { Cipher };
 
 type Age = { readonly encryptTo: typeof encryptTo; readonly decryptWith: typeof decryptWith };
-/** `recipients` are sorted. */
+/** The sorted age recipients, and the cipher that encrypts to them. */
 export type Encryption = { readonly recipients: readonly string[]; readonly encrypt: Cipher };
 
-/** Not a literal in `import`, which the bundler would follow. */
+/** The path is a constant because the bundler would inline a module that `import()` names with a literal. */
 const AGE_MODULE = "./node-age.js";
 const PRIVATE_KEY = /AGE-SECRET-KEY-/i;
 const POST_QUANTUM_RECIPIENT = /^age1(tag)?pq1/;
 const HARDWARE_RECIPIENT = /^age1tag(pq)?1/;
 
-/** Undefined if there are no recipients. @throws BackupError `BadKey` */
+/**
+ * Validates the recipients and returns the encryption for them, or undefined if there are none.
+ * @throws BackupError `BadKey`
+ */
 export async function encryptionFor(
   given: readonly string[],
   warn?: (line: string) => void,
@@ -40,7 +43,7 @@ export async function encryptionFor(
   return { recipients, encrypt: age.encryptTo(recipients) };
 }
 
-/** These recipients are not refused, because that would stop a running backup at an upgrade. */
+/** Yields warnings about risky sets of recipients. Refusing them would stop an existing backup after an upgrade. */
 function* warningsAbout(recipients: readonly string[]): Generator<string> {
   if (recipients.every((recipient) => HARDWARE_RECIPIENT.test(recipient)))
     yield "Quorate cannot restore this backup: all recipients are hardware keys. Add one from age-keygen";
@@ -48,7 +51,10 @@ function* warningsAbout(recipients: readonly string[]): Generator<string> {
     yield "the backup is not post-quantum secure, because only some of its recipients are";
 }
 
-/** Reads a file as `age-keygen` writes it: a key on each line, and comments. @throws BackupError `BadKey` */
+/**
+ * Reads a file as `age-keygen` writes it: a key on each line, and comments.
+ * @throws BackupError `BadKey`
+ */
 export async function readIdentityFile(path: string): Promise<Cipher> {
   if (PRIVATE_KEY.test(path)) throw new BackupError("BadKey", "the identity must be the name of a file, not the key");
   const bytes = await readFile(path).catch((error: unknown) => {
@@ -72,7 +78,7 @@ export async function readIdentityFile(path: string): Promise<Cipher> {
   return age.decryptWith(identities);
 }
 
-/** The error for a file that a cipher has refused. */
+/** Converts a decryption failure into a `BadKey` or `Damaged` error. */
 export function decryptionError(path: string, error: unknown): BackupError {
   if (!messageOf(error).includes("no identity matched"))
     return new BackupError("Damaged", `${path} is damaged: it cannot be decrypted: ${messageOf(error)}`);

@@ -1,6 +1,7 @@
 /**
- * A block of the change log: whole revisions, and marks of time. A segment is a sequence of blocks. The caller
- * compresses the payload; docs/internals/backup.md has the layout.
+ * Encodes the blocks of the change log. A block holds whole revisions, and marks that record the cluster's revision at
+ * a time. A segment is a sequence of blocks. The caller compresses the payload. docs/internals/backup.md has the
+ * layout.
  */
 import { bytesFromLatin1, concatBytes, crc32c, latin1FromBytes, viewOf } from "@quorate/base";
 import {
@@ -26,14 +27,14 @@ export type Change = {
   readonly events: readonly ChangeEvent[];
 };
 
-/** A linearizable read: at some instant between the two times, the cluster was at exactly this revision. */
+/** The result of a linearizable read: the cluster was at `revision` at some instant between the two times. */
 export type Mark = { readonly revision: number; readonly sentMs: number; readonly receivedMs: number };
 
-/** Has at least one change or mark. */
+/** The unit in which the log is written. A block has at least one change or mark. */
 export type Block = {
-  /** The revision before its first change. */
+  /** The revision before the block's first change. */
   readonly after: number;
-  /** Identifies the log's last revision at the end of this block; see `fingerprintOf`. */
+  /** The fingerprint of the last change in the log up to the end of this block; see `fingerprintOf`. */
   readonly fingerprint: number;
   readonly changes: readonly Change[];
   readonly marks: readonly Mark[];
@@ -54,12 +55,15 @@ const [CLEAR_MAGIC, ENCRYPTED_MAGIC] = ["QBK1", "QBE1"];
 const [PUT, DELETE] = [0, 1];
 const MAX_NUMBER_BYTES = 8;
 
-/** A checksum of a revision's events. Another history most likely has other events at the same revision. */
+/** Returns a checksum of a revision's events. It detects a cluster that has other events at the same revision. */
 export function fingerprintOf({ events }: Change): number {
   return events.reduce((crc, event) => crc32c(event.type === "put" ? encodeKeyValue(event.kv) : event.key, crc), 0);
 }
 
-/** The fingerprint of an encrypted log. It is in the clear, so it must not help to guess a key or value. */
+/**
+ * Returns the fingerprint for an encrypted log. It is stored unencrypted, so it covers only lengths and metadata, and
+ * cannot help to guess a key or value.
+ */
 export function shapeFingerprintOf({ events }: Change): number {
   const shapeOf = (event: ChangeEvent): readonly (number | bigint)[] => {
     if (event.type === "delete") return [event.key.length];
@@ -69,7 +73,7 @@ export function shapeFingerprintOf({ events }: Change): number {
   return events.reduce((crc, event) => crc32c(bytesFromLatin1(`${shapeOf(event).join()};`), crc), 0);
 }
 
-/** No less than the size of the change in a payload. */
+/** Returns an upper bound for the encoded size of the change. */
 export function sizeOfChange({ events }: Change): number {
   const sizeOf = (event: ChangeEvent): number => (event.type === "put" ? sizeKeyValue(event.kv) : event.key.length);
   return events.reduce((sum, event) => sum + 3 * MAX_NUMBER_BYTES + sizeOf(event), 2 * MAX_NUMBER_BYTES);
@@ -96,7 +100,10 @@ function writeEvent(writer: Writer, event: ChangeEvent): void {
   writeKeyValue(writer, event.kv);
 }
 
-/** Keys and values share memory with `payload`. @throws Error if it is malformed. */
+/**
+ * Decodes a block. Its keys and values share memory with `payload`.
+ * @throws Error if the payload is malformed.
+ */
 export function decodePayload(payload: Uint8Array): Block {
   const reader = new Reader(payload);
   const [after, fingerprint] = [reader.number(), reader.number()];
@@ -129,7 +136,7 @@ function readEvent(reader: Reader): ChangeEvent {
   return { type: "put", kv, ttl };
 }
 
-/** The header and the compressed payload. */
+/** Prepends the block header to the compressed payload. */
 export function frame(stored: Uint8Array, payloadBytes: number, isEncrypted = false): Uint8Array {
   const header = new Uint8Array(HEADER_BYTES);
   const view = viewOf(header);
@@ -141,7 +148,7 @@ export function frame(stored: Uint8Array, payloadBytes: number, isEncrypted = fa
   return concatBytes([header, stored]);
 }
 
-/** Undefined unless `bytes` start with a valid header. It has its own checksum, so its lengths can be trusted. */
+/** Returns undefined unless `bytes` start with a valid header. A checksum protects the lengths in the header. */
 export function decodeHeader(bytes: Uint8Array): BlockHeader | undefined {
   const magic = latin1FromBytes(bytes.subarray(0, CLEAR_MAGIC.length));
   if (bytes.length < HEADER_BYTES || (magic !== CLEAR_MAGIC && magic !== ENCRYPTED_MAGIC)) return undefined;
@@ -150,7 +157,10 @@ export function decodeHeader(bytes: Uint8Array): BlockHeader | undefined {
   return { isEncrypted: magic === ENCRYPTED_MAGIC, storedBytes: field(4), payloadBytes: field(8), checksum: field(12) };
 }
 
-/** The extent of a segment after one more block. @throws Error if the block does not continue the segment. */
+/**
+ * The extent of a segment after one more block.
+ * @throws Error if the block does not continue the segment.
+ */
 export function extend(extent: Extent | undefined, { after, changes, marks }: Block): Extent {
   if (extent !== undefined && after !== extent.last)
     throw new Error(`a block continues revision ${after}, not ${extent.last}`);

@@ -1,11 +1,11 @@
-/** What the files of a folder can restore, and which of them a revision needs. It trusts their names. */
+/** Computes which revisions a backup folder can restore, and from which files. It relies only on the file names. */
 import type { SavedHistory } from "@quorate/control";
 import type { Cipher } from "../age/node-keys.ts";
 import { BackupError } from "../errors.ts";
 import type { Store } from "../store/store.ts";
 import type { Gap, Identity, Segment, Snapshot, Span } from "./names.ts";
 
-/** How the files are read. */
+/** The store that holds a backup's files, and the cipher to decrypt them. */
 export type Access = { readonly store: Store; readonly decrypt?: Cipher | undefined };
 
 export type Files = Identity & {
@@ -22,7 +22,7 @@ export type Files = Identity & {
 /** Every revision from `first` to `last` can be restored. */
 export type Range = { readonly first: number; readonly last: number; readonly fromMs: number; readonly toMs: number };
 
-/** All lists are in ascending order. */
+/** The files of one history and the revisions that they can restore. All lists are in ascending order. */
 export type Catalog = Files &
   SavedHistory & {
     readonly ranges: readonly Range[];
@@ -30,7 +30,7 @@ export type Catalog = Files &
     readonly missing: readonly Span[];
   };
 
-/** The snapshot, and then the changes of the segments up to `revision`. */
+/** A restore loads `snapshot`, and then applies the changes in `segments` up to `revision`. */
 export type RestorePlan = {
   readonly dir: string;
   readonly access: Access;
@@ -55,8 +55,8 @@ export function catalogOf(files: Files): Catalog {
 }
 
 /**
- * Orders the segments, and leaves out those that others replace. The rest may still overlap, after an upload whose
- * response was lost or beside a second writer. Each is a true part of the history, so that does no harm.
+ * Sorts the segments, and drops those that other segments replace. The remaining segments may overlap, if an upload's
+ * response was lost or a second writer was running. That is harmless, because they hold the same changes.
  */
 function logOf(segments: readonly Segment[]): Segment[] {
   const finished = new Map(segments.filter(({ isOpen }) => !isOpen).map((segment) => [segment.sequence, segment]));
@@ -91,7 +91,10 @@ export function withoutFiles(catalog: Files, names: readonly string[]): Catalog 
   });
 }
 
-/** @throws BackupError `NotRestorable`, with the reason. */
+/**
+ * Selects the snapshot and the segments that restore `revision`.
+ * @throws BackupError `NotRestorable`, with the reason.
+ */
 export function planRestore(catalog: Catalog, revision: number): RestorePlan {
   const snapshot = catalog.snapshots.findLast((one) => one.revision <= revision);
   if (snapshot === undefined || !catalog.ranges.some(({ first, last }) => first <= revision && revision <= last)) {

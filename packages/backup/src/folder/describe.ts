@@ -3,7 +3,10 @@ import { idToHex } from "@quorate/base";
 import type { Catalog } from "./catalog.ts";
 import { formatTime } from "./time.ts";
 
-/** The history ID is the one that the members log, and tells a drill from production if all else is equal. */
+/**
+ * Describes each history. It includes the history ID that members log, which may be the only visible difference between
+ * a test restore and production.
+ */
 export function describeCurrent(current: readonly Catalog[]): string {
   const describe = ({ history, historyId, lineage, lastRevision, answeredMs }: Catalog): string => {
     const facts = [
@@ -17,7 +20,7 @@ export function describeCurrent(current: readonly Catalog[]): string {
   return current.map(describe).join(" and ");
 }
 
-/** The remedy comes first, because a member shortens a long message of its peer. */
+/** Explains that several histories are current. The remedy precedes the list, because peers truncate long messages. */
 export function describeDoubt(current: readonly Catalog[], remedy: string): string {
   return `the backup is in doubt, because several clusters have written to it; ${remedy}. The series are ${describeCurrent(current)}`;
 }

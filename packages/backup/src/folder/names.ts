@@ -6,39 +6,40 @@ import { idFromHex, idToHex } from "@quorate/base";
 import { type Lineage, lineageFromJson, lineageToJson } from "@quorate/control";
 import { BackupError } from "../errors.ts";
 
-/** Only an encrypted history has format 2, so earlier releases read all others. */
+/** Only encrypted histories use format 2, so that earlier releases can still read unencrypted histories. */
 const [CLEAR_FORMAT, FORMAT] = [1, 2];
 export const IDENTITY_NAME = "backup.json";
 
 export type Identity = {
-  /** Random, and in every name: two backups cannot be confused if they are copied together. */
+  /** The history's random name. It is in every file name, so backups that are copied into one folder stay distinct. */
   readonly history: string;
   readonly clusterId: bigint;
-  /** The cluster's history ID, once it has had one. */
+  /** The cluster's history ID, if the cluster has reported it. */
   readonly historyId?: bigint | undefined;
   /** The members' peer URLs identify the cluster after a restore, which changes its ID. */
   readonly peerUrls?: readonly string[] | undefined;
   /** The age recipients of an encrypted history, sorted. The list is empty if they are not known. */
   readonly recipients?: readonly string[] | undefined;
   readonly lineage?: Lineage | undefined;
-  /** The identity is lost, and this one has only what the names of the files show. */
+  /** Set if `backup.json` is lost, and this identity was reconstructed from the file names. */
   readonly isAnonymous?: boolean | undefined;
 };
 
-/** The revisions from `after + 1` to `last`. None if both are equal. */
+/** The revisions from `after + 1` to `last`. The span is empty if `after` equals `last`. */
 export type Span = { readonly after: number; readonly last: number };
 
 type File = { readonly name: string; readonly bytes: number };
 
-/** At `timeMs` the cluster had reached `revision`. */
+/** A snapshot file. The cluster had reached `revision` at `timeMs`. */
 export type Snapshot = File & { readonly revision: number; readonly timeMs: number };
 
 /** What a segment holds: revisions, and times from `fromMs` to `toMs`. */
 export type Extent = Span & { readonly fromMs: number; readonly toMs: number };
 
 /**
- * A file of the change log. An open one will be replaced by a finished one: in a folder it grows, and `bytes` are those
- * of its complete blocks; in a bucket it is a piece, which has one block.
+ * A file of the change log. An open segment is later replaced by a finished segment. In a folder, the open segment is a
+ * growing file, and `bytes` counts only its complete blocks. In a bucket, each of its blocks is a separate object,
+ * called a piece.
  */
 export type Segment = File & Extent & { readonly sequence: number; readonly isOpen: boolean };
 
@@ -94,7 +95,7 @@ export function gapName(history: string, span: Span, timeMs: number): string {
   return `gap-${history}-${spanText(span)}-${timeText(timeMs)}.txt`;
 }
 
-/** Undefined for any other file, such as the temporary file of a sync tool. */
+/** Parses the name of a backup file. Returns undefined for other files, such as a sync tool's temporary files. */
 export function parseName(name: string, bytes: number): NamedFile | undefined {
   const [, kind, history = "", numberPart = "", timePart = "", suffix] = NAME.exec(name) ?? [];
   const numbers = numberPart.split("-").slice(1).map(Number);
@@ -125,7 +126,10 @@ export function encodeIdentity({ history, clusterId, historyId, peerUrls, recipi
   return `${JSON.stringify({ format, history, ...ids, peerUrls, recipients, lineage: lineage && lineageToJson(lineage) })}\n`;
 }
 
-/** @throws BackupError, which names `path`. */
+/**
+ * Parses the content of `backup.json`.
+ * @throws BackupError with `path` in its message.
+ */
 export function decodeIdentity(text: string, path: string): Identity {
   const { format, history, clusterId: hex, historyId, ...lists } = objectOf(text);
   if (typeof format === "number" && format > FORMAT)
@@ -147,7 +151,7 @@ function textsOf(json: unknown): string[] | undefined {
   return Array.isArray(json) && json.length > 0 ? json.map(String) : undefined;
 }
 
-/** Empty unless the text is a JSON object. */
+/** Parses a JSON object. Returns an empty object if the text is not valid JSON. */
 export function objectOf(text: string): Readonly<Record<string, unknown>> {
   try {
     return { ...(JSON.parse(text) as object) };
@@ -164,7 +168,7 @@ function spanText({ after, last }: Span): string {
   return `${revisionText(after)}-${revisionText(last)}`;
 }
 
-/** Without colons, which Windows does not allow in a name. */
+/** Formats a time for a file name, without the colons that Windows forbids. */
 function timeText(timeMs: number): string {
   return new Date(timeMs).toISOString().replaceAll(/[-:]/g, "");
 }

@@ -21,7 +21,10 @@ export async function packBlock(block: Block, encrypt: Cipher | undefined): Prom
   return frame(concatBytes([length, outline, await apply(encrypt, compressed)]), payload.length, true);
 }
 
-/** Without `decrypt`, the changes of an encrypted block have no events. @throws Error if it is malformed. */
+/**
+ * Decodes a stored block. Without `decrypt`, the changes of an encrypted block have no events.
+ * @throws Error if the block is malformed.
+ */
 export async function unpackBlock(header: BlockHeader, stored: Buffer, decrypt: Cipher | undefined): Promise<Block> {
   const decode = async (compressed: Uint8Array): Promise<Block> =>
     decodePayload(await promisify(inflateRaw)(compressed, { maxOutputLength: header.payloadBytes }));

@@ -18,15 +18,18 @@ import { summaryName } from "./summary.ts";
 
 export type OpenFile = { readonly name: string; readonly sequence: number; readonly bytes: number };
 
-/** `segments` lacks the open ones, whose extents are not in their names. */
+/** A folder's files. Open segment files are listed in `open`, because their names do not give their revisions. */
 export type Listing = Files & { readonly open: readonly OpenFile[] };
 
-/** `damage` is in the open segment, of which the catalog has only the valid start. */
+/** `damage` lists errors in open segments. The catalog includes only the valid blocks before the damage. */
 export type Scan = { readonly catalog: Catalog; readonly damage: readonly BackupError[] };
 
 const MAX_LISTINGS = 5;
 
-/** Reads only names, and the open segment. Undefined if the folder has no backup yet. @throws BackupError */
+/**
+ * Builds the catalog from the file names and the open segment. Returns undefined if the folder has no backup yet.
+ * @throws BackupError
+ */
 export async function scanFolder(access: Access): Promise<Scan | undefined> {
   const identity = await readIdentity(access.store);
   if (identity === undefined) return undefined;
@@ -43,13 +46,16 @@ export async function scanFolder(access: Access): Promise<Scan | undefined> {
       }
       return { catalog: catalogOf({ ...files, segments }), damage };
     } catch (error) {
-      // A segment was finished meanwhile, or the retention removed a file.
+      // List again if a file has vanished, because a segment was finished or the retention deleted the file.
       if (!hasCode(error, "ENOENT") || listings === MAX_LISTINGS) throw error;
     }
   }
 }
 
-/** Undefined if the folder has no backup yet. @throws BackupError */
+/**
+ * Reads or reconstructs `backup.json`. Returns undefined if the folder has no backup yet.
+ * @throws BackupError
+ */
 export async function readIdentity(store: Store): Promise<Identity | undefined> {
   const path = store.pathOf(IDENTITY_NAME);
   const names = [...(await store.list()).keys()];
@@ -57,7 +63,10 @@ export async function readIdentity(store: Store): Promise<Identity | undefined> 
   return text === undefined ? recoverIdentity(store, names) : decodeIdentity(text, path);
 }
 
-/** A lifecycle rule may have removed the identity. A summary has a copy, and the names suffice for a restore. */
+/**
+ * Reconstructs a missing `backup.json`, which a bucket's lifecycle rule may have deleted. It uses the copy in a
+ * snapshot's summary, or else the file names, which are enough for a restore.
+ */
 async function recoverIdentity(store: Store, names: readonly string[]): Promise<Identity | undefined> {
   const files = names.flatMap((name) => parseName(name, 0) ?? []);
   const withSnapshot = files.filter((file) => file.kind === "snapshot");
@@ -75,7 +84,7 @@ async function recoverIdentity(store: Store, names: readonly string[]): Promise<
   return { history, clusterId: 0n, recipients: snapshots.some(isEncrypted) ? [] : undefined, isAnonymous: true };
 }
 
-/** Throws the system's errors. */
+/** Lists the files of a history by kind. Errors of the store are not converted to `BackupError`. */
 export async function listFiles(access: Access, identity: Identity): Promise<Listing> {
   const sizes = await access.store.list(isBackupFile);
   const all = [...sizes].flatMap(([name, bytes]) => {

@@ -16,14 +16,14 @@ export type ReadOptions = {
   readonly identityFile?: string | undefined;
 };
 
-/** The first history has the number 1. Its folder may hold none. */
+/** The folder for a history. Number 1 is the backup location itself, which may not hold a history. */
 export type HistoryFolder = { readonly number: number; readonly store: Store };
 
 export function historyFolder(root: Store, number: number): HistoryFolder {
   return { number, store: number === 1 ? root : root.child(historyFolderName(number)) };
 }
 
-/** Newest first. There is at least one. */
+/** Lists the history folders, newest first. The last entry is always the location itself. */
 export async function historyFolders(root: Store): Promise<HistoryFolder[]> {
   const names = await root.list().catch((error: unknown) => {
     if (root.kind === "bucket") throw error;
@@ -34,8 +34,8 @@ export async function historyFolders(root: Store): Promise<HistoryFolder[]> {
 }
 
 /**
- * Newest first. One that cannot be read is left out only if a newer one can be restored.
- * @param known A writer passes its own history, which is not listed again.
+ * Scans all histories, newest first. An unreadable history is an error, unless a newer history can be restored.
+ * @param known The catalog of a writer's own history, which is used instead of listing that folder again.
  */
 export async function scanHistories(
   { store: root, decrypt }: Access,
@@ -56,18 +56,26 @@ export async function scanHistories(
   return scans;
 }
 
-/** @throws BackupError `NotABackup` or `BadKey` */
+/**
+ * @throws BackupError `NotABackup` or `BadKey`
+ */
 export async function openAccess(location: string, { identityFile }: ReadOptions): Promise<Access> {
   const decrypt = identityFile === undefined ? undefined : await readIdentityFile(identityFile);
   return { store: await openStore(location), decrypt };
 }
 
-/** The histories, newest first; none if the location has no backup. @throws if it cannot be read. */
+/**
+ * Returns the histories at the location, newest first. The list is empty if there is no backup.
+ * @throws if the location cannot be read.
+ */
 export async function openBackups(location: string, options: ReadOptions = {}): Promise<Catalog[]> {
   return (await scanHistories(await openAccess(location, options))).map(({ catalog }) => catalog);
 }
 
-/** The history with this name, or else the newest. @throws BackupError `NotABackup` */
+/**
+ * Returns the history with this name, or the newest history if no name is given.
+ * @throws BackupError `NotABackup`
+ */
 export function chooseHistory(location: string, histories: readonly Catalog[], name?: string): Catalog {
   if (histories.length === 0)
     throw new BackupError("NotABackup", `${location} is not a backup: it has no ${IDENTITY_NAME}`);
@@ -77,7 +85,10 @@ export function chooseHistory(location: string, histories: readonly Catalog[], n
   throw new BackupError("NotABackup", `${location} has no series ${JSON.stringify(name)}; it has ${names}`);
 }
 
-/** Reads the catalog of the newest history. @throws BackupError */
+/**
+ * Reads the catalog of the newest history.
+ * @throws BackupError
+ */
 export async function readCatalog(location: string, options: ReadOptions = {}): Promise<Catalog> {
   return chooseHistory(location, await openBackups(location, options));
 }

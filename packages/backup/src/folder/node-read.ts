@@ -7,7 +7,8 @@ import { type RevisionAtTime, segmentsAround, TimeBounds } from "./time.ts";
 
 /**
  * Yields exactly the revisions after the plan's snapshot up to its revision, a few megabytes at a time. `onProgress`
- * gets the number of bytes of each block. @throws BackupError `Damaged`, `Missing` or `BadKey`
+ * gets the number of bytes of each block.
+ * @throws BackupError `Damaged`, `Missing` or `BadKey`
  */
 export async function* readChanges(
   { dir, access, snapshot, segments, revision }: RestorePlan,
@@ -31,7 +32,10 @@ export async function* readChanges(
     throw new BackupError("Missing", `${dir} lacks a file with ${describeSpan({ after: position, last: revision })}`);
 }
 
-/** Times are not encrypted. @throws BackupError `UnknownTime`, `Damaged` or `Missing` */
+/**
+ * Finds the revision that was current at `timeMs`. It needs no key, because times are not encrypted.
+ * @throws BackupError `UnknownTime`, `Damaged` or `Missing`
+ */
 export async function revisionAt(catalog: Catalog, timeMs: number): Promise<RevisionAtTime> {
   const bounds = new TimeBounds(timeMs);
   for await (const { blocks } of findSegments({ store: catalog.access.store }, segmentsAround(catalog, timeMs)))

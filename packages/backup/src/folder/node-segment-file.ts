@@ -1,4 +1,4 @@
-/** Reads and verifies the blocks of segments, holding one at a time. */
+/** Reads and verifies the blocks of segments, with only one block in memory at a time. */
 import { crc32c, hasCode, messageOf } from "@quorate/base";
 import { decryptionError } from "../age/node-keys.ts";
 import { BackupError } from "../errors.ts";
@@ -12,13 +12,16 @@ import { unpackBlock } from "./node-block.ts";
 /** A block, where it ends in the file, and the segment's extent up to there. */
 export type ReadBlock = { readonly block: Block; readonly end: number; readonly extent: Extent };
 
-/** The valid start of an open segment. The rest is an unfinished write, unless there is `damage`. */
+/** `last` is the last valid block of an open segment. Later bytes are an unfinished write, unless `damage` is set. */
 export type OpenSegmentScan = { readonly last: ReadBlock | undefined; readonly damage: BackupError | undefined };
 
-/** `blocks` is as from `readSegment`. */
+/** A segment, and its blocks as `readSegment` yields them. */
 export type FoundSegment = { readonly segment: Segment; readonly blocks: AsyncGenerator<ReadBlock, void> };
 
-/** The blocks that the catalog promises. @throws BackupError, after the valid blocks. */
+/**
+ * Yields the blocks of a segment, and checks that they match its entry in the catalog.
+ * @throws BackupError after the valid blocks, if the file is damaged or missing.
+ */
 export async function* readSegment(access: Access, segment: Segment): AsyncGenerator<ReadBlock, void> {
   const path = access.store.pathOf(segment.name);
   const reader = new ChunkReader(access.store.read(segment.name));
@@ -38,7 +41,10 @@ export async function* readSegment(access: Access, segment: Segment): AsyncGener
   }
 }
 
-/** An open segment or a piece may be gone since the catalog was read. Then its finished segment takes its place. */
+/**
+ * Opens each segment in turn. If an open segment has been finished since the catalog was read, its file is gone, and
+ * the finished segment is opened instead.
+ */
 export async function* findSegments(access: Access, segments: readonly Segment[]): AsyncGenerator<FoundSegment, void> {
   let finished: Segment | undefined;
   for (const segment of segments) {
@@ -59,7 +65,10 @@ export async function* findSegments(access: Access, segments: readonly Segment[]
   }
 }
 
-/** Reads them to their ends. @throws BackupError */
+/**
+ * Verifies the segments by reading them completely.
+ * @throws BackupError
+ */
 export async function checkSegments(access: Access, segments: readonly Segment[]): Promise<void> {
   for await (const { blocks } of findSegments(access, segments)) for await (const _ of blocks);
 }
@@ -80,7 +89,10 @@ async function findFinished(store: Store, open: Segment): Promise<Segment | unde
     .find((segment) => covers(segment, open));
 }
 
-/** Reads up to `size`: the file may grow meanwhile. Throws the system's errors. */
+/**
+ * Finds the last valid block of an open segment. It stops at `size`, because the file may still be growing. I/O errors
+ * are thrown unchanged.
+ */
 export async function scanOpenSegment(store: Store, name: string, size: number): Promise<OpenSegmentScan> {
   const reader = new ChunkReader(store.read(name));
   let last: ReadBlock | undefined;

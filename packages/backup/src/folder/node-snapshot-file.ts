@@ -1,4 +1,4 @@
-/** Verifies a stored snapshot, and makes it a local file in the clear, without blocking the event loop. */
+/** Verifies a stored snapshot and provides it as an unencrypted local file, without blocking the event loop. */
 import { createHash } from "node:crypto";
 import { hasCode, messageOf } from "@quorate/base";
 import { decryptionError } from "../age/node-keys.ts";
@@ -16,13 +16,16 @@ import { type AuthState, decodeSummary, type Summary, summaryName } from "./summ
 type OnProgress = ((bytes: number) => void) | undefined;
 
 export type FetchOptions = {
-  /** For a copy, which is needed unless the snapshot is a file in the clear. */
+  /** Directories for a temporary copy, which is needed if the snapshot is encrypted or in a bucket. */
   readonly tempDirs: readonly string[];
   readonly skipHashCheck?: boolean | undefined;
   readonly onProgress?: OnProgress;
 };
 
-/** Without the key, it compares an encrypted one with its summary. @throws BackupError */
+/**
+ * Verifies a snapshot. Without the key, an encrypted snapshot is checked against the SHA-256 in its summary.
+ * @throws BackupError
+ */
 export async function checkSnapshot(access: Access, snapshot: Snapshot, onProgress?: OnProgress): Promise<void> {
   const { store, decrypt } = access;
   const path = store.pathOf(snapshot.name);
@@ -33,7 +36,10 @@ export async function checkSnapshot(access: Access, snapshot: Snapshot, onProgre
   if (problem !== undefined) throw damaged(path, problem);
 }
 
-/** The caller closes the file. @throws BackupError */
+/**
+ * Provides the snapshot as an unencrypted local file, which the caller must close.
+ * @throws BackupError
+ */
 export async function fetchSnapshot(access: Access, snapshot: Snapshot, options: FetchOptions): Promise<LocalFile> {
   const { tempDirs, skipHashCheck = false, onProgress } = options;
   const path = access.store.pathOf(snapshot.name);
@@ -54,7 +60,10 @@ export async function fetchSnapshot(access: Access, snapshot: Snapshot, options:
   }
 }
 
-/** Undefined if the snapshot needs a summary, and has none. @throws BackupError `Damaged` */
+/**
+ * Reads a snapshot's auth state. Returns undefined if the snapshot is encrypted or in a bucket, and has no summary.
+ * @throws BackupError `Damaged`
+ */
 export async function readSnapshotAuth(store: Store, snapshot: Snapshot): Promise<AuthState | undefined> {
   if (!isLocal(store, snapshot)) return (await readSummary(store, snapshot))?.auth;
   try {
@@ -72,7 +81,10 @@ async function readSummary(store: Store, { name }: Snapshot): Promise<Summary | 
   return decodeSummary((await readText(store, summaryName(name))) ?? "");
 }
 
-/** A writer that was killed right after the snapshot has left no summary. Then the file can only be read. */
+/**
+ * Checks the stored bytes against the summary's SHA-256. The summary is missing if the writer was killed right after
+ * the snapshot; then this checks only that the file is readable.
+ */
 async function compareWithSummary(store: Store, snapshot: Snapshot, onProgress: OnProgress): Promise<void> {
   const summary = await readSummary(store, snapshot);
   const hash = createHash("sha256");

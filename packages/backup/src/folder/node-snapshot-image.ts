@@ -9,7 +9,7 @@ import type { AuthState } from "./summary.ts";
 const FIRST_REVISION = 1;
 const DIGEST_BYTES = 32;
 
-/** etcd 3.5 does not say which revision it sends, so this reads a few pages of the file. */
+/** Reads the revision from a few pages of the file, because etcd 3.5 does not report a snapshot's revision. */
 export function revisionOfSnapshot(path: string): number {
   return withSource(path, (source) => {
     const image = new BboltImage(source);
@@ -35,7 +35,7 @@ export function authOfSnapshot(path: string): AuthState {
   });
 }
 
-/** Resolves to what is wrong with the snapshot, if anything. */
+/** Verifies the SHA-256 at the end of a snapshot. Resolves to a description of the problem, or to undefined. */
 export async function digestProblem(chunks: Chunks): Promise<string | undefined> {
   const hash = newSha256();
   let [size, tail] = [0, Buffer.alloc(0)];

@@ -9,22 +9,25 @@ import { findSegments, type ReadBlock } from "./node-segment-file.ts";
 import { checkSnapshot } from "./node-snapshot-file.ts";
 
 export type VerifyOptions = ReadOptions & {
-  /** Default: the newest. */
+  /** The name of the history to verify. Default: the newest. */
   readonly history?: string | undefined;
   readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
 };
 
 export type Verification = {
-  /** Without the damaged snapshots, and with only the valid start of each damaged segment. */
+  /** The catalog of the intact data. It omits damaged snapshots, and ends each damaged segment before the damage. */
   readonly catalog: Catalog;
   readonly problems: readonly string[];
-  /** All at the location, newest first. */
+  /** All histories at the location, newest first. */
   readonly histories: readonly Catalog[];
 };
 
 type Reading = { readonly advance: (bytes: number) => void; readonly note: (name: string, error: unknown) => void };
 
-/** Without an identity, it verifies the checksums of encrypted files. @throws BackupError `NotABackup` or `BadKey` */
+/**
+ * Verifies every file of a history. Without an identity file, only the checksums of encrypted files are verified.
+ * @throws BackupError `NotABackup` or `BadKey`
+ */
 export async function verifyBackup(location: string, options: VerifyOptions = {}): Promise<Verification> {
   const scans = await scanHistories(await openAccess(location, options));
   const histories = scans.map((scan) => scan.catalog);
@@ -47,7 +50,7 @@ export async function verifyBackup(location: string, options: VerifyOptions = {}
   };
   const snapshots = await intactSnapshots(catalog, reading);
   const segments = await intactSegments(catalog, reading);
-  // The retention of a running backup may have removed files meanwhile. That is a problem only if the rest needs them.
+  // A running backup may have deleted expired files meanwhile. List again, and report only files that are still needed.
   const listed = isStale ? (await scanFolder(access))?.catalog : catalog;
   const kept = snapshots.filter(({ name }) => listed?.snapshots.some((one) => one.name === name));
   problems.push(...(listed?.missing ?? []).map((span) => `${dir} lacks the file with ${describeSpan(span)}`));

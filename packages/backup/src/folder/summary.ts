@@ -1,13 +1,14 @@
 /**
- * The summary of a snapshot that is encrypted or in a bucket: a small file beside it. With it the writer needs neither
- * the private key nor a download to know the snapshot's auth state, and no key to verify it.
+ * A summary is a small file beside a snapshot that is encrypted or in a bucket. It has the snapshot's auth state, which
+ * the writer can thus read without the private key or a download. It also has a checksum, with which the snapshot can
+ * be verified without the key.
  */
 import { encodeIdentity, type Identity, objectOf } from "./names.ts";
 
 /** Every change to users, roles or passwords raises `revision`. Enabling auth does not. */
 export type AuthState = { readonly enabled: boolean; readonly revision: number };
 
-/** `sha256` is of the stored bytes, in hexadecimal. */
+/** `sha256` is the hexadecimal hash of the snapshot as it is stored, after any encryption. */
 export type Summary = { readonly sha256: string; readonly auth: AuthState };
 
 export function summaryName(snapshotName: string): string {
@@ -20,7 +21,7 @@ export function encodeSummary({ sha256, auth }: Summary, identity: Identity): st
   return `${JSON.stringify({ sha256, authEnabled: auth.enabled, authRevision: auth.revision, ...copy })}\n`;
 }
 
-/** Undefined if it is damaged. A restore does not need it. */
+/** Returns undefined if the summary is damaged, which is tolerated because a restore does not need it. */
 export function decodeSummary(text: string): Summary | undefined {
   const { sha256, authEnabled: enabled, authRevision: revision } = objectOf(text);
   if (typeof sha256 !== "string" || typeof enabled !== "boolean" || typeof revision !== "number") return undefined;

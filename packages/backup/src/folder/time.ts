@@ -1,21 +1,30 @@
 /**
- * Maps a time to a revision. etcd's revisions have no times, so all times are from the backup's clock, and give bounds:
- * what was received before a time had been committed by then, and a read that was sent after it includes all that had.
+ * Maps a time to a revision. etcd's revisions have no timestamps, so all times come from the backup's clock and only
+ * give bounds. A change that was received before a time was committed before it. A linearizable read that was sent
+ * after a time includes every change that was committed before it.
  */
 import { BackupError } from "../errors.ts";
 import type { Block, Mark } from "./block.ts";
 import type { Catalog } from "./catalog.ts";
 import type { Segment } from "./names.ts";
 
-/** `revision` has no change from after the time. Unless `isExact`, it may lack those of the two seconds before. */
+/**
+ * `revision` includes no change from after the requested time. If `isExact` is false, it may lack changes from the two
+ * seconds before that time.
+ */
 export type RevisionAtTime = { readonly revision: number; readonly isExact: boolean };
 export type Period = { readonly fromMs: number; readonly toMs: number };
 
 const TOLERANCE_MS = 2_000;
-/** The log has a mark at least this often, if the backup runs and the cluster responds. Otherwise a segment ends. */
+/**
+ * While the backup runs and the cluster responds, the log gets a mark at least this often. A longer silence ends the
+ * segment.
+ */
 export const MAX_SILENCE_MS = 15_000;
 
-/** Collects what blocks say about one time. Leaving blocks out can only lead to a refusal. */
+/**
+ * Collects bounds for the revision at a given time. Skipping blocks can make `result` throw, but never makes it wrong.
+ */
 export class TimeBounds {
   readonly #timeMs: number;
   #atLeast = 0;
@@ -26,7 +35,7 @@ export class TimeBounds {
     this.#timeMs = timeMs;
   }
 
-  /** Blocks come in the order of the log. */
+  /** Blocks must be added in the order of the log. */
   add({ changes, marks }: Block): void {
     for (const { revision, receivedMs } of [...changes, ...marks])
       if (receivedMs < this.#timeMs) this.#atLeast = Math.max(this.#atLeast, revision);
@@ -36,7 +45,9 @@ export class TimeBounds {
     }
   }
 
-  /** @throws BackupError `UnknownTime`, with the reason. */
+  /**
+   * @throws BackupError `UnknownTime`, with the reason.
+   */
   result(): RevisionAtTime {
     const [revision, before, after] = [this.#atLeast, this.#before, this.#after];
     if (after !== undefined && revision > after.revision) {
@@ -58,7 +69,10 @@ export class TimeBounds {
   }
 }
 
-/** The segments with times around `timeMs`, and their neighbours. There are several runs if the clock was set back. */
+/**
+ * Returns the segments that contain `timeMs`, and their neighbours. If the clock was set back, they can be in several
+ * parts of the log.
+ */
 export function segmentsAround({ segments }: Catalog, timeMs: number): Segment[] {
   const isNear = (index: number): boolean =>
     (segments[index - 1]?.fromMs ?? 0) <= timeMs && timeMs <= (segments[index + 1]?.toMs ?? Number.POSITIVE_INFINITY);
@@ -66,7 +80,10 @@ export function segmentsAround({ segments }: Catalog, timeMs: number): Segment[]
   return segments.filter((segment, index) => contains(segment) || isNear(index));
 }
 
-/** When the backup did not see the cluster, within the restorable ranges. Changes made then have no time. */
+/**
+ * Returns the periods within the restorable ranges in which the backup had no contact with the cluster. The times of
+ * changes in those periods are unknown.
+ */
 export function unobservedPeriods({ segments, ranges }: Catalog): Period[] {
   return segments
     .slice(1)

@@ -15,7 +15,7 @@ export type BackupState<History> =
   | { readonly kind: "opening"; readonly lock: { readonly isWaiting?: boolean } }
   | { readonly kind: "saving"; readonly history: History; readonly isInDoubt: boolean };
 
-/** The furthest that a process has come. It never goes back. */
+/** The furthest stage that the backup process has reached. It never goes back. */
 export type Milestone = "started" | "reachedCluster" | "openedHistory";
 
 export type Dependency = "cluster" | "bucket" | "folder";
@@ -29,7 +29,10 @@ export function waitsForOtherWriter(state: BackupState<unknown>): boolean {
   return state.kind === "opening" && state.lock.isWaiting === true;
 }
 
-/** Denied access ends the backup only if that access has never worked, because somebody is then watching its start. */
+/**
+ * Whether a denial of access ends the backup. It does only if that access has never worked: the process has then just
+ * started, and an operator is likely to see the error. Later denials are retried.
+ */
 export function exitsIfDenied(milestone: Milestone, by: Dependency): boolean {
   switch (milestone) {
     case "started":

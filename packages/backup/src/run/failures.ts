@@ -8,15 +8,15 @@ import { messageOf } from "@quorate/base";
 import { NEVER } from "./clock.ts";
 
 const FIRST_RETRY_MS = 250;
-/** Within this time each cause is logged once, up to `MAX_CAUSES`. */
+/** Within this interval, each cause of failure is logged once, and at most `MAX_CAUSES` causes are logged. */
 const REPORT_INTERVAL_MS = 60_000;
 const MAX_CAUSES = 5;
 /** A task that fails again within this time has not recovered, even if it did some work in between. */
 const RECOVERY_MS = 5_000;
-/** A day. Doubling without end would exceed what a timer can hold, which then fires at once. */
+/** The stall timeout doubles up to one day. Without a limit it would overflow the timer, which then fires at once. */
 const MAX_STALL_MS = 86_400_000;
 
-/** A stream is open, and delivers nothing. */
+/** Thrown when a stream stays open but delivers no data. */
 export class StallError extends Error {}
 
 export class TaskFailures {
@@ -35,7 +35,7 @@ export class TaskFailures {
   #failedMs = NEVER;
   /** When the current interval of `REPORT_INTERVAL_MS` began. */
   #reportedMs = NEVER;
-  /** The causes that were logged in that interval. There are at most `MAX_CAUSES`. */
+  /** The causes that were logged since `#reportedMs`. There are at most `MAX_CAUSES`. */
   readonly #reportedCauses = new Set<string>();
   /** A failure has been logged since the task last worked. It implies `#isFailing`. */
   #isReported = false;
@@ -60,7 +60,7 @@ export class TaskFailures {
     return this.#isFailing;
   }
 
-  /** Doubles with each stall, in case the member is only slow: it must be able to finish. */
+  /** Returns the stall timeout, which doubles with each stall so that a merely slow member can eventually finish. */
   stallTimeoutMs(firstMs: number): number {
     return Math.min(firstMs * 2 ** this.#stalls, MAX_STALL_MS);
   }
@@ -76,14 +76,19 @@ export class TaskFailures {
     return { retryMs: Math.min(FIRST_RETRY_MS * 2 ** this.#inSequence++, this.#maxRetryMs), shouldReport };
   }
 
-  /** Returns whether the interruption counts as a failure. A single one, as at a change of leader, does not. */
+  /**
+   * Records an interruption, and returns whether it counts as a failure. An isolated interruption, such as a leader
+   * change, does not.
+   */
   interrupted(nowMs: number): boolean {
     const isRepeated = this.#isInterrupted || nowMs - this.#interruptedMs < RECOVERY_MS;
     [this.#interruptedMs, this.#isInterrupted] = [nowMs, true];
     return isRepeated;
   }
 
-  /** Returns whether to log it: the first time, and after a failure that was logged. */
+  /**
+   * Records a success. Returns true if it should be logged: it is the first success, or it follows a logged failure.
+   */
   worked(): boolean {
     const shouldReport = !this.#hasWorked || this.#isReported;
     this.#hasWorked = true;

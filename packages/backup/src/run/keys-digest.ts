@@ -7,7 +7,7 @@ export class KeysDigest {
   #sum = 0;
 
   add(kv: KeyValue): void {
-    // --bump-revision leaves a row with an empty key, which is not a key.
+    // --bump-revision leaves a placeholder row with an empty key, which is not user data.
     if (kv.key.length === 0) return;
     this.#count++;
     this.#sum = (this.#sum + crc32c(encodeKeyValue(kv))) % 2 ** 52;

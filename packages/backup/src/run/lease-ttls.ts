@@ -11,13 +11,16 @@ import type { Change, ChangeEvent } from "../folder/block.ts";
 /** Resolves to undefined if the lease has ended. */
 export type GrantedTtl = (lease: bigint) => Promise<number | undefined>;
 
-/** The changes before the first one whose lease could not be looked up, and the reason for that. */
+/** The changes with their TTLs. If a lookup failed, `changes` ends before the affected change, and `error` is set. */
 export type WithTtls = { readonly changes: readonly Change[]; readonly error: Error | undefined };
 
-/** Never rejects. */
+/** The lookup of a lease's TTL. On failure it resolves to the error, so it never rejects. */
 type Lookup = Promise<number | undefined | Error>;
 
-/** Below the client's limit, which leaves some for probes. The others wait, as many as the unwritten changes have. */
+/**
+ * The limit on concurrent lookups; further lookups are queued. It is below the client's limit on concurrent calls,
+ * which leaves capacity for the revision probes. The unwritten changes bound the length of the queue.
+ */
 const MAX_IN_FLIGHT = 800;
 const MAX_CACHED = 100_000;
 
@@ -26,24 +29,25 @@ export class LeaseTtls {
   /** The lookup of each lease. There are at most `MAX_CACHED`. */
   readonly #cached = new Map<bigint, Lookup>();
   /**
-   * A client may grant an id again with another TTL, but the revocation deletes the keys first. So a lease stays cached
-   * only while one key, given by its checksum, is known to be attached to it.
+   * Maps the checksum of one key of each cached lease to that lease. When the key is deleted or detached, the lease
+   * leaves the cache. This is needed because a revoked lease ID can be granted again with another TTL, and a revocation
+   * shows in the events only as the deletion of the lease's keys.
    */
   readonly #leaseOfKey = new Map<number, bigint>();
   /** The lookup for each requested put with a lease. It outlasts the lease's entry in `#cached`. */
   readonly #ofEvent = new WeakMap<ChangeEvent, Lookup>();
-  /** The last lookup of each of `MAX_IN_FLIGHT` sequences. */
+  /** Lookups run in `MAX_IN_FLIGHT` sequential queues. This holds the last lookup of each queue. */
   readonly #lanes: Lookup[] = [];
-  /** The number of lookups so far, which selects the next one's sequence in `#lanes`. */
+  /** The number of lookups so far. It assigns lookups to `#lanes` in round-robin order. */
   #started = 0;
-  /** The first failure. All lookups that have not been sent by then end with it. */
+  /** The first failure. Lookups that have not been sent yet fail with the same error. */
   #error: Error | undefined;
 
   constructor(grantedTtl: GrantedTtl) {
     this.#grantedTtl = grantedTtl;
   }
 
-  /** Starts the lookups that a change needs. It must get all changes, in order. */
+  /** Starts the lookups that a change needs. Call it for every change, in order. */
   request({ events }: Change): void {
     for (const event of events) {
       const [key, lease] = event.type === "put" ? [event.kv.key, event.kv.lease] : [event.key, 0n];
@@ -54,7 +58,7 @@ export class LeaseTtls {
     }
   }
 
-  /** Waits for the lookups of changes that `request` has got. */
+  /** Adds the TTLs to changes that were passed to `request`, waiting for their lookups. */
   async addTo(requested: readonly Change[]): Promise<WithTtls> {
     const changes: Change[] = [];
     for (const change of requested) {
@@ -74,7 +78,7 @@ export class LeaseTtls {
     const lane = this.#started++ % MAX_IN_FLIGHT;
     const lookup = Promise.resolve(this.#lanes[lane]).then(() => this.#error ?? this.#lookUp(lease));
     this.#lanes[lane] = lookup;
-    // Evicting one at a time would make each search for the oldest entry pass all evicted ones.
+    // Clear the whole cache. Evicting single entries is slow, because finding a Map's oldest entry scans deleted slots.
     if (this.#cached.size >= MAX_CACHED) for (const map of [this.#cached, this.#leaseOfKey]) map.clear();
     this.#cached.set(lease, lookup);
     this.#leaseOfKey.set(checksum, lease);

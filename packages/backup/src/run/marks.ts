@@ -9,12 +9,12 @@
 import { assert } from "@quorate/base";
 import type { Mark } from "../folder/block.ts";
 
-/** While the log is far behind, further marks are dropped, and their times cannot be restored. */
+/** The limit on marks that wait for the log. Further marks are dropped, so a restore to their times is not possible. */
 const MAX_WAITING = 1_200;
 /** An idle cluster gets a mark this often. */
 export const IDLE_INTERVAL_MS = 5_000;
 
-/** `newest` may have been left out of `marks`. The log is as recent as `newest` once they are written. */
+/** The marks to write. Once they are written, the log is current as of `newest`, which need not be among them. */
 export type DueMarks<M> = { readonly marks: readonly Mark[]; readonly newest: M | undefined };
 
 export class MarkQueue<M extends Mark = Mark> {
@@ -29,7 +29,7 @@ export class MarkQueue<M extends Mark = Mark> {
     if (this.#waiting.length < MAX_WAITING) this.#waiting.push(mark);
   }
 
-  /** The marks for a block that ends at `revision`. With `isFinal`, the newest one is not left out. */
+  /** Returns the marks for a block that ends at `revision`. With `isFinal`, the newest mark is always included. */
   take(revision: number, isFinal: boolean): DueMarks<M> {
     const reached = this.#waiting.splice(0, this.#waiting.findLastIndex((mark) => mark.revision <= revision) + 1);
     const marks: Mark[] = [];

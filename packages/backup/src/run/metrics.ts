@@ -14,13 +14,13 @@ export type VerifyStatus = {
   readonly passedMs?: number;
 };
 
-/** Ages do not depend on the wall clock while the backup runs. One that is not known is infinite. */
+/** The status of a running backup. Ages are measured with the monotonic clock, and an unknown age is infinite. */
 export type BackupStatus = {
   /** The newest revision that can be restored; 0 if there is none. */
   readonly revision: number;
-  /** How long ago the cluster was last known to have nothing that cannot be restored. */
+  /** The time since the backup was last known to be able to restore all of the cluster's data. */
   readonly ageMs: number;
-  /** 0 if there is no snapshot. */
+  /** The wall-clock time of the newest snapshot, or 0 if there is none. */
   readonly lastSnapshotMs: number;
   readonly snapshotAgeMs: number;
   readonly snapshotIntervalMs: number;
@@ -29,17 +29,19 @@ export type BackupStatus = {
   readonly bytes: number;
   /** Gives the age of the newest gap in the folder, even if an earlier run left it. */
   readonly gapAgeMs: number;
-  /** Revisions whose files are no longer in the folder. */
+  /** The number of revisions whose files are missing from the folder. */
   readonly missingRevisions: number;
   readonly damagedFiles: number;
-  /** The tasks whose last attempt has failed. */
+  /** The number of tasks whose last attempt failed. */
   readonly failingTasks: number;
-  /** Since the start, like `failures`. */
+  /** The number of gaps since the process started. `failures` also counts from the start. */
   readonly gaps: number;
   readonly failures: Readonly<Record<Task, number>>;
   /**
-   * A `fork` is not saved, nor is a cluster that is `refused` because it has lost its data or is another one.
-   * In `doubt`, several clusters have current histories. Nothing is deleted in any of these cases.
+   * Why an operator must act. Nothing is deleted during a conflict.
+   *
+   * `fork`: the cluster is a copy whose original kept running, and is not saved. `refused`: the cluster has lost its
+   * data or is unrelated, and is not saved. `doubt`: several clusters have current histories at the location.
    */
   readonly conflict?: "fork" | "refused" | "doubt" | undefined;
   /** Undefined if no restores are tested. */
@@ -48,7 +50,7 @@ export type BackupStatus = {
   readonly isStandby?: boolean | undefined;
 };
 
-/** Before the location has been read. */
+/** The status before the backup location has been read. */
 export const NOT_STARTED: BackupStatus = {
   revision: 0,
   ageMs: Infinity,
@@ -65,7 +67,7 @@ export const NOT_STARTED: BackupStatus = {
   failures: { changes: 0, snapshot: 0, retention: 0, auth: 0 },
 };
 
-/** Counters continue through a new history. */
+/** Adds the counters of earlier histories to `status`, so that a new history does not reset them. */
 export function addCounters(status: BackupStatus, earlier: BackupStatus): BackupStatus {
   const sum = (task: Task): number => status.failures[task] + earlier.failures[task];
   const failures = {

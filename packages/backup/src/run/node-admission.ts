@@ -1,4 +1,7 @@
-/** Gathers the facts for control's verdict on a writer, and explains that verdict. It only reads. */
+/**
+ * Gathers the facts from which `WriterAdmission` decides whether a cluster may be backed up, and describes its verdict
+ * for the operator. This file writes nothing.
+ */
 import { hasCode, idToHex } from "@quorate/base";
 import type { Client } from "@quorate/client";
 import { currentHistories, type ObservedCluster, type WriterVerdict } from "@quorate/control";
@@ -16,7 +19,7 @@ const COMPARE_MS = 60_000;
 const IF_STALE =
   "If this cluster was restored from an old copy of the backup, it lacks the later writes: restore it from the current files";
 
-/** Observes the cluster, and looks in it for the last saved change of each of these histories. */
+/** Observes the cluster, and sets `matches` to the first history whose last saved change the cluster also has. */
 export async function observeFor(
   histories: readonly Catalog[],
   client: Client,
@@ -24,7 +27,8 @@ export async function observeFor(
 ): Promise<ObservedCluster> {
   const cluster = await observeCluster(client, signal);
   for (const catalog of histories) {
-    // An encrypted history has only the lengths of its last change, which a cluster that started empty can repeat.
+    // An encrypted history's fingerprint omits the content of keys and values, so a cluster that restarted empty could
+    // match it by chance.
     const isComparable = catalog.isAnonymous === true || catalog.recipients === undefined;
     const isPossible = isComparable && catalog.lastRevision <= cluster.revision;
     if (isPossible && (await hasLastChange(catalog, client, signal))) return { ...cluster, matches: catalog.history };
@@ -77,7 +81,10 @@ export function describeRefusal(refusal: Refusal, newest: Catalog): string {
   }
 }
 
-/** Tells the writer of the history `own` about both ways out of a doubt. Its own history may be the stale one. */
+/**
+ * Describes the operator's two options when several histories are current: restore another history, because `own` may
+ * be stale, or take over the location.
+ */
 export function describeContest(own: string | undefined, histories: readonly Catalog[]): string {
   const current = currentHistories(histories);
   const rivals = histories.filter((one) => one.history === own || current.includes(one));
@@ -89,7 +96,7 @@ export function describeContest(own: string | undefined, histories: readonly Cat
   );
 }
 
-/** Every message that advises the flag says what it costs. */
+/** Formats the --take-over flag with a warning, so that no message recommends it without saying what it deletes. */
 function describeTakeOver({ history }: Catalog): string {
   return `--take-over ${history}, which deletes all existing series after the retention, even if they have newer data`;
 }

@@ -1,6 +1,7 @@
 /**
- * A running backup. It asks control what its cluster may do at the location, and only then takes a lock. It continues
- * the cluster's history, begins another after a restore or for new recipients, and saves nothing of a fork.
+ * Runs a backup. It first asks `WriterAdmission` whether the cluster may be saved at the location, and then takes a
+ * lock. It continues the cluster's history, or begins a new history after a restore or a change of recipients. It does
+ * not save a fork, which is a copy of a cluster whose original kept running.
  */
 import { EventEmitter, once } from "node:events";
 import { existsSync, statSync } from "node:fs";
@@ -35,15 +36,15 @@ import { type WriterLock, writerLock } from "./node-writer-lock.ts";
 import { now } from "./now.ts";
 
 export type BackupOptions = {
-  /** With root's rights, if auth is enabled. The caller closes it. */
+  /** The client needs the root role if auth is enabled. The caller closes it. */
   readonly client: Client;
   /** A folder, or s3://bucket/prefix. */
   readonly dir: string;
-  /** The age recipients; none for a backup in the clear. */
+  /** The age recipients to encrypt to. Without any, the backup is not encrypted. */
   readonly recipients?: readonly string[] | undefined;
-  /** If this names the newest history, the cluster gets the location, and all histories there end. */
+  /** If this names the newest history, the cluster takes over the location, and all existing histories end. */
   readonly takeOver?: string | undefined;
-  /** Beside a cluster that has lost its data or is another one, the backup waits for its own instead of failing. */
+  /** If the cluster has lost its data or is unrelated to the backup, wait for the right cluster instead of failing. */
   readonly waitsIfRefused?: boolean | undefined;
   readonly snapshotIntervalMs?: number | undefined;
   /** A segment with changes is finished after this long. */
@@ -51,13 +52,13 @@ export type BackupOptions = {
   /** How long changes are gathered for one write. */
   readonly flushIntervalMs?: number | undefined;
   readonly retentionMs?: number | undefined;
-  /** A watch or snapshot that delivers nothing for this long is started again, and then gets twice as long. */
+  /** A watch or snapshot that delivers nothing for this long is restarted, with twice the timeout. */
   readonly stallTimeoutMs?: number | undefined;
-  /** Undefined: no restore is tested. */
+  /** The options for periodic test restores. Undefined turns them off. */
   readonly verify?: VerifyOptions | undefined;
   /** Gets a line for each event that an operator should know of. */
   readonly report?: ((message: string) => void) | undefined;
-  /** Called often during long work. */
+  /** Called frequently with a progress message during long operations. */
   readonly progress?: ((message: string) => void) | undefined;
 };
 
@@ -78,14 +79,20 @@ const DEFAULTS = {
   retentionMs: 7 * 24 * 60 * MINUTE_MS,
   stallTimeoutMs: 30_000,
 };
-/** Each encrypted block costs a restore a key exchange, and each block in a bucket is a request that is paid for. */
+/**
+ * The default intervals between blocks. They are longer where blocks cost more: a restore needs a key exchange for each
+ * encrypted block, and each block in a bucket is a billed request.
+ */
 const FLUSH_INTERVAL_MS = { clear: 200, encrypted: 1_000, bucket: 4_000 };
-/** After a stop, a bucket has this long for the last changes. */
+/** How long `stop` allows for uploading the last changes to a bucket. */
 const STOP_MS = 10_000;
 const MAX_RETRY_MS = 5_000;
-/** Endpoints that alternate between two clusters must not cost a snapshot each second. */
+/**
+ * The longest back-off between new histories. Without a back-off, endpoints that alternate between two clusters would
+ * cause a snapshot every second.
+ */
 const MAX_HISTORY_PAUSE_MS = 5 * MINUTE_MS;
-/** Another cluster may appear at the endpoints of one that is not saved. */
+/** How often a refused cluster is checked again, since the right cluster may appear at the same endpoints. */
 const CONFLICT_POLL_MS = 15_000;
 const FOLDER_POLL_MS = 1_000;
 const REFUSALS = [REFUSED, "AuthFailed", "Unauthenticated", "PermissionDenied"];
@@ -110,7 +117,11 @@ type Step =
       readonly reason: string;
     };
 
-/** Resolves at once for a bucket; for a folder, when it is locked or the backup must wait. @throws BackupError */
+/**
+ * Starts a backup. For a bucket, it resolves at once. For a folder, it resolves once the folder is locked, or the
+ * backup has to wait.
+ * @throws BackupError
+ */
 export async function startBackup(options: BackupOptions): Promise<RunningBackup> {
   const encryption = await encryptionFor(options.recipients ?? [], options.report);
   const root = await openStore(options.dir);
@@ -133,7 +144,7 @@ class Backup implements RunningBackup {
   readonly #stop = new AbortController();
   /** Emits "change" when the status may have changed. */
   readonly #events = new EventEmitter().setMaxListeners(0);
-  /** Tracks the failures of the steps that precede a history's own tasks. */
+  /** Tracks failures while choosing and opening a history. An open history tracks its own failures. */
   readonly #opening = new TaskFailures(MAX_RETRY_MS);
   #state: BackupState<HistoryBackup> = { kind: "deciding" };
   #milestone: Milestone = "started";
@@ -143,7 +154,7 @@ class Backup implements RunningBackup {
   #begunMs = NEVER;
   /** Says why the last history could not continue. */
   #ending: string | undefined;
-  /** A warning about a lasting state is logged once. */
+  /** The last warning about a lasting condition, so that it is not logged repeatedly. */
   #warning: string | undefined;
 
   constructor(options: BackupOptions, root: OpenStore, encryption: Encryption | undefined) {
@@ -171,7 +182,7 @@ class Backup implements RunningBackup {
     this.#test = verify && new RestoreTest(verify, { client, report, current: () => this.#current?.currentCatalog });
     this.opened = once(this.#events, "change");
     this.done = this.#run();
-    // A caller may look only after `saved` or `stop`.
+    // Prevent an unhandled rejection: the caller may not await `done` until it calls `saved` or `stop`.
     this.done.catch(() => {});
   }
 
@@ -186,7 +197,8 @@ class Backup implements RunningBackup {
     const status = addCounters(this.#current?.status() ?? { ...NOT_STARTED, snapshotIntervalMs }, this.#earlier);
     const failingTasks = status.failingTasks + Number(this.#opening.isFailing);
     const failures = { ...status.failures, changes: status.failures.changes + this.#opening.total };
-    // A process that cannot reach the cluster could not take over, so it must not silence the alerts.
+    // A standby suppresses the alerts. A process that cannot reach the cluster could not take over, so it is no
+    // standby.
     const isStandby = waitsForOtherWriter(this.#state) && !this.#opening.isFailing;
     const conflict = conflictOf(this.#state);
     return { ...status, failingTasks, failures, conflict, verify: this.#test?.status, isStandby };
@@ -205,7 +217,7 @@ class Backup implements RunningBackup {
     return this.#state.kind === "saving" ? this.#state.history : undefined;
   }
 
-  /** Keeps the counters of the history that the backup leaves. */
+  /** Changes the state. When the backup leaves a history, that history's counters are added to `#earlier`. */
   #enter(state: BackupState<HistoryBackup>): void {
     if (this.#state.kind === "saving") this.#earlier = addCounters(this.#state.history.status(), this.#earlier);
     this.#state = state;
@@ -225,7 +237,10 @@ class Backup implements RunningBackup {
     }
   }
 
-  /** @throws BackupError `OtherHistory` or `BadKey` */
+  /**
+   * Decides whether to continue a history, begin a new history, or wait.
+   * @throws BackupError `OtherHistory` or `BadKey`
+   */
   async #decide(): Promise<Step> {
     const found = await this.#retry(() => this.#scan());
     const [newest] = found;
@@ -234,7 +249,7 @@ class Backup implements RunningBackup {
     const failures = this.#opening.total;
     const compared = histories.filter((one) => this.#admission.needsComparison(one));
     const cluster = await this.#retry(() => observeFor(compared, this.#options.client, this.#stop.signal), "cluster");
-    // The listing is stale after a wait for the cluster.
+    // If reaching the cluster took retries, the listing may be stale, so start over.
     if (this.#opening.total > failures) return this.#decide();
     if (this.#milestone === "started") this.#milestone = "reachedCluster";
     const verdict = this.#admission.judge(cluster, histories, now().wallMs);
@@ -258,7 +273,7 @@ class Backup implements RunningBackup {
     const refusal = describeRefusal(verdict, newest.catalog);
     if (verdict.kind === "fork" || verdict.kind === "dismissed")
       return { kind: "wait", conflict: "fork", reason: refusal };
-    // The reason can contain the cluster's revision, and would then be logged again after each write.
+    // This message omits `reason`, which can contain the revision and would then be logged again after each write.
     if (this.#waitsIfRefused)
       return {
         kind: "wait",
@@ -274,14 +289,14 @@ class Backup implements RunningBackup {
     return describeMismatch(cluster, newest) ?? this.#ending ?? `the cluster does not continue ${newest.dir}`;
   }
 
-  /** Taking the lock of a folder creates it, or says why it cannot be used. */
+  /** Lists the histories. A missing folder has none; taking its lock later creates it or reports the error. */
   async #scan(): Promise<Found[]> {
     const { kind, location } = this.#root;
     if (kind === "folder" && !(existsSync(location) && statSync(location).isDirectory())) return [];
     return scanHistories({ store: this.#root });
   }
 
-  /** Returns after a stop, or when the next step must be decided. */
+  /** Runs a step until the backup stops or a new decision is needed. */
   async #carryOut(step: Step): Promise<void> {
     const { signal } = this.#stop;
     if (step.kind === "wait") {
@@ -292,7 +307,8 @@ class Backup implements RunningBackup {
     try {
       await this.#carryOutLocked(step);
     } catch (error) {
-      // A copy waits for the writer of its original, also in a folder, to see whether it is a fork.
+      // A locked folder is normally fatal. But before it begins a history, the backup of a copied cluster waits for the
+      // original's writer, whose progress shows whether the copy is a fork.
       if (!hasCode(error, "Locked") || (this.#root.kind === "folder" && step.kind !== "begin")) throw error;
       this.#enter({ kind: "deciding" });
       this.#warnOnce(error.message);
@@ -300,7 +316,9 @@ class Backup implements RunningBackup {
     }
   }
 
-  /** The location may change until the locks are held, so the step is decided again then. */
+  /**
+   * Takes the locks and runs the step. It repeats the decision first, because the location may have changed meanwhile.
+   */
   async #carryOutLocked(step: Exclude<Step, { readonly kind: "wait" }>): Promise<void> {
     const own = this.#lockOf(step.folder, step.kind === "continue" ? step.catalog : undefined);
     this.#enter({ kind: "opening", lock: own });
@@ -321,7 +339,10 @@ class Backup implements RunningBackup {
     }
   }
 
-  /** A history that 0.2.0 began keeps the lock of the whole location, which is the only one that 0.2.0 knows. */
+  /**
+   * Returns a history's lock. A history without a lineage may be from release 0.2.0, which locks only the whole
+   * location, so it uses that lock.
+   */
   #lockOf({ store }: HistoryFolder, catalog: Catalog | undefined): WriterLock {
     const isShared = catalog !== undefined && catalog.lineage === undefined;
     return writerLock(isShared ? this.#root : store, this.#options, store);
@@ -333,7 +354,7 @@ class Backup implements RunningBackup {
     return this.#retry(() => FolderWriter.open(store, options));
   }
 
-  /** Writes only the identity. The next step continues the new history. */
+  /** Begins a history by writing its `backup.json`. The next step then saves the cluster to it. */
   async #begin({ cluster, verdict, reason }: Step & { readonly kind: "begin" }, writer: FolderWriter): Promise<void> {
     const { clusterId, historyId, peerUrls, revision } = cluster;
     this.#options.report(`Beginning a new series in ${writer.dir}, because ${reason}`);
@@ -365,10 +386,13 @@ class Backup implements RunningBackup {
     }
   }
 
-  /** Resolves to whether the writer's history is the only current one. @throws BackupError `Replaced` */
+  /**
+   * Resolves to whether the writer's history is the only current one.
+   * @throws BackupError `Replaced`
+   */
   async #review({ catalog: own, dir }: FolderWriter): Promise<boolean> {
     const found = await scanHistories({ store: this.#root }, own).catch((cause: unknown) => {
-      // Damage in another history stops only the retention.
+      // Rethrow as a plain Error, so that damage in another history fails only the retention and not the backup.
       throw new Error(messageOf(cause), { cause });
     });
     const histories = found.map(({ catalog }) => catalog);
@@ -386,7 +410,10 @@ class Backup implements RunningBackup {
     this.#events.emit("change");
   }
 
-  /** One history has one set of keys. Returns how the writer's differ. @throws BackupError `BadKey` */
+  /**
+   * Returns why the history's recipients require a new history, or undefined if they equal the configured ones.
+   * @throws BackupError `BadKey` if the history is encrypted and no recipients are configured.
+   */
   #changeOfRecipients({ recipients: saved, dir }: Catalog): string | undefined {
     const recipients = this.#encryption?.recipients;
     if (saved?.join() === recipients?.join()) return undefined;
@@ -402,7 +429,7 @@ class Backup implements RunningBackup {
     }
   }
 
-  /** Waits for a bucket or the cluster. */
+  /** Repeats `work` with a back-off until it succeeds, the error is fatal, or the backup stops. */
   async #retry<T>(work: () => Promise<T>, what: Dependency = this.#root.kind): Promise<T> {
     const { signal } = this.#stop;
     for (;;) {

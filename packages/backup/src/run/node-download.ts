@@ -13,7 +13,7 @@ import type { TakenSnapshot } from "./snapshot-schedule.ts";
 
 export type DownloadOptions = {
   readonly staged: StagedSnapshot;
-  /** Chooses the endpoint, so that a failed attempt is repeated at another one. */
+  /** The number of the attempt. It selects the endpoint, so that a retry uses another member. */
   readonly attempt: number;
   /** The download fails if nothing arrives for this long. */
   readonly stallTimeoutMs: number;
@@ -21,7 +21,7 @@ export type DownloadOptions = {
   readonly onProgress: (receivedBytes: number, totalBytes: number) => void;
 };
 
-/** Leaves the verified file in `staged`. */
+/** Downloads a snapshot into `options.staged`, and verifies it. */
 export async function downloadSnapshot(
   client: Client,
   folder: FolderWriter,
@@ -34,7 +34,7 @@ export async function downloadSnapshot(
   const member = client.at(url);
   try {
     const saved = { dir: folder.dir, clusterId: folder.clusterId, revision: folder.end?.revision ?? 0 };
-    // After a linearizable read the member has all that the log has, so the log continues its snapshot.
+    // After this linearizable read the member has every saved change, so its snapshot is not older than the log's end.
     checkProbe(await probe(member, signal), saved);
     await checkHistoryId(member, folder, signal);
     const at = await receive(member, options);
@@ -44,7 +44,7 @@ export async function downloadSnapshot(
   }
 }
 
-/** Resolves to the time of the first bytes. The snapshot has nothing that happened later. */
+/** Receives the snapshot. Resolves to the time when its first bytes arrived; it contains no later changes. */
 async function receive(member: Client, options: DownloadOptions): Promise<Instant> {
   const { staged, signal, stallTimeoutMs } = options;
   let at: Instant | undefined;
@@ -68,7 +68,7 @@ async function receive(member: Client, options: DownloadOptions): Promise<Instan
   try {
     await staged.receive(chunks());
   } finally {
-    // It may wait for a read that only closing the member's client ends.
+    // Not awaited: `return` may wait for a stalled read, which ends only when the member's client is closed.
     stream.return().catch(() => {});
   }
   return at!;

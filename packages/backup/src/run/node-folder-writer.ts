@@ -37,11 +37,14 @@ import type { TakenSnapshot } from "./snapshot-schedule.ts";
 export type WriterOptions = {
   readonly segmentIntervalMs: number;
   readonly report: (message: string) => void;
-  /** A new history is encrypted this way. An existing one must have the same recipients before anything is added. */
+  /** The encryption for new files. An existing history must already have the same recipients. */
   readonly encryption?: Encryption | undefined;
-  /** For snapshots that are encrypted or uploaded. */
+  /** Directories for the temporary copy of a snapshot that will be encrypted or uploaded. */
   readonly tempDirs?: readonly string[];
-  /** For a bucket. @throws BackupError `Locked` if another process has taken over. */
+  /**
+   * Checks that this process still holds the lock. Used only for a bucket.
+   * @throws BackupError `Locked` if another process has taken over.
+   */
   readonly checkLock?: (() => Promise<void>) | undefined;
 };
 
@@ -50,7 +53,7 @@ export class FolderWriter {
   readonly dir: string;
   readonly #options: WriterOptions;
   readonly #sink: SegmentSink;
-  /** Without the open segment. Undefined until the cluster has been reached for the first time. */
+  /** The catalog without the open segment. Undefined until the history has begun. */
   #finished: Catalog | undefined;
   #end: LogEnd | undefined;
   #recoveredMarkMs: number | undefined;
@@ -58,7 +61,7 @@ export class FolderWriter {
   /** The durable part of the open segment. */
   #open: Segment | undefined;
   #damaged: readonly string[] = [];
-  /** The files that others had replaced at the last listing. */
+  /** The segment files that the last listing found to be covered by other segments. `sweep` deletes them. */
   #replaced: readonly string[] = [];
   #queue: Promise<unknown> = Promise.resolve();
 
@@ -69,7 +72,10 @@ export class FolderWriter {
     this.#sink = store.kind === "folder" ? new FileSink(store) : new PieceSink(store);
   }
 
-  /** Creates the folder, and finishes what a killed process has left. The caller has the lock. @throws BackupError */
+  /**
+   * Creates the folder if needed, and cleans up after a killed writer. The caller must hold the lock.
+   * @throws BackupError
+   */
   static async open(store: Store, options: WriterOptions): Promise<FolderWriter> {
     if (store.kind === "folder" && (await mkdir(store.location, { recursive: true, mode: 0o700 })) !== undefined)
       await syncPath(dirname(store.location));
@@ -78,7 +84,7 @@ export class FolderWriter {
     return writer;
   }
 
-  /** With the open segment. */
+  /** The catalog, including the open segment. */
   get catalog(): Catalog | undefined {
     const [finished, open] = [this.#finished, this.#open];
     return finished && open ? catalogOf({ ...finished, segments: [...finished.segments, open] }) : finished;
@@ -88,17 +94,17 @@ export class FolderWriter {
     return this.#finished?.clusterId ?? 0n;
   }
 
-  /** Undefined until the cluster has had one. */
+  /** The cluster's history ID, or undefined if none has been recorded yet. */
   get historyId(): bigint | undefined {
     return this.#finished?.historyId;
   }
 
-  /** Undefined while the folder is empty. */
+  /** The end of the change log, or undefined while the folder is empty. */
   get end(): LogEnd | undefined {
     return this.#end;
   }
 
-  /** When an earlier run last had all changes of the cluster, if its last segment says so. */
+  /** When the previous run was last up to date with the cluster, according to the marks in its last segment. */
   get recoveredMarkMs(): number | undefined {
     return this.#recoveredMarkMs;
   }
@@ -114,7 +120,7 @@ export class FolderWriter {
 
   /** Makes an empty folder the backup of this cluster, with a log that starts after `revision`. */
   begin(cluster: Pick<Identity, "clusterId" | "historyId" | "peerUrls" | "lineage">, revision: number): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const history = this.#finished?.history ?? randomBytes(4).toString("hex");
       const identity = {
         lineage: this.#finished?.lineage,
@@ -128,9 +134,9 @@ export class FolderWriter {
     });
   }
 
-  /** Records what has been learned about the cluster that the log continues. */
+  /** Updates the cluster's history ID or peer URLs in `backup.json`. */
   describeCluster(known: Pick<Identity, "historyId" | "peerUrls">): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const text = encodeIdentity({ ...this.#files, ...known });
       if (text === encodeIdentity(this.#files)) return;
       await this.#checkIdentity();
@@ -141,7 +147,7 @@ export class FolderWriter {
 
   /** Resolves when the block is durable. */
   append(block: Block): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       assert(block.after === this.#end?.revision, "a block continues the log");
       const bytes = await packBlock(block, this.#options.encryption?.encrypt);
       if (this.#open !== undefined && (this.#sink.isFull || followsSilence(this.#open, block)))
@@ -155,9 +161,11 @@ export class FolderWriter {
     });
   }
 
-  /** The log continues after the gap. `cause` is for whoever reads the file. */
+  /**
+   * Records revisions that could not be saved, and moves the log's end past them. `cause` is text for human readers.
+   */
   addGap(span: Span, timeMs: number, cause: string): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       await this.#finishSegment();
       const name = gapName(this.#files.history, span, timeMs);
       await this.#writeText(name, `The log lacks ${describeSpan(span)}: ${cause}.\n`);
@@ -166,25 +174,25 @@ export class FolderWriter {
     });
   }
 
-  /** A place for a download. The caller closes it. */
+  /** Creates the temporary file for a snapshot download. The caller closes it. */
   stageSnapshot(): StagedSnapshot {
     const { encryption, tempDirs = [] } = this.#options;
     return stageSnapshot(this.store, encryption?.encrypt, tempDirs);
   }
 
-  /** Returns its name. Appends do not wait for the upload. */
+  /** Stores a downloaded snapshot, and returns its file name. Appends continue during the upload. */
   async addSnapshot(
     staged: StagedSnapshot,
     { revision, auth, timeMs }: TakenSnapshot & { readonly timeMs: number },
     signal: AbortSignal,
   ): Promise<string> {
-    // The finished files alone must have no hole before the snapshot.
-    await this.#inTurn(() => this.#finishSegment());
+    // Finish the open segment first, so that the finished segments alone cover all revisions up to the snapshot.
+    await this.#enqueue(() => this.#finishSegment());
     const name = snapshotName(this.#files, revision, timeMs);
     const { bytes, sha256 } = await staged.storeAs(name, signal);
-    await this.#inTurn(async () => {
+    await this.#enqueue(async () => {
       if (sha256 !== undefined) await this.#writeText(summaryName(name), encodeSummary({ sha256, auth }, this.#files));
-      // A lifecycle rule goes by age, so the identity must be no older than any snapshot.
+      // Rewrite `backup.json`, so that a lifecycle rule that deletes by age does not delete it before the snapshot.
       await this.#writeText(IDENTITY_NAME, encodeIdentity(this.#files));
       const others = this.#files.snapshots.filter((snapshot) => snapshot.name !== name);
       this.#finished = catalogOf({ ...this.#files, snapshots: [...others, { name, bytes, revision, timeMs }] });
@@ -192,14 +200,14 @@ export class FolderWriter {
     return name;
   }
 
-  /** Removes finished files, in order. Appends do not wait for that. */
+  /** Removes finished files in the given order, without blocking appends. */
   async remove(names: readonly string[], signal: AbortSignal): Promise<void> {
     this.#finished = withoutFiles(this.#files, names);
     await removeFiles(this.store, names, signal);
     await this.refresh();
   }
 
-  /** Removes the pieces that had been replaced at the last listing. Any later listing has their segments. */
+  /** Removes the pieces that finished segments had replaced at the last listing. New readers find those segments. */
   sweep(signal: AbortSignal): Promise<void> {
     return removeFiles(this.store, this.#replaced, signal);
   }
@@ -212,7 +220,7 @@ export class FolderWriter {
 
   /** Lists the folder again, in case somebody has removed files. */
   refresh(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       await this.#checkIdentity();
       await this.#list(this.#files);
     });
@@ -221,7 +229,7 @@ export class FolderWriter {
   async close(): Promise<void> {
     try {
       await this.#queue;
-      if (this.#open !== undefined) await this.#inTurn(() => this.#finishSegment());
+      if (this.#open !== undefined) await this.#enqueue(() => this.#finishSegment());
     } finally {
       await this.#sink.close();
     }
@@ -232,15 +240,15 @@ export class FolderWriter {
     return this.#finished;
   }
 
-  /** Operations run one at a time. A bucket has no lock that holds by itself, so each checks it first. */
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  /** Runs `work` after all earlier operations. A bucket's lock can be taken over, so it is checked first each time. */
+  #enqueue<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#queue
       .then(async () => {
         if (this.store.kind === "bucket") await Promise.all([this.#options.checkLock?.(), this.#checkIdentity()]);
         return work();
       })
       .catch(async (error: unknown) => {
-        // Nothing that this process writes could be restored any more.
+        // If the folder was removed, further writes could never be restored, so fail for good.
         if (hasCode(error, "ENOENT") && (await this.#isRemoved())) throw this.#removed();
         throw error;
       });
@@ -248,7 +256,10 @@ export class FolderWriter {
     return result;
   }
 
-  /** Two processes that start at once on an empty bucket both write an identity. */
+  /**
+   * Checks that `backup.json` still names this history. If two processes start together on an empty bucket, one
+   * overwrites the other's file.
+   */
   async #checkIdentity(): Promise<void> {
     if (this.#finished === undefined) return;
     const text = await readText(this.store, IDENTITY_NAME);
@@ -306,7 +317,7 @@ export class FolderWriter {
   async #recover(): Promise<void> {
     const { report } = this.#options;
     const identity = await readIdentity(this.store);
-    // That takes rights which a bucket's policy may lack.
+    // A failure is only a warning, because a bucket's policy may not permit listing or aborting uploads.
     await this.store.removeUnfinished().catch((error: unknown) => report(`Warning: ${messageOf(error)}`));
     if (identity === undefined) return;
     const listing = await listFiles({ store: this.store }, identity);
@@ -317,7 +328,7 @@ export class FolderWriter {
     for (const span of this.#files.missing) report(`Warning: ${this.dir} lacks the file with ${describeSpan(span)}`);
     const { end, markMs, damaged } = await findLogEnd(this.#files, report);
     [this.#end, this.#recoveredMarkMs] = [end, markMs];
-    // A new snapshot is then due.
+    // Dropping the damaged segment from the catalog makes a new snapshot due.
     if (damaged !== undefined) this.markDamaged(damaged);
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Follows the cluster for as long as one watch stream lasts: receives its changes, asks for its revision, and appends
- * both to the log. Whatever interrupts that, the next follower starts from what is on disk and checks the cluster
- * again, because it may have been compacted, restored or replaced meanwhile.
+ * Saves the cluster's changes for the lifetime of one watch stream. It appends the watch events to the log, along with
+ * periodic readings of the cluster's revision. After any interruption, a new follower resumes from the saved log and
+ * checks the cluster again, which may have been compacted, restored or replaced meanwhile.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode, messageOf } from "@quorate/base";
@@ -27,31 +27,31 @@ import {
 export type FollowerDeps = {
   readonly client: Client;
   readonly folder: FolderWriter;
-  /** A change waits at most for this, for the TTLs of its leases, and for the write. */
+  /** How long changes are batched. Looking up their leases' TTLs and writing them take additional time. */
   readonly flushIntervalMs: number;
-  /** The follower fails if the watch delivers nothing for this long, although the cluster has more. */
+  /** The follower fails if the watch delivers nothing for this long while the cluster has newer revisions. */
   readonly stallTimeoutMs: number;
   readonly onGap: (span: Span, cause: string) => void;
-  /** The log has advanced. With a mark, it has everything that the cluster had then. */
+  /** Called when the log has advanced. If `mark` is given, the log has all changes up to the time of that mark. */
   readonly onSaved: (mark: Probe | undefined) => void;
   readonly onBehind: (revision: number, clusterRevision: number) => void;
 };
 
-/** After an interruption the backup is behind already. */
+/** The first flush comes sooner than later ones, because after an interruption the backup is already behind. */
 const FIRST_FLUSH_MS = 200;
 const PROBE_INTERVAL_MS = 500;
 const HISTORY_ID_INTERVAL_MS = 10_000;
-/** A block ends with the revision that reaches this size. */
+/** A block is written as soon as the pending changes reach this size. */
 const BLOCK_BYTES = 4 * 1024 * 1024;
 
 const COMPACTED = "the cluster was compacted past the backup";
 
-/** Why a watch has ended. With `isGap`, another one would end in the same way. */
+/** Why a watch ended. `isGap` means that a new watch would fail in the same way, so revisions must be skipped. */
 type Ending = { readonly cause: string; readonly isGap: boolean };
 
 /**
- * Resolves when another follower should take over, or `signal` has fired: to what has interrupted the watch, or to
- * undefined if it has recorded a gap.
+ * Saves changes until the watch ends or `signal` is aborted. Resolves to the cause of the interruption, or to undefined
+ * after recording a gap.
  */
 export async function follow(deps: FollowerDeps, signal: AbortSignal): Promise<string | undefined> {
   const { client, folder } = deps;
@@ -61,14 +61,18 @@ export async function follow(deps: FollowerDeps, signal: AbortSignal): Promise<s
   const historyId = await checkHistoryId(client, folder, signal);
   const peerUrls = await peerUrlsOf(client, signal);
   if (saved === undefined) await folder.begin({ clusterId: first.clusterId, historyId, peerUrls }, first.revision);
-  // Also if the next revision is exactly the compacted one: etcd before 3.5.16 has lost its deletions.
+  // There is a gap even if the next revision is exactly the compacted one, because etcd before 3.5.16 loses the
+  // deletions of that revision.
   else if (await isCompacted(client, saved, signal)) return skipGap(deps, COMPACTED, signal);
   if (peerUrls !== undefined) await folder.describeCluster({ peerUrls });
   const { cause, isGap } = await new Follower(deps, first).run(signal);
   return isGap ? skipGap(deps, cause, signal) : cause;
 }
 
-/** The changes between the lost ones and now are skipped too: no snapshot leads to them. */
+/**
+ * Records a gap up to the current revision. Changes after the lost revisions are skipped too, because they could not be
+ * restored without a snapshot.
+ */
 async function skipGap(
   { client, folder, onGap }: FollowerDeps,
   cause: string,
@@ -76,7 +80,7 @@ async function skipGap(
 ): Promise<undefined> {
   const after = folder.end!.revision;
   const { revision, raftIndex } = await client.maintenance.status({ signal });
-  // Each revision takes an entry of the raft log, except those of `snapshot restore --bump-revision`.
+  // Every revision needs a raft entry, so a larger jump means a restore with --bump-revision.
   if (revision - after > raftIndex)
     throw otherHistory(folder.dir, `its revision has jumped from ${after} to ${revision}`);
   const now = await probe(client, signal);
@@ -97,16 +101,16 @@ class Follower {
   #position: number;
   /** Holds the fingerprint of the last revision that was written. */
   #fingerprint: number;
-  /** The watch starts with the last saved revision. Nothing is written until that has been compared. */
+  /** Whether the last saved revision has been compared with the cluster's, or cannot be. Nothing is written before. */
   #isCompared = false;
-  /** The cluster had this revision some time ago, so the watch reads it from the history. */
+  /** A revision that the cluster had some time ago. The server reads events up to it from its stored history. */
   #historyEnd: number;
   #pending: Change[] = [];
   #pendingBytes = 0;
   #flushed: Promise<void> = Promise.resolve();
   /** The last reason for which the watch has lost its stream. */
   #interruption: ClientError | undefined;
-  /** How long the watch has owed a response. Undefined while one is being processed. */
+  /** How long the watch has been silent although events are due. Undefined while a response is being processed. */
   #stalledMs: number | undefined = 0;
 
   constructor(deps: FollowerDeps, first: Probe) {
@@ -145,11 +149,12 @@ class Follower {
     } catch (error) {
       if (!hasCode(error, "Compacted")) throw error;
       if (await this.#isCompacted(this.#position)) return { cause: COMPACTED, isGap: false };
-      // Quorate cancels a watch as compacted to the next revision if the events of one do not fit in its memory.
+      // If the events of one revision do not fit in memory, Quorate cancels the watch and reports the following
+      // revision as compacted.
       const refused = ((error as ClientError).compactRevision ?? 0) - 1;
       if (refused !== from || from !== this.#position)
         return { cause: `revision ${this.#position + 1} has more events than a member can send`, isGap: true };
-      // The log has that revision or starts after it. It was requested only for the comparison.
+      // The oversized revision was requested only for the comparison. The log does not need it, so skip it.
       this.#isCompared = true;
       return this.#receive();
     }
@@ -162,7 +167,7 @@ class Follower {
     return { cause, isGap: false };
   }
 
-  /** Resolves if a compaction has removed events, or the follower stops, as it does when the stream is replaced. */
+  /** Receives changes until a compaction has removed events or the follower stops. A new stream stops the follower. */
   async #watch(fromRevision: number): Promise<void> {
     let connections = 0;
     const onStatus = (interruption: ClientError | undefined): void => {
@@ -183,7 +188,7 @@ class Follower {
     }
   }
 
-  /** The new ones of the changes. Undefined if a compaction has removed some events. */
+  /** Returns the changes that are newer than `#position`, or undefined if a compaction has removed some events. */
   async #accept(received: readonly Change[]): Promise<readonly Change[] | undefined> {
     const [first] = received;
     if (first === undefined) return [];
@@ -197,7 +202,10 @@ class Follower {
     return changes;
   }
 
-  /** A cluster that was restored has the same id, and may have passed the saved revision again. */
+  /**
+   * Checks that the cluster has the same events as the log at the last saved revision. This detects a restored cluster
+   * that has kept its ID and has already passed that revision again.
+   */
   async #compare(first: Change): Promise<void> {
     const fingerprint = first.revision === this.#position ? this.#deps.folder.fingerprintOf(first) : NO_FINGERPRINT;
     const isKnown = this.#fingerprint !== NO_FINGERPRINT;
@@ -209,12 +217,14 @@ class Follower {
     this.#isCompared = true;
   }
 
-  /** Revision 1 has no events, and those of the compacted revision may be incomplete. */
+  /** Skips the comparison at revision 1, which has no events, and at a compacted revision, which may lack some. */
   async #skipImpossibleComparison(): Promise<void> {
     if (this.#position === 1 || (await this.#isCompacted(this.#position - 1))) this.#isCompared = true;
   }
 
-  /** Every revision has an event, so the watch has skipped one only if that was compacted. */
+  /**
+   * Called when the watch skips a revision. Every revision has an event, so it throws unless there was a compaction.
+   */
   async #expectCompaction(): Promise<undefined> {
     if (await this.#isCompacted(this.#position)) return undefined;
     throw new Error(`the watch has skipped a revision after ${this.#position}`);
@@ -247,7 +257,10 @@ class Follower {
     }
   }
 
-  /** A cluster gets its ID at the end of an upgrade. The folder takes it only while the watch continues its log. */
+  /**
+   * Polls for the history ID that a cluster gets at the end of an upgrade. The ID is recorded only while the watch is
+   * uninterrupted, which shows that the ID belongs to the saved cluster.
+   */
   async #learnHistoryId(): Promise<never> {
     const { client, folder } = this.#deps;
     const { signal } = this.#stop;
@@ -259,7 +272,7 @@ class Follower {
     }
   }
 
-  /** Counts probes instead of time, so that a pause of this process is no stall. */
+  /** Throws if the watch has stalled. It counts probes, so that a pause of this process does not look like a stall. */
   #checkStall(isOwed: boolean): void {
     if (this.#stalledMs === undefined) return;
     this.#stalledMs = isOwed ? this.#stalledMs + PROBE_INTERVAL_MS : 0;
@@ -297,7 +310,7 @@ class Follower {
   }
 }
 
-/** A batch has whole revisions. */
+/** Groups a batch's events by revision. A revision is never split across batches. */
 export function changesOf({ events }: WatchBatch, receivedMs: number): Change[] {
   const changes: (Change & { readonly events: ChangeEvent[] })[] = [];
   for (const event of events) {

@@ -17,12 +17,12 @@ import { downloadSnapshot } from "./node-download.ts";
 import type { FolderWriter } from "./node-folder-writer.ts";
 import { follow } from "./node-follower.ts";
 import { now } from "./now.ts";
-import { type Probe, patiently } from "./probe.ts";
+import { type Probe, retryOnTimeout } from "./probe.ts";
 import { coversRetention, expiryOf } from "./retention.ts";
 import { isRestorable } from "./schedule.ts";
 import { type Due, type SavedSnapshot, SnapshotSchedule, timeForName } from "./snapshot-schedule.ts";
 
-/** The times are those of `BackupOptions`. */
+/** `BackupOptions` explains the intervals and timeouts. */
 export type HistoryOptions = {
   readonly client: Client;
   readonly snapshotIntervalMs: number;
@@ -31,16 +31,19 @@ export type HistoryOptions = {
   readonly stallTimeoutMs: number;
   readonly report: (message: string) => void;
   readonly progress: ((message: string) => void) | undefined;
-  /** The status may have changed. */
+  /** Called when the status may have changed. */
   readonly onChange: () => void;
-  /** Resolves to false while the location is in doubt. @throws BackupError `Replaced` if the history has ended. */
+  /**
+   * Resolves to false while other histories at the location are current too.
+   * @throws BackupError `Replaced` if the history has ended.
+   */
   readonly mayDelete: () => Promise<boolean>;
-  /** Called when this history alone covers the retention. */
+  /** Removes earlier histories. Called once this history alone covers the retention period. */
   readonly removeEarlier?: (() => Promise<void>) | undefined;
 };
 
 const MINUTE_MS = 60_000;
-/** Auth has no watch. On etcd each request is an entry of the raft log. */
+/** Auth changes cannot be watched, so they are polled. On etcd, each poll adds an entry to the raft log. */
 const AUTH_POLL_MS = 1_000;
 const ACTIONS: Record<Task, string> = {
   changes: "save changes",
@@ -65,27 +68,27 @@ export class HistoryBackup {
   readonly #stop = new AbortController();
   /** Emits "change" when the folder has changed, or a snapshot may have become due. */
   readonly #events = new EventEmitter().setMaxListeners(0);
-  /** A failed snapshot may have cost the cluster much work, so it waits longer. */
+  /** The failures of each task, with its longest back-off. Snapshots are costly for the cluster, so theirs is long. */
   readonly #tasks: Record<Task, TaskFailures> = {
     changes: new TaskFailures(1_000),
     snapshot: new TaskFailures(MINUTE_MS),
     retention: new TaskFailures(MINUTE_MS),
     auth: new TaskFailures(5_000),
   };
-  /** Then a refusal means that auth was enabled meanwhile, and not that the backup was started without rights. */
+  /** If set, a later denial means that auth was enabled meanwhile, so it is retried instead of ending the backup. */
   #hasSeenAuthDisabled = false;
-  /** The newest mark that the log has reached in this run, and how many it has reached. */
+  /** The newest mark that the log has caught up with in this run. `#markCount` counts its updates. */
   #mark: Probe | undefined;
   #markCount = 0;
-  /** Monotonic, like `#gapMs`. */
+  /** When all of the cluster's data was last known to be restorable. This and `#gapMs` are monotonic times. */
   #restorableMs: number;
   #gapMs: number;
   #gaps = 0;
-  /** The one that a restore of the newest revision uses. */
+  /** The snapshot that a restore of the newest revision would use. */
   #lastSnapshot: SavedSnapshot | undefined;
   #removeEarlier: HistoryOptions["removeEarlier"];
 
-  /** It stops when `signal` fires, and saves what has been received. */
+  /** Starts the tasks. When `signal` is aborted, they save the changes that they have received, and stop. */
   static async start(options: HistoryOptions, folder: FolderWriter, signal: AbortSignal): Promise<HistoryBackup> {
     return new HistoryBackup(options, folder, await readLastSnapshot(folder, options.report), signal);
   }
@@ -104,7 +107,7 @@ export class HistoryBackup {
     this.#schedule = new SnapshotSchedule(this.#options.snapshotIntervalMs, last, start);
     const savedMs = this.#isRestorable() ? folder.recoveredMarkMs : folder.catalog?.ranges.at(-1)?.toMs;
     this.#restorableMs = monotonicOf(savedMs, start);
-    // A gap that is dated in the future may be a recent one.
+    // A gap that is dated in the future may be recent, so treat it as having happened just now.
     const gap = folder.catalog?.gaps.at(-1);
     this.#gapMs = gap === undefined ? NEVER : monotonicOf(Math.min(gap.timeMs, start.wallMs), start);
     if (stop.aborted) this.#stop.abort();
@@ -112,12 +115,12 @@ export class HistoryBackup {
     this.done = this.#run();
   }
 
-  /** Whether it has saved anything of this cluster. */
+  /** Whether this run has saved any change or mark from the cluster. */
   get hasFollowed(): boolean {
     return this.#tasks.changes.hasWorked;
   }
 
-  /** Undefined unless the backup is up to date. */
+  /** The catalog if the backup is up to date, and otherwise undefined. */
   get currentCatalog(): Catalog | undefined {
     const { flushIntervalMs, stallTimeoutMs } = this.#options;
     return this.hasFollowed && this.status().ageMs < flushIntervalMs + stallTimeoutMs
@@ -176,11 +179,12 @@ export class HistoryBackup {
     }
   }
 
-  /** Returns the time until the next attempt. Throws the error if there should be none. */
+  /** Records a failure, and returns the delay before the next attempt. Rethrows errors that a retry cannot fix. */
   #failed(task: Task, error: unknown): number {
     const failures = this.#tasks[task];
     const hadRights = failures.hasWorked || this.#hasSeenAuthDisabled || task === "auth";
-    // A token can expire in an outage. The next snapshot may be the first of this run, hours after its start.
+    // A login error is fatal only if no changes were ever saved. The task's own record is not enough: the first
+    // snapshot may come hours after the start, when an outage has let the token expire.
     const cannotLogIn = !this.#tasks.changes.hasWorked && LOGIN_CODES.some((code) => hasCode(error, code));
     const lacksRights = !hadRights && (cannotLogIn || hasCode(error, "PermissionDenied"));
     if (lacksRights || error instanceof BackupError || error instanceof InvariantViolation) throw error;
@@ -190,7 +194,7 @@ export class HistoryBackup {
     return retryMs;
   }
 
-  /** For what is slow without failing, such as a disk that hangs or a cluster that writes faster. */
+  /** Warns if the backup lags without failing, for example because its disk hangs or the cluster writes too fast. */
   #reportLag(): void {
     const { ageMs } = this.status();
     const { flushIntervalMs, stallTimeoutMs } = this.#options;
@@ -224,7 +228,7 @@ export class HistoryBackup {
     const { signal } = this.#stop;
     const sentMs = now().monotonicMs;
     const { client } = this.#options;
-    const auth = await patiently(client, signal, (options) => client.auth.status(options));
+    const auth = await retryOnTimeout(client, signal, (options) => client.auth.status(options));
     this.#hasSeenAuthDisabled ||= !auth.enabled;
     this.#schedule.observeAuth(auth, sentMs);
     this.#tasks.auth.worked();
@@ -235,7 +239,7 @@ export class HistoryBackup {
   async #takeSnapshot(): Promise<void> {
     const [folder, task] = [this.#folder, this.#tasks.snapshot];
     const due = await this.#until(() => this.#dueSnapshot());
-    // A failed upload may have left parts.
+    // A failed multipart upload may have left parts in the bucket.
     if (task.isFailing && folder.store.kind === "bucket") await folder.store.removeUnfinished().catch(() => {});
     const staged = folder.stageSnapshot();
     try {
@@ -256,14 +260,15 @@ export class HistoryBackup {
       await staged.close();
     }
     this.#changed();
-    // The next one is due at once, and must not follow without a pause.
+    // Another snapshot would be due at once. Count this attempt as a failure, so that the back-off applies.
     if (!this.#isRestorable()) throw new Error("the change log does not continue the last one");
     task.worked();
   }
 
   #dueSnapshot(): Due | undefined {
     const { hasWorked, isFailing } = this.#tasks.changes;
-    // Only a cluster that has been checked may add files to the folder, and only the log can confirm a snapshot.
+    // Take snapshots only while changes are being saved. That task verifies the cluster's identity, and `#confirm`
+    // depends on it.
     if (!hasWorked || isFailing) return undefined;
     return this.#schedule.due(this.#folder.catalog?.snapshots ?? [], this.#isRestorable(), now());
   }
@@ -272,7 +277,7 @@ export class HistoryBackup {
   async #confirm(revision: number): Promise<void> {
     const [count, failures] = [this.#markCount, this.#tasks.changes.total];
     const isConfirmed = (): boolean => this.#markCount > count && (this.#mark?.revision ?? 0) >= revision;
-    // If the disk is full, the log needs the space more.
+    // Give up if saving changes fails. The disk may be full, and discarding the snapshot frees space for the log.
     const hasFailed = (): boolean => this.#tasks.changes.total > failures;
     await this.#until(() => isConfirmed() || hasFailed());
     if (!isConfirmed()) throw new Error("the change log has not reached its revision");
@@ -281,9 +286,9 @@ export class HistoryBackup {
   async #applyRetention(): Promise<void> {
     const { retentionMs } = this.#options;
     const { signal } = this.#stop;
-    // Also while the disk is full. A new folder has nothing to remove.
+    // A new folder has nothing to remove. Otherwise the retention runs even while writes fail, to free a full disk.
     if (this.#folder.catalog !== undefined) {
-      // A copy may have the cluster's IDs, and only the comparison of the last saved change shows that.
+      // Wait for the first attempt to save changes. Its comparison detects a copied cluster that has the same IDs.
       await this.#until(() => this.#tasks.changes.hasWorked || this.#tasks.changes.isFailing);
       await this.#folder.sweep(signal);
       await this.#folder.refresh();
@@ -309,13 +314,13 @@ export class HistoryBackup {
   async #removeEarlierHistories(catalog: Catalog): Promise<void> {
     if (this.#removeEarlier === undefined || !coversRetention(catalog, this.#options, now().wallMs)) return;
     await this.#checkBase(catalog, catalog.snapshots[0]!);
-    // Verifying a snapshot takes long enough for the cluster of an earlier history to come back.
+    // Check again, because the cluster of an earlier history may have returned while the snapshot was verified.
     if (!(await this.#options.mayDelete())) return;
     await this.#removeEarlier();
     this.#removeEarlier = undefined;
   }
 
-  /** If the oldest snapshot that stays is damaged, an older one is needed instead. */
+  /** Verifies the oldest snapshot that will be kept. If it is damaged, older snapshots must not be deleted. */
   async #checkBase({ access }: Catalog, base: Snapshot): Promise<void> {
     try {
       await checkSnapshot(access, base, () => this.#stop.signal.throwIfAborted());

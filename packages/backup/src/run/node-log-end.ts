@@ -12,9 +12,9 @@ import { FileSink } from "./node-segment-sinks.ts";
 export type LogEnd = { readonly revision: number; readonly fingerprint: number };
 
 export type Recovered = {
-  /** Undefined if there is no file yet. */
+  /** The end of the log, or undefined if the history has no files yet. */
   readonly end: LogEnd | undefined;
-  /** When the earlier run last had all changes of the cluster, if its last segment says so. */
+  /** When the previous run was last up to date with the cluster, according to the marks in its last segment. */
   readonly markMs?: number | undefined;
   /** The name of the last segment, if it is damaged. */
   readonly damaged?: string;
@@ -22,7 +22,10 @@ export type Recovered = {
 
 type Report = (message: string) => void;
 
-/** Pieces stay as they are. So does an open file that was copied to a bucket: its changes are saved again. */
+/**
+ * Finishes the open segments that an earlier run left in a folder. In a bucket it does nothing: pieces are valid as
+ * they are, and the changes of an open file that was copied there are saved again.
+ */
 export async function finishOpenSegments({ access: { store }, history, open }: Listing, report: Report): Promise<void> {
   if (store.kind === "bucket") return;
   const sink = new FileSink(store);

@@ -1,4 +1,4 @@
-/** Removes files of a history, and whole histories, so that an interruption leaves a smaller backup. */
+/** Removes files of a history, and whole histories, in an order that leaves a valid backup if it is interrupted. */
 import { rmdir } from "node:fs/promises";
 import { IDENTITY_NAME, parseName } from "../folder/names.ts";
 import { listFiles, readIdentity } from "../folder/node-catalog.ts";
@@ -6,7 +6,7 @@ import type { HistoryFolder } from "../folder/node-histories.ts";
 import { summaryName } from "../folder/summary.ts";
 import type { Store } from "../store/store.ts";
 
-/** In order. A snapshot takes its summary with it. */
+/** Removes the files in the given order, including the summary of each snapshot. */
 export async function removeFiles(store: Store, names: readonly string[], signal: AbortSignal): Promise<void> {
   for (const name of names) {
     signal.throwIfAborted();
@@ -15,7 +15,9 @@ export async function removeFiles(store: Store, names: readonly string[], signal
   }
 }
 
-/** Resolves to its name, unless it was gone already. Files that are not its own stay. */
+/**
+ * Removes a history's files, and leaves other files alone. Resolves to its name, or undefined if it was already gone.
+ */
 export async function removeHistory(
   { number, store }: HistoryFolder,
   signal: AbortSignal,

@@ -10,18 +10,25 @@ import type { VerifyMethod, VerifyStatus } from "./metrics.ts";
 export type VerifyOptions = {
   readonly intervalMs: number;
   readonly method: VerifyMethod;
-  /** Reads what a restore of the revision reads. Resolves to its keys, or with the method `checksums` to undefined. */
+  /**
+   * Runs a test restore of the revision. Resolves to the digest of its keys, or undefined for the method `checksums`.
+   */
   readonly run: (history: string, revision: number, signal: AbortSignal) => Promise<Digest | undefined>;
 };
 
 type Deps = {
   readonly client: Client;
-  /** Undefined unless the backup is up to date, so that the cluster still has its newest revision. */
+  /**
+   * Returns the catalog only if the backup is up to date. An older revision may already be compacted in the cluster.
+   */
   readonly current: () => Catalog | undefined;
   readonly report: (message: string) => void;
 };
 
-/** Soon, so that a process that restarts daily tests too, and not at once, so that one that crashes does not. */
+/**
+ * The delay before the first test. It is short enough for a process that restarts daily, and long enough that a crash
+ * loop runs no tests.
+ */
 const FIRST_MS = 10 * 60_000;
 const AFTER_FAILURE_MS = 60 * 60_000;
 const NOT_READY_MS = 60_000;
@@ -41,7 +48,7 @@ export class RestoreTest {
     return this.#status;
   }
 
-  /** Resolves when `signal` has fired. */
+  /** Runs tests until `signal` is aborted. */
   async run(signal: AbortSignal): Promise<void> {
     for (let waitMs = FIRST_MS; ; waitMs = await this.#test(signal)) {
       await sleep(Math.min(waitMs, this.#options.intervalMs, MAX_TIMER_MS), undefined, { signal }).catch(() => {});
@@ -49,14 +56,14 @@ export class RestoreTest {
     }
   }
 
-  /** Returns the longest time until the next test. */
+  /** Runs one test. Returns the delay before the next test, which the caller limits to `intervalMs`. */
   async #test(signal: AbortSignal): Promise<number> {
     const { method, run } = this.#options;
     const { current, report } = this.#deps;
     const catalog = current();
     const revision = catalog?.ranges.at(-1)?.last;
     if (catalog === undefined || revision === undefined) return NOT_READY_MS;
-    // First, before a compaction removes the revision. A cluster that does not respond is no fault of the backup.
+    // Read the cluster first, before the revision is compacted. If that fails, the test is postponed and not failed.
     const expected = method === "restore" ? await this.#readCluster(revision, signal) : undefined;
     if (method === "restore" && expected === undefined) return NOT_READY_MS;
     try {

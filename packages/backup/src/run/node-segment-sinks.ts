@@ -1,4 +1,7 @@
-/** Where the blocks of the open segment go: to a file that grows, or in a bucket to an object each. */
+/**
+ * Writes the blocks of the open segment. In a folder, they are appended to one file. In a bucket, each block becomes a
+ * separate object, called a piece.
+ */
 import { type FileHandle, open, rename, stat, truncate } from "node:fs/promises";
 import { concatBytes } from "@quorate/base";
 import { syncPath } from "@quorate/storage";
@@ -6,7 +9,7 @@ import { type Extent, openSegmentName, type Segment, segmentName } from "../fold
 import { FILE_MODE } from "../store/node-folder-store.ts";
 import type { Store } from "../store/store.ts";
 
-/** `at` is the size of the segment before it. */
+/** An encoded block. `at` is its byte offset in the segment. */
 export type PackedBlock = {
   readonly history: string;
   readonly sequence: number;
@@ -15,9 +18,9 @@ export type PackedBlock = {
   readonly bytes: Uint8Array;
 };
 
-/** A failed operation can be repeated, and `append` also with another block. */
+/** Stores an open segment. Failed operations can be retried, and a retry of `append` may pass a different block. */
 export interface SegmentSink {
-  /** Whether the segment must be finished for the sink's own sake. */
+  /** Whether the sink has reached its own limit, so that the segment must be finished. */
   readonly isFull: boolean;
   /** Resolves to the name of the file, when the block is durable. */
   append(block: PackedBlock): Promise<string>;
@@ -25,9 +28,11 @@ export interface SegmentSink {
   close(): Promise<void>;
 }
 
-/** An idle cluster has a piece every few seconds, and a restore needs a request for each. */
+/**
+ * Limits the pieces of a segment. A restore needs a request for each, and an idle cluster adds one every few seconds.
+ */
 const MAX_PIECES = 128;
-/** The pieces stay in memory until their segment is uploaded. */
+/** Limits the total size of the pieces, which stay in memory until their segment is uploaded. */
 const MAX_PIECES_BYTES = 16 * 1024 * 1024;
 
 export class FileSink implements SegmentSink {
@@ -43,7 +48,7 @@ export class FileSink implements SegmentSink {
     const name = openSegmentName(history, sequence);
     const path = this.#store.pathOf(name);
     this.#file ??= await open(path, "a", FILE_MODE);
-    // By its name, to notice that it was removed. A failed write or sync leaves bytes that cannot be trusted.
+    // Cut off any bytes from a failed write or sync. `stat` uses the path, so that a removed file is noticed.
     if ((await stat(path)).size !== at) await truncate(path, at);
     await this.#file.writeFile(bytes);
     await this.#file.datasync();
@@ -51,7 +56,10 @@ export class FileSink implements SegmentSink {
     return name;
   }
 
-  /** The next file's first block, or `close`, makes the new name durable. Until then the old one is as good. */
+  /**
+   * Renames the open file. The folder is synced later, by the next `append` or by `close`. That is safe, because the
+   * segment is also valid under its old name.
+   */
   async finish(segment: Segment, name: string): Promise<void> {
     await this.#closeFile();
     const from = this.#store.pathOf(segment.name);
@@ -71,7 +79,10 @@ export class FileSink implements SegmentSink {
   }
 }
 
-/** The pieces of a finished segment stay until the next sweep, for readers that have listed them. */
+/**
+ * Uploads each block as an object (a piece), and the whole segment when it is finished. The pieces stay until
+ * `FolderWriter.sweep`, because readers may already have listed them.
+ */
 export class PieceSink implements SegmentSink {
   readonly #store: Store;
   #pieces: Uint8Array[] = [];

@@ -1,4 +1,7 @@
-/** A snapshot between its download and its place in the backup. Its revision can be read only from a local file. */
+/**
+ * Holds a downloaded snapshot in a local file until it is stored in the backup. The snapshot's name includes its
+ * revision, which can be read only from a local file.
+ */
 import { createHash } from "node:crypto";
 import { rm, stat } from "node:fs/promises";
 import { saveSnapshot } from "@quorate/client";
@@ -9,12 +12,12 @@ import { LARGE_PART_NAME, readFileChunks, writeFileChunks } from "../store/node-
 import { createScratchFile } from "../store/node-scratch-file.ts";
 import type { Chunks, Store } from "../store/store.ts";
 
-/** `sha256` is for the summary, if the snapshot needs one. */
+/** `sha256` is set if the snapshot needs a summary file, because it is encrypted or in a bucket. */
 export type StoredSnapshot = { readonly bytes: number; readonly sha256?: string };
 
 export interface StagedSnapshot {
   readonly path: string;
-  /** The local folders that need space for it. */
+  /** The local folders that need free space for the snapshot. */
   readonly dirs: readonly string[];
   /** Writes the file, and verifies its SHA-256. */
   receive(chunks: Chunks): Promise<void>;

@@ -1,7 +1,9 @@
 /**
- * Keeps a second writer out of a history. A folder has a lock of the system. A bucket has `writer.json`, which a
- * second process replaces only after the backup has stood still. No clock is compared, and no conditional write is
- * needed: a writer that has lost the lock notices before its next write, and what both have written is valid.
+ * Keeps a second writer out of a history. A folder uses a lock of the operating system. A bucket uses the object
+ * `writer.json`, which a second process replaces only after the holder has stopped adding files.
+ *
+ * This needs neither synchronized clocks nor conditional writes. A writer that has lost the lock notices before its
+ * next write, and the files of both writers are valid.
  */
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
@@ -18,25 +20,28 @@ export interface WriterLock {
   /** Says whether `acquire` is waiting for another writer. */
   readonly isWaiting?: boolean;
   /**
-   * For a bucket it waits for another writer, and resolves to false if the lock is no longer wanted by then.
+   * Takes the lock. For a bucket, it waits until any other writer stops, and resolves to false if `isWanted` returns
+   * false meanwhile.
    * @throws BackupError `Locked` or `NotABackup` for a folder.
    */
   acquire(signal: AbortSignal, isWanted?: () => Promise<boolean>): Promise<boolean>;
-  /** @throws BackupError `Locked` if another process has taken over. */
+  /**
+   * @throws BackupError `Locked` if another process has taken over.
+   */
   check(): Promise<void>;
   release(): Promise<void>;
 }
 
 export type LockOptions = { readonly flushIntervalMs: number; readonly report: (message: string) => void };
 
-/** `silenceMs` is the longest that it adds no file while it reaches its cluster. */
+/** The content of `writer.json`. While the holder reaches its cluster, it adds a file at least every `silenceMs`. */
 type Holder = { readonly id: string; readonly host: string; readonly silenceMs: number };
 
 const LOCK_NAME = "writer.json";
 const POLL_MS = 1_000;
 const MAX_SILENCE_MS = 3_600_000;
 
-/** The lock is in `root`, and its holder writes to `watched`. */
+/** Returns the lock of `root`. In a bucket, new files in `watched` show that the holder is still alive. */
 export function writerLock(root: Store, options: LockOptions, watched: Store = root): WriterLock {
   return root.kind === "folder" ? folderLock(root.location) : new BucketLock(root, options, watched);
 }
@@ -102,7 +107,7 @@ class BucketLock implements WriterLock {
     if (this.#mayHold && (await this.#holder())?.id === this.#own.id) await this.#root.remove(LOCK_NAME);
   }
 
-  /** False as soon as the lock changes hands. */
+  /** Whether the holder adds no file within `silenceMs`. Returns false early if the lock is released or taken over. */
   async #isSilent({ id, silenceMs }: Holder, signal: AbortSignal): Promise<boolean> {
     const before = await this.#newestFile();
     for (const endMs = performance.now() + silenceMs; performance.now() < endMs; ) {
@@ -122,7 +127,7 @@ class BucketLock implements WriterLock {
     return holder?.id === this.#own.id ? undefined : holder;
   }
 
-  /** A damaged file holds nothing. */
+  /** Reads the lock's holder. A missing or damaged lock file counts as unlocked. */
   async #holder(): Promise<Holder | undefined> {
     const { id, host, silenceMs } = objectOf((await readText(this.#root, LOCK_NAME)) ?? "");
     if (typeof id !== "string" || typeof silenceMs !== "number") return undefined;

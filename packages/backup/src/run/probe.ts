@@ -14,20 +14,23 @@ import { BackupError } from "../errors.ts";
 import type { Mark } from "../folder/block.ts";
 import { now } from "./now.ts";
 
-/** `clusterId` is 0 if a proxy has left it out. `monotonicMs` is when it was sent. */
+/**
+ * The result of reading the cluster's revision. `monotonicMs` is when the request was sent. `clusterId` is 0 if a proxy
+ * has omitted it.
+ */
 export type Probe = Mark & { readonly clusterId: bigint; readonly monotonicMs: number };
 
-/** Only the header of the response matters. */
+/** An arbitrary key, for reads in which only the response header or the error matters. */
 const ANY_KEY = Uint8Array.of(0);
 
-/** This lets a watch's whole window pass at 10 kB/s. */
-const PATIENT_MS = 120_000;
+/** The timeout of a repeated read. A full flow-control window of watch data can arrive in this time at 10 kB/s. */
+const RETRY_TIMEOUT_MS = 120_000;
 
 /**
- * On a thin link a response waits behind the data of the watch. So a read that times out is repeated with more time,
- * unless the members have stopped responding.
+ * Runs a read, and repeats it with a longer timeout if it times out while a member is still connected. On a slow link,
+ * the response can be queued behind the watch's data.
  */
-export async function patiently<T>(
+export async function retryOnTimeout<T>(
   client: Client,
   signal: AbortSignal | undefined,
   read: (options: CallOptions) => Promise<T>,
@@ -36,14 +39,14 @@ export async function patiently<T>(
     return await read({ signal });
   } catch (error) {
     if (!hasCode(error, "Timeout") || client.endpoints.every(({ state }) => state !== "ready")) throw error;
-    return read({ signal, timeoutMs: PATIENT_MS });
+    return read({ signal, timeoutMs: RETRY_TIMEOUT_MS });
   }
 }
 
 export async function probe(client: Client, signal: AbortSignal): Promise<Probe> {
   const { wallMs: sentMs, monotonicMs } = now();
   const request = newRangeRequest({ key: ANY_KEY, countOnly: true });
-  const { header } = await patiently(client, signal, (options) => client.call(KVService.range, request, options));
+  const { header } = await retryOnTimeout(client, signal, (options) => client.call(KVService.range, request, options));
   const times = { sentMs, monotonicMs, receivedMs: now().wallMs };
   return { revision: header?.revision ?? 0, clusterId: header?.clusterId ?? 0n, ...times };
 }
@@ -51,7 +54,7 @@ export async function probe(client: Client, signal: AbortSignal): Promise<Probe>
 /** Whether the cluster has been compacted to a later revision than this one. */
 export async function isCompacted(client: Client, revision: number, signal: AbortSignal): Promise<boolean> {
   try {
-    await patiently(client, signal, (options) => client.count({ key: ANY_KEY, revision, ...options }));
+    await retryOnTimeout(client, signal, (options) => client.count({ key: ANY_KEY, revision, ...options }));
     return false;
   } catch (error) {
     if (hasCode(error, "Compacted")) return true;
@@ -59,15 +62,18 @@ export async function isCompacted(client: Client, revision: number, signal: Abor
   }
 }
 
-/** Undefined if the lease has ended. `leases.get` also says so of one that has expired and still has keys. */
+/**
+ * Returns a lease's granted TTL, or undefined if the lease is gone. It avoids `leases.get`, which also treats a lease
+ * as gone if it has expired but still has keys.
+ */
 export async function grantedTtl(client: Client, lease: bigint): Promise<number | undefined> {
-  const { grantedTTL } = await patiently(client, undefined, (options) =>
+  const { grantedTTL } = await retryOnTimeout(client, undefined, (options) =>
     client.call(LeaseService.leaseTimeToLive, { ID: lease, keys: false }, options),
   );
   return grantedTTL > 0 ? grantedTTL : undefined;
 }
 
-/** Sorted. Undefined if they are not known: the backup can do without them. */
+/** Returns the members' peer URLs, sorted. They are optional for the backup, so a failure gives undefined. */
 export async function peerUrlsOf(client: Client, signal: AbortSignal): Promise<string[] | undefined> {
   const response = await client.call(ClusterService.memberList, { linearizable: false }, { signal }).catch(() => {});
   const urls = response?.members.flatMap(({ peerURLs }) => peerURLs) ?? [];
@@ -76,7 +82,7 @@ export async function peerUrlsOf(client: Client, signal: AbortSignal): Promise<s
 
 export async function observeCluster(client: Client, signal: AbortSignal): Promise<ObservedCluster> {
   const { clusterId, revision } = await probe(client, signal);
-  // With an ID in the request, a member that is about to get its own fails instead of reporting none.
+  // With a nonzero `knownId`, a member whose history ID is still pending fails the request instead of reporting no ID.
   const status = await client.call(MaintenanceService.status, { history: { knownId: 1n } }, { signal });
   const cluster = { clusterId, revision, peerUrls: (await peerUrlsOf(client, signal)) ?? [] };
   const { historyId, hasStartedEmpty, historyCopy: copy } = status;
@@ -85,15 +91,21 @@ export async function observeCluster(client: Client, signal: AbortSignal): Promi
   return { ...cluster, historyId, hasStartedEmpty, copiedMs, source: copy?.history ? copy : undefined };
 }
 
-/** Each revision takes an entry of the raft log, and a restore begins a new log. A proxy may leave out the index. */
+/**
+ * Returns a lower bound for the revision at which the cluster started. Every revision needs a raft entry, so revisions
+ * beyond the raft index came from a restore. Returns 0 if a proxy has omitted the index.
+ */
 function minStartRevisionOf({ header, raftIndex }: StatusResponse): number {
   return raftIndex > 0 ? Math.max(0, (header?.revision ?? 0) - raftIndex) : 0;
 }
 
-/** What the folder had when a probe was sent. */
+/** The cluster ID and the last revision in the backup, as of the time when a probe was sent. */
 export type Saved = { readonly dir: string; readonly clusterId: bigint; readonly revision: number };
 
-/** @throws BackupError `OtherHistory` */
+/**
+ * Checks that the cluster has the saved cluster ID, and at least the saved revision.
+ * @throws BackupError `OtherHistory`
+ */
 export function checkProbe({ clusterId, revision }: Probe, saved: Saved): void {
   if (clusterId !== 0n && saved.clusterId !== 0n && clusterId !== saved.clusterId)
     throw otherHistory(saved.dir, `the cluster's id is ${idToHex(clusterId)}, not ${idToHex(saved.clusterId)}`);
@@ -102,15 +114,15 @@ export function checkProbe({ clusterId, revision }: Probe, saved: Saved): void {
 }
 
 /**
- * Resolves to the cluster's history ID; undefined beside etcd or an earlier release.
- * @throws BackupError `OtherHistory`
+ * Resolves to the cluster's history ID, or to undefined if the cluster runs etcd or an earlier release.
+ * @throws BackupError `OtherHistory` if the ID differs from the saved ID.
  */
 export async function checkHistoryId(
   client: Client,
   { dir, historyId: saved }: { readonly dir: string; readonly historyId: bigint | undefined },
   signal: AbortSignal,
 ): Promise<bigint | undefined> {
-  const { historyId } = await patiently(client, signal, (options) =>
+  const { historyId } = await retryOnTimeout(client, signal, (options) =>
     client.call(MaintenanceService.status, { history: { knownId: saved ?? 0n } }, options),
   );
   if (saved !== undefined && historyId && historyId !== saved)

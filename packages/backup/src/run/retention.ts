@@ -1,32 +1,35 @@
 /**
- * Decides which files the retention removes. Removing all files above a certain age would fail twice: a restore needs
- * the last snapshot before its time, and an outage or a jump of the clock would make every file look old.
+ * Decides which files the retention removes. Removing all files above a certain age would be wrong for two reasons: a
+ * restore needs the last snapshot before its target time, and an outage or a jump of the clock would make every file
+ * look old.
  *
- * So the base, the oldest snapshot that stays, is the earlier of two: the last one before the retention window, and the
- * floor, which is found from the distances between snapshots without the current time. Only files that no restore from
- * the base on needs are removed.
+ * The oldest snapshot that is kept is called the base. It is the last snapshot before the retention window, or the
+ * floor if that is earlier. The floor is a snapshot that is chosen from the intervals between snapshots, without the
+ * current time. A file is removed only if neither the base nor any later revision needs it.
  */
 import type { Catalog } from "../folder/catalog.ts";
 import type { Segment, Snapshot } from "../folder/names.ts";
 
 export type RetentionPolicy = { readonly retentionMs: number; readonly snapshotIntervalMs: number };
 
-/** `names` can be removed if `base` is intact. */
+/** The files in `names` can be removed if `base`, the oldest snapshot to keep, is intact. */
 export type Expiry = { readonly base: Snapshot; readonly names: readonly string[] };
 
 /**
- * Keeps the last snapshot before the window, or an earlier one that the floor needs, and the log from there. If files
- * are removed in the order given, an interruption leaves no hole.
+ * Returns the files to remove, if any. It keeps the last snapshot before the retention window, or the result of
+ * `floorOf` if that is earlier, and everything after it. Removing the files in the returned order leaves no hole if it
+ * is interrupted.
  */
 export function expiryOf(catalog: Catalog, policy: RetentionPolicy, nowMs: number): Expiry | undefined {
   const { snapshots, segments, gaps } = catalog;
-  // A snapshot is no newer than those that follow it, whatever its name says.
+  // Search from the end: all snapshots before an expired one have expired too, even if a wrong clock dated them later.
   const expired = snapshots.findLastIndex(({ timeMs }) => timeMs <= nowMs - policy.retentionMs);
   const index = Math.min(expired, floorOf(snapshots, policy).index);
   const base = snapshots[index];
   if (base === undefined) return undefined;
   const baseMs = snapshots.slice(index).reduce((least, { timeMs }) => Math.min(least, timeMs), base.timeMs);
-  // An idle cluster has many segments at one revision. The last that begins before the snapshot has its marks.
+  // An idle cluster has many segments at the base's revision. Keep the last segment that begins before the base,
+  // because it has the marks for the base's time.
   const hasMarks = (next: Segment): boolean => baseMs < next.fromMs && next.fromMs <= nowMs;
   const isNeeded = ({ last }: Segment, at: number): boolean => {
     const next = segments[at + 1];
@@ -40,15 +43,16 @@ export function expiryOf(catalog: Catalog, policy: RetentionPolicy, nowMs: numbe
   return files.length === 0 ? undefined : { base, names: files.map(({ name }) => name) };
 }
 
-/** Whether the history needs no earlier one for a restore of any time within the retention. */
+/** Whether this history alone can restore any time within the retention period. */
 export function coversRetention({ snapshots }: Catalog, policy: RetentionPolicy, nowMs: number): boolean {
   const hasExpired = snapshots.some(({ timeMs }) => timeMs <= nowMs - policy.retentionMs);
   return hasExpired && floorOf(snapshots, policy).spanMs >= policy.retentionMs;
 }
 
 /**
- * The index of the oldest snapshot that stays whatever the time is. The kept ones span the retention, and the distance
- * between two counts as one interval at most, so neither an outage nor a jump of the clock uses up the retention.
+ * Finds the oldest snapshot that is kept regardless of the current time. It goes back from the newest snapshot until
+ * the distances add up to the retention. Each distance counts as at most one snapshot interval, so that an outage or a
+ * jump of the clock does not use up the retention.
  */
 function floorOf(
   snapshots: readonly Snapshot[],

@@ -8,7 +8,9 @@ const MAX_SEGMENT_BYTES = 64 * 1024 * 1024;
 /** A snapshot leaves this much space for the change log, or as much as its own size if that is less. */
 const LOG_RESERVE_BYTES = 256 * 1024 * 1024;
 
-/** Whether a snapshot and the log lead to the log's end. They do not at first, after a gap, or if a file is missing. */
+/**
+ * Whether the revision `position` can be restored. It cannot before the first snapshot, or after a gap or a lost file.
+ */
 export function isRestorable({ ranges }: Catalog, position: number): boolean {
   return ranges.some(({ first, last }) => first <= position && position <= last);
 }
@@ -22,7 +24,10 @@ export function isSegmentFull({ after, last, fromMs, toMs, bytes }: Segment, int
   return bytes >= MAX_SEGMENT_BYTES || (last > after && toMs - fromMs >= intervalMs);
 }
 
-/** Such a block starts a new segment, so that the names show when the cluster was not observed. */
+/**
+ * Whether the block follows a long time without contact with the cluster. It then starts a new segment, so that the
+ * file names show that period.
+ */
 export function followsSilence({ toMs }: Segment, { changes, marks }: Block): boolean {
   return [...marks, ...changes.slice(0, 1)].every(({ receivedMs }) => receivedMs - toMs > MAX_SILENCE_MS);
 }

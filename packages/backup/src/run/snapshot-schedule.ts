@@ -14,20 +14,20 @@ import { type Instant, monotonicOf, NEVER } from "./clock.ts";
 /** A snapshot of the folder. `auth` is undefined if the file cannot be read. */
 export type SavedSnapshot = Omit<Snapshot, "bytes"> & { readonly auth: AuthState | undefined };
 
-/** `at` is when its first bytes arrived. */
+/** A downloaded snapshot. `at` is when its first bytes arrived. */
 export type TakenSnapshot = { readonly revision: number; readonly auth: AuthState; readonly at: Instant };
 
-/** Why a snapshot is taken, and what the cluster had reported before. */
+/** Why and since when a snapshot is due, and the auth state that the cluster had last reported. */
 export type Due = {
   readonly reason: "missing" | "interval" | "clock" | "auth";
   readonly auth: AuthState | undefined;
   readonly sinceMs: number;
 };
 
-/** Auth changes get this many snapshots at once, and one per interval in the long run. */
+/** The rate limit for snapshots after auth changes: a burst of this many, and then one per `AUTH_INTERVAL_MS`. */
 const AUTH_BURST = 10;
 const AUTH_INTERVAL_MS = 60_000;
-/** Smaller steps back are ordinary corrections. */
+/** Setting the clock back by more than this triggers a snapshot. Smaller steps are ordinary corrections. */
 const CLOCK_STEP_MS = 60_000;
 
 export class SnapshotSchedule {
@@ -36,7 +36,10 @@ export class SnapshotSchedule {
   #lastName: string | undefined;
   /** When the last snapshot was taken. */
   #last: Instant;
-  /** What the last snapshot holds, and what the cluster reported before it: members of etcd may count differently. */
+  /**
+   * The auth states that count as saved: the state in the last snapshot, and the state that the cluster reported just
+   * before it. Both are needed, because etcd members can have different auth revisions.
+   */
   #savedAuth: readonly (AuthState | undefined)[];
   /** The last monotonic time at which the saved users and roles are known to have been the cluster's. */
   #authSavedMs: number;
@@ -64,13 +67,13 @@ export class SnapshotSchedule {
     return this.#authSavedMs;
   }
 
-  /** The response to a request that was sent at the monotonic time `sentMs`. */
+  /** Records the cluster's auth state, from a request that was sent at the monotonic time `sentMs`. */
   observeAuth(auth: AuthState, sentMs: number): void {
     this.#observed = { auth, sentMs, isSettled: isSameAuth(auth, this.#observed?.auth) };
     if (this.#isSaved(auth)) this.#authSavedMs = sentMs;
   }
 
-  /** `isRestorable` is about the end of the log. */
+  /** Returns why a snapshot is due, if it is. `isRestorable` says whether the end of the log can be restored. */
   due(snapshots: readonly Snapshot[], isRestorable: boolean, now: Instant): Due | undefined {
     const isComplete = isRestorable && snapshots.some(({ name }) => name === this.#lastName);
     const reason = isComplete ? this.#reason(now) : "missing";
@@ -79,7 +82,7 @@ export class SnapshotSchedule {
 
   saved(name: string, { auth, at }: TakenSnapshot, due: Due): void {
     [this.#lastName, this.#last, this.#savedAuth] = [name, at, [auth, due.auth]];
-    // The snapshot may lack a change between the request and its first bytes.
+    // Use the time when the snapshot became due. It may lack a change that was made before its first bytes arrived.
     this.#authSavedMs = Math.max(this.#authSavedMs, due.sinceMs);
     if (due.reason !== "auth") return;
     this.#authSnapshotMs = due.sinceMs;
@@ -93,7 +96,7 @@ export class SnapshotSchedule {
     return this.#isAuthDue(now.monotonicMs) ? "auth" : undefined;
   }
 
-  /** The first change of a burst gets a snapshot at once, and the others when they pause. */
+  /** Whether an auth change needs a snapshot now. The first change of a burst does; later changes wait for a pause. */
   #isAuthDue(nowMs: number): boolean {
     const observed = this.#observed;
     if (observed === undefined || observed.sentMs < this.#last.monotonicMs || this.#isSaved(observed.auth))
@@ -108,8 +111,9 @@ export class SnapshotSchedule {
 }
 
 /**
- * A restore uses the last snapshot of a revision, by the times in their names. So one with other users must be dated
- * after `last`, even if the clock was set back. The result is never before the real time of the snapshot.
+ * Returns the time for a snapshot's file name, which is never before the time when it was taken. Among snapshots of one
+ * revision, a restore uses the one with the latest name. So a snapshot with changed users or roles must be dated after
+ * `last`, even if the clock was set back.
  */
 export function timeForName({ revision, auth, at }: TakenSnapshot, last: SavedSnapshot | undefined): number {
   const mustFollow = last?.revision === revision && !isSameAuth(auth, last.auth);

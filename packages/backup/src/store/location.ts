@@ -4,7 +4,7 @@ import { BackupError } from "../errors.ts";
 export type BucketLocation = {
   readonly kind: "bucket";
   readonly bucket: string;
-  /** Empty, or with a slash at its end. */
+  /** The key prefix, which is empty or ends with a slash. */
   readonly prefix: string;
   /** Whether the bucket is named in the path of a request or in its host. Undefined: it depends on the endpoint. */
   readonly addressing: "path" | "virtual" | undefined;
@@ -12,7 +12,10 @@ export type BucketLocation = {
 
 export type Location = BucketLocation | { readonly kind: "folder"; readonly path: string | URL };
 
-/** As in AWS's command line, the prefix is not percent-encoded. @throws BackupError `NotABackup` */
+/**
+ * Parses a location. As in the AWS CLI, the prefix is not percent-encoded.
+ * @throws BackupError `NotABackup`
+ */
 export function parseLocation(text: string): Location {
   const [, scheme, rest = ""] = /^([a-z][a-z\d+]+):\/\/(.*)$/is.exec(text) ?? [];
   if (scheme === undefined) return { kind: "folder", path: text };
@@ -20,7 +23,7 @@ export function parseLocation(text: string): Location {
   if (scheme.toLowerCase() !== "s3")
     throw invalid(text, "use a folder or s3://BUCKET/PREFIX, and set AWS_ENDPOINT_URL for another service than AWS");
   const [, bucket = "", path = "", query] = /^([^/?]*)([^?]*)(?:\?(.*))?$/s.exec(rest)!;
-  // The text is not repeated, because it may hold a password.
+  // The error does not quote the URL, because it may contain a password.
   if (bucket.includes("@")) throw invalid("the URL", "give credentials in AWS's variables or profiles");
   if (!/^[\w.-]+$/.test(bucket)) throw invalid(text, "it must start with the name of a bucket");
   const parts = path.split("/").filter((part) => part !== "");

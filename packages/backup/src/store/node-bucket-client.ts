@@ -13,12 +13,12 @@ import { proxyFor } from "./node-proxy-variables.ts";
 
 /** A request fails if its connection is silent for this long. */
 export const SILENCE_MS = 20_000;
-/** With the library's pauses, a request outlasts some seconds of throttling. */
+/** The attempts for each request. With the library's back-off, they cover a few seconds of throttling. */
 export const ATTEMPTS = 6;
 const TIMEOUTS = { connectionTimeout: 5_000, socketTimeout: SILENCE_MS };
 
 export type BucketClient = {
-  /** Returns a client with the credentials that the files have now. */
+  /** Returns a client that uses the current contents of AWS's credentials and configuration files. */
   current(): Promise<S3Client>;
   destroy(): void;
 };
@@ -28,7 +28,7 @@ type Handle = NodeHttpHandler["handle"];
 
 export async function openClient(addressing: BucketLocation["addressing"]): Promise<BucketClient> {
   const { env } = process;
-  // The warning is about later versions of the library, and this one is bundled.
+  // The SDK warns that its future versions need a newer Node. That is irrelevant, because this version is bundled.
   env["AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED"] = "true";
   let version = await versionOfFiles();
   const requestHandler = new ProxyingHandler(env["AWS_CA_BUNDLE"] ? { ca: readFileSync(env["AWS_CA_BUNDLE"]) } : {});
@@ -39,7 +39,8 @@ export async function openClient(addressing: BucketLocation["addressing"]): Prom
   return {
     async current() {
       const found = await versionOfFiles();
-      // A client keeps credentials without an expiry for ever. All clients share the handler's connections.
+      // Create a new client if the files have changed, because a client never reloads credentials that do not expire.
+      // The clients share one handler and its connections.
       if (found !== version) [version, client] = [found, create(true)];
       return client;
     },
@@ -55,9 +56,9 @@ async function optionsOf(addressing: BucketLocation["addressing"]): Promise<S3Cl
   return {
     region: await config.region().catch(() => env["AWS_DEFAULT_REGION"] || "us-east-1"),
     followRegionRedirects: true,
-    // Other services rarely have a host name for each bucket.
+    // Services other than AWS rarely have a host name for each bucket.
     forcePathStyle: addressing === undefined ? Boolean(endpoint) : addressing === "path",
-    // Not all services know the newer checksums. All check Content-MD5.
+    // Not every S3-compatible service supports the newer checksums, but all of them check Content-MD5.
     requestChecksumCalculation: "WHEN_REQUIRED",
     responseChecksumValidation: "WHEN_REQUIRED",
     expectContinueHeader: false,

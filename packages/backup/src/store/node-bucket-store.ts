@@ -1,6 +1,6 @@
 /**
- * A prefix of an S3 bucket as a store, with only the requests that every compatible service has. This module is a
- * bundle of its own, so it shares no classes with its callers: its errors differ by their `code`.
+ * Implements `Store` on a prefix of an S3 bucket, using only requests that every compatible service supports. This
+ * module is a separate bundle and shares no classes with its callers, so they must recognize its errors by `code`.
  */
 import { createHash } from "node:crypto";
 import type { Readable } from "node:stream";
@@ -23,7 +23,7 @@ import { ChunkReader } from "./node-chunk-reader.ts";
 import { type Chunks, type OpenStore, REFUSED } from "./store.ts";
 
 const MIN_PART_BYTES = 8 * 1024 * 1024;
-/** S3 allows 10,000, and the size is an estimate. */
+/** S3 allows 10,000 parts in an upload. The margin is needed because the upload's size is only an estimate. */
 const MAX_PARTS = 9_000;
 
 type Connection = { readonly client: BucketClient; readonly closed: AbortController; readonly bucket: string };
@@ -62,7 +62,7 @@ class BucketStore implements OpenStore {
       const page = await this.#send("list", "", (client, options) => client.send(command, options));
       for (const { Key, Size } of page.Contents ?? []) add(Key, Size);
       for (const { Prefix } of page.CommonPrefixes ?? []) add(Prefix);
-      // Any web server responds with 200, and that must not look like a bucket without a backup.
+      // A web server that is not S3 may also respond with 200, which must not be mistaken for an empty bucket.
       if (page.IsTruncated === undefined && page.Name === undefined)
         throw new Error(`cannot list ${this.location}: the response is not from S3`);
       if (page.IsTruncated !== true) return found;
@@ -72,7 +72,10 @@ class BucketStore implements OpenStore {
     }
   }
 
-  /** Continues after a broken connection. Only small files are ever replaced, and those are read in one piece. */
+  /**
+   * Reads an object, and resumes after a broken connection. Resuming does not mix two versions, because only small
+   * files are ever overwritten, and they arrive in one chunk.
+   */
   async *read(name: string, from = 0): AsyncGenerator<Uint8Array, void> {
     for (let [position, failures] = [from, 0]; ; ) {
       const command = new GetObjectCommand({
@@ -118,7 +121,7 @@ class BucketStore implements OpenStore {
     });
   }
 
-  /** The parts of an unfinished upload are invisible, and are paid for. */
+  /** Aborts unfinished multipart uploads of snapshots. Their parts do not appear in listings, but are still billed. */
   async removeUnfinished(): Promise<void> {
     const command = new ListMultipartUploadsCommand({ Bucket: this.#connection.bucket, Prefix: this.#prefix });
     const { Uploads = [] } = await this.#send("list the uploads of", "", (client, options) =>
@@ -183,7 +186,7 @@ function bodyOf(Body: Uint8Array): { readonly Body: Uint8Array; readonly Content
   return { Body, ContentMD5: createHash("md5").update(Body).digest("base64") };
 }
 
-/** The library's timeout ends with the response's head. */
+/** Yields a response's body, and fails if it stalls. The library's timeout applies only until the headers arrive. */
 async function* chunksOf(body: Readable): AsyncGenerator<Uint8Array, void> {
   const watch = (): NodeJS.Timeout => setTimeout(() => body.destroy(new Error("the connection is silent")), SILENCE_MS);
   let timer = watch();

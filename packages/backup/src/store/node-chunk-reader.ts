@@ -9,7 +9,7 @@ export class ChunkReader {
     this.#chunks = chunks[Symbol.asyncIterator]();
   }
 
-  /** Fewer only at the end of the stream. The result has its own memory. */
+  /** Returns a copy of the next `length` bytes, or fewer at the end of the stream. */
   async take(length: number): Promise<Buffer> {
     const parts: Uint8Array[] = [];
     for (let missing = length; missing > 0; ) {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { renameDurably } from "@quorate/storage";
 import type { Chunks, OpenStore } from "./store.ts";
 
-/** The files have all values, and snapshots the hashes of passwords. */
+/** Only the owner may read the files, because they contain all values, and snapshots also contain password hashes. */
 export const FILE_MODE = 0o600;
 /** Where a snapshot is written before it gets its name. */
 export const LARGE_PART_NAME = "snapshot.part";
@@ -13,10 +13,10 @@ const SMALL_PART_NAME = "file.part";
 /** Our temporary files, and those of `saveSnapshot`. The folder may have other files too. */
 const TEMPORARY = /^(\.?snapshot\.part(\.[\da-f]{8}\.part)?|file\.part)$/;
 const READ_BYTES = 1024 * 1024;
-/** A single sync of gigabytes at the end would delay the syncs of the change log. */
+/** Large files are synced after every so many bytes. One large sync at the end would delay the change log's syncs. */
 const SYNC_BYTES = 32 * 1024 * 1024;
 
-/** One small and one large write may run at a time. */
+/** At most one `write` and one `writeLarge` may run at a time, because each uses a fixed temporary file name. */
 export class FolderStore implements OpenStore {
   readonly kind = "folder";
   readonly location: string;

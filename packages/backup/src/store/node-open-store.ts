@@ -6,19 +6,22 @@ import type * as S3 from "./node-bucket-store.ts";
 import { FolderStore } from "./node-folder-store.ts";
 import type { OpenStore, Store } from "./store.ts";
 
-/** Not a literal in `import`, which the bundler would follow. */
+/** The path is a constant because the bundler would inline a module that `import()` names with a literal. */
 const S3_MODULE = "./node-bucket-store.js";
-/** Small files have a few hundred bytes. */
+/** `readText` stops reading after this size. Valid metadata files are far smaller. */
 const MAX_TEXT_BYTES = 1024 * 1024;
 
-/** Makes no request. @throws BackupError `NotABackup` */
+/**
+ * Opens the store for a path or URL, without sending any request.
+ * @throws BackupError `NotABackup`
+ */
 export async function openStore(text: string): Promise<OpenStore> {
   const location = parseLocation(text);
   if (location.kind === "bucket") return ((await import(S3_MODULE)) as typeof S3).openBucket(location);
   return new FolderStore(typeof location.path === "string" ? location.path : fileURLToPath(location.path));
 }
 
-/** Undefined if there is no such file. */
+/** Reads a small text file. Returns undefined if it does not exist. */
 export async function readText(store: Store, name: string): Promise<string | undefined> {
   let bytes = Buffer.alloc(0);
   try {

@@ -28,7 +28,9 @@ function exempts(entry: string, host: string, port: number): boolean {
   return `.${host}`.endsWith(`.${bareHost(pattern).replace(/^\*?\./, "")}`);
 }
 
-/** @param range An address, with or without the length of a prefix. */
+/**
+ * @param range A single IP address, or a range in CIDR notation.
+ */
 function isInRange(address: string, range: string): boolean {
   const [family, maxBits] = isIP(address) === 4 ? (["ipv4", 32] as const) : (["ipv6", 128] as const);
   const [, network = range, bits = maxBits] = /^(.*)\/(\d+)$/.exec(range) ?? [];

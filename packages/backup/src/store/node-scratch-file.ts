@@ -1,6 +1,6 @@
 /**
- * A temporary file for a snapshot in the clear. On Linux it is deleted while it is open, so that not even a crash
- * leaves it behind, and is used through its descriptor's path.
+ * Provides a temporary file for an unencrypted snapshot. On Linux, the file is unlinked at once and accessed through
+ * /proc/self/fd, so that not even a crash leaves it behind.
  */
 import { closeSync, existsSync, mkdtempSync, openSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -9,7 +9,7 @@ import { FILE_MODE } from "./node-folder-store.ts";
 
 export type LocalFile = { readonly path: string; close(): void };
 
-/** In the first of `dirs` that allows it, which is `dir` of the result. */
+/** Creates the file in the first usable directory of `dirs`, and returns that directory as `dir`. */
 export function createScratchFile(dirs: readonly string[]): LocalFile & { readonly dir: string } {
   const errors: unknown[] = [];
   for (const dir of dirs) {

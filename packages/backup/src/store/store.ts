@@ -1,4 +1,7 @@
-/** A place for files: a folder, or a prefix of a bucket. Its errors are the system's; a missing file is `ENOENT`. */
+/**
+ * The interface to a backup's files, in a folder or under a prefix of a bucket. Errors have the codes of system errors,
+ * such as `ENOENT` for a missing file.
+ */
 
 export type Chunks = AsyncIterable<Uint8Array>;
 
@@ -7,22 +10,22 @@ export interface Store {
   /** The path or URL. */
   readonly location: string;
   pathOf(name: string): string;
-  /** The folder of that name. It need not exist. */
+  /** Returns the store for a subfolder, which need not exist. */
   child(name: string): Store;
-  /** The names of files and folders, with the sizes of at least those that `needsSize` accepts. */
+  /** Maps the names of files and folders to their sizes. A size may be 0 unless `needsSize` accepts the name. */
   list(needsSize?: (name: string) => boolean): Promise<Map<string, number>>;
   read(name: string, from?: number): AsyncGenerator<Uint8Array, void>;
   /** The file appears only when it is complete and durable. */
   write(name: string, bytes: Uint8Array): Promise<void>;
-  /** Like `write`, for about `bytes` bytes. */
+  /** Like `write`, but streams the data. `bytes` is an estimate of its size. */
   writeLarge(name: string, chunks: Chunks, bytes: number): Promise<void>;
-  /** It need not exist. */
+  /** Removes a file. A missing file is not an error. */
   remove(name: string): Promise<void>;
-  /** Removes what an interrupted write has left. Only the one writer may call it. */
+  /** Removes the leftovers of interrupted writes. Only the holder of the writer's lock may call it. */
   removeUnfinished(): Promise<void>;
 }
 
-/** Also ends the requests that are under way, in all its folders. */
+/** `close` also aborts the requests in progress, including those of child stores. */
 export type OpenStore = Store & { close(): void };
 
 /** The `code` of an error that repeating will not fix: no credentials, no rights, or no such bucket. */

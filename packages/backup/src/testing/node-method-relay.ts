@@ -11,7 +11,7 @@ export type Fault = "stall" | "cut" | "refuse" | "expire" | { readonly delayMs: 
 const UNIMPLEMENTED = { ":status": 200, "content-type": "application/grpc", "grpc-status": 12, "grpc-message": "no" };
 const TOKEN_EXPIRED = { ...UNIMPLEMENTED, "grpc-status": 16, "grpc-message": "etcdserver: invalid auth token" };
 
-/** A client of the member at `port`. `faults` is by the name of a method, and is read at the start of each call. */
+/** Connects through a relay to the member at `port`. Each call looks up its method name in `faults` when it starts. */
 export async function relayedClient(t: TestContext, port: number, faults: Map<string, Fault>): Promise<Client> {
   const upstream = connect(urlOf(port)).on("error", () => {});
   const forward = (near: ServerHttp2Stream, headers: IncomingHttpHeaders, fault: Fault | undefined): void => {

@@ -26,11 +26,11 @@ export type TestBackup = {
   readonly backup: RunningBackup;
   readonly dir: string;
   readonly lines: readonly string[];
-  /** Resolves when it has reported such a line. */
+  /** Resolves when the backup has reported a line that matches the pattern. */
   readonly reports: (pattern: RegExp) => Promise<void>;
 };
 
-/** In a new folder, unless `options` name one. It is stopped after the test. */
+/** Starts a backup, by default in a new folder, and stops it after the test. */
 export async function runBackup(
   t: TestContext,
   client: Client,

@@ -1,4 +1,4 @@
-/** Stands between a backup and an S3 server, and does to chosen requests what a bad day does. */
+/** A relay between a backup and an S3 server, which injects faults into chosen requests. */
 import { createServer, request as forward, type IncomingMessage, type ServerResponse } from "node:http";
 import { listenOnLoopback } from "@quorate/testkit";
 
@@ -7,7 +7,7 @@ export type Fault = "throttle" | "reset" | "lose" | "cut";
 
 export type S3Relay = {
   readonly url: string;
-  /** Gets "METHOD /path?query". */
+  /** Chooses the fault for a request, which is given as "METHOD /path?query". */
   fault: (request: string) => Fault | undefined;
   readonly requests: string[];
   close(): void;

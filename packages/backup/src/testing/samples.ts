@@ -26,7 +26,10 @@ export function blockOf(after: number, last: number, timeMs: number): Block {
   return { after, fingerprint: fingerprintOf(changeAt(last, 0)), changes, marks: [markAt(last, timeMs)] };
 }
 
-/** From names such as `s5` (a snapshot), `c5-9` (changes) and `g9-12` (a gap). Revision N is at N seconds. */
+/**
+ * Builds a catalog from names such as `s5` (a snapshot), `c5-9` (changes) and `g9-12` (a gap). Revision N is dated at N
+ * seconds.
+ */
 export function catalogWith(names: string): Catalog {
   const files = names.split(" ").map((name, sequence) => {
     const [after = 0, last = after] = name.slice(1).split("-").map(Number);
