@@ -2,14 +2,15 @@
  * Feeds committed entries and received snapshots to the state machine, in order and in slices of time.
  *
  * An entry is never applied in the turn that committed it, because a transport writes only at the end of a turn. If the
- * leader ran a slow command first, its followers would see only silence. Now they run that command at the same time.
+ * leader ran a slow command first, its followers would see only silence. With the delay, they learn of the commit
+ * first, and run that command at the same time as the leader.
  */
 import { EntryType, type Message, type Snapshot } from "@quorate/proto";
 import type { ReadyParts } from "@quorate/raft";
 import type { Host } from "./ports.ts";
 import type { Publisher } from "./publisher.ts";
 
-/** A turn starts no further command after this long. */
+/** After applying commands for this long, the queue yields to the event loop. */
 export const SLICE_MS = 5;
 
 type Apply = NonNullable<ReadyParts["apply"]>;
@@ -26,13 +27,15 @@ export type ApplyQueueDeps = {
 
 export class ApplyQueue {
   readonly #deps: ApplyQueueDeps;
-  /** Raft bounds these batches, since they are not reported as applied. */
+  /**
+   * The batches that wait to be applied. Raft limits their total size, because they are not reported as applied yet.
+   */
   readonly #batches: Apply[] = [];
   /** The number of entries of the first batch that are applied. */
   #position = 0;
   /** Set while the state machine restores a snapshot. This member then votes and appends, but applies nothing. */
   #restoring: Promise<void> | undefined;
-  /** The newest snapshot that arrived during that restore. */
+  /** The newest snapshot that arrived while another snapshot was being restored. */
   #nextSnapshot: Snapshot | undefined;
   #isScheduled = false;
   #isStopped = false;
@@ -51,7 +54,7 @@ export class ApplyQueue {
     this.wake();
   }
 
-  /** The snapshot covers all waiting entries, so they are dropped. */
+  /** Restores a snapshot from the leader. It covers all waiting entries, so they are dropped. */
   restore(snapshot: Snapshot): void {
     this.#position = 0;
     for (const { responses } of this.#batches.splice(0)) this.#deps.respond(responses);
@@ -59,7 +62,7 @@ export class ApplyQueue {
     else this.#pauseFor(this.#deps.publisher.publishSnapshot(snapshot));
   }
 
-  /** Schedules a slice, which may be empty. */
+  /** Schedules the next slice of applying. `afterSlice` is called even if no entries are waiting. */
   wake(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -90,7 +93,8 @@ export class ApplyQueue {
         this.#batches.shift();
         respond(batch.responses);
       }
-      // A replica that knew only some of the first members would refuse the others, so no slice ends between them.
+      // Never yield before a membership change. A replica that had applied only some of the initial members would
+      // refuse the others.
       const next = this.#batches[0]?.entries[this.#position];
       if (host.now() >= endMs && next?.type === EntryType.EntryNormal) break;
     }

@@ -21,7 +21,7 @@ type Waiter = {
   proposedAt: number | undefined;
 };
 
-/** Whether a change is safe now, and in which form. */
+/** The decision on a membership change. The change to propose may differ from the requested change. */
 export type Admission =
   | { readonly kind: "propose"; readonly change: ConfChange }
   | { readonly kind: "wait" }
@@ -33,7 +33,7 @@ export type ChangesOptions = {
   /** 8 random bytes per process, which make change ids unique across members and restarts. */
   readonly origin: Uint8Array;
   readonly propose: (change: ConfChangeAny) => void;
-  /** Called before each attempt. */
+  /** Decides whether the change is safe. Called before each attempt to propose it. */
   readonly admit?: (change: ConfChange, requestedAt: number) => Admission;
 };
 
@@ -107,7 +107,7 @@ export class Changes {
       waiter.proposedAt = now();
       propose({ kind: "v1", change: admission.change });
     } else if (admission.kind === "refuse" && waiter.proposedAt === undefined) {
-      // A change that was proposed may still take effect, so it can only time out.
+      // Refuse only a change that was never proposed. A proposed change may still take effect, so it must time out.
       this.applied(change.id, admission.problem);
     }
   }

@@ -7,7 +7,7 @@ import type { CallOptions, ProposeOptions, ReplicaOptions } from "./replica.ts";
 /** The size of etcd's largest request. An entry is sent and saved whole, and delays those after it. */
 export const MAX_COMMAND_BYTES: number = 1.5 * 1024 * 1024;
 const MAX_ID_LENGTH = 256;
-/** Also the longest delay of a timer. */
+/** The default upper limit for numeric options, which equals the longest delay of a timer. */
 const MAX_NUMBER = 2 ** 31 - 1;
 
 const OPTIONS: readonly (keyof ReplicaOptions<unknown>)[] = [
@@ -48,7 +48,7 @@ export function checkedUrl(url: string): string {
   throw bad(`a member is reached at a URL like http://10.0.0.1:7000, not at ${String(url)}`);
 }
 
-/** Unlike `new URL`, this keeps the ports 80 and 443. Returns undefined for a malformed URL. */
+/** Returns a URL's host and port, or undefined if it is malformed. Unlike `new URL`, it keeps the ports 80 and 443. */
 export function addressOf(url: string): { readonly host: string; readonly port: number } | undefined {
   const parsed = parseMemberUrl(url);
   return "problem" in parsed ? undefined : parsed.value;
@@ -114,7 +114,7 @@ export function signalOf(call: string, options: CallOptions, others: readonly st
 export function conditionsOf({ id, version }: ProposeOptions): Conditions | undefined {
   if (id === undefined && version === undefined) return undefined;
   checkNumber("version", version);
-  // Lone surrogates would all be stored as the same character.
+  // Lone surrogates are refused: UTF-8 encoding turns them all into one character, so different ids would collide.
   if (id !== undefined && (typeof id !== "string" || id === "" || id.length > MAX_ID_LENGTH || /\p{Cs}/u.test(id)))
     throw bad(`the id of a command is a string of 1 to ${MAX_ID_LENGTH} characters`);
   return { id: id ?? "", version: version ?? 0 };

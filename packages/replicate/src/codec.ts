@@ -8,14 +8,17 @@ export type OwnBytes = ReturnType<Uint8Array["slice"]>;
 export type Codec<Command, Result> = {
   readonly encode: (command: Command) => Uint8Array;
   readonly decode: (bytes: Uint8Array) => Command;
-  /** With both of these, a retry under the same `id` gets any kind of result. Without them: bytes and JSON data. */
+  /**
+   * Provide `encodeResult` and `decodeResult` so that a retry with the same `id` can return any kind of result. Without
+   * them, only bytes and JSON data are kept for retries.
+   */
   readonly encodeResult?: ((result: Result) => Uint8Array) | undefined;
   readonly decodeResult?: ((bytes: Uint8Array) => Result) | undefined;
 };
 
 const MAX_JSON_DEPTH = 100;
 
-/** Commands as JSON. One that JSON would change, such as a Date, a Map or NaN, is refused with `BadOption`. */
+/** Encodes commands as JSON. A command that JSON would alter, such as a Date, a Map or NaN, fails with `BadOption`. */
 export function jsonCodec<Command>(): {
   readonly encode: (command: Command) => OwnBytes;
   readonly decode: (bytes: Uint8Array) => Command;

@@ -8,7 +8,7 @@ import { type Codec, isJsonData } from "./codec.ts";
 import { Rejection, ReplicaError } from "./errors.ts";
 import type { Outcome } from "./proposals.ts";
 
-/** Part of the protocol: replicas with different limits would diverge. */
+/** This limit is part of the protocol: replicas that remembered different numbers of ids would diverge. */
 export const MAX_COMMAND_IDS = 100_000;
 const MAX_RESULT_LENGTH = 64 * 1024;
 const MAX_RESULTS_LENGTH = 16 * 1024 * 1024;
@@ -20,7 +20,7 @@ type StoredOutcome =
 
 type ResultCodec<Result> = Pick<Codec<unknown, Result>, "encodeResult" | "decodeResult">;
 
-/** An id and its outcome as JSON; "" if that is not kept. */
+/** A command id and its outcome as JSON. The outcome is "" if it was not kept. */
 export type StoredId = readonly [id: string, outcome: string];
 
 export class CommandIds<Result> {
@@ -37,7 +37,7 @@ export class CommandIds<Result> {
     this.#codec = codec;
   }
 
-  /** Returns undefined for an id that is new. */
+  /** Returns the outcome of the earlier command with this id, or undefined if the id is new. */
   outcomeOf(id: string): Outcome<Result> | undefined {
     const text = this.#outcomes.get(id);
     if (text === undefined) return undefined;
@@ -96,7 +96,7 @@ export class CommandIds<Result> {
       const text = stored === undefined ? "" : JSON.stringify(stored);
       return text.length <= MAX_RESULT_LENGTH ? text : "";
     } catch {
-      // The command was applied, and its first caller gets the result itself.
+      // The result cannot be serialized, so retries will not get it. The original caller still receives it.
       return "";
     }
   }

@@ -3,8 +3,8 @@ import { CodedError } from "@quorate/base";
 
 export type ReplicaErrorCode =
   /**
-   * The command or membership change may have taken effect, or still may: check the state before you repeat it. No
-   * other code means this.
+   * The command or membership change may have taken effect, or still may: check the state before you repeat it. This is
+   * the only code that leaves the outcome uncertain.
    */
   | "OutcomeUnknown"
   /** Too many commands, reads or changes are pending on this replica. */
@@ -23,7 +23,7 @@ export type ReplicaErrorCode =
   | "BadBackup"
   /** The transport cannot listen on its address. */
   | "ListenFailed"
-  /** The storage holds the data of another replica, of another cluster, or of another backup than its peers have. */
+  /** The storage belongs to another replica or cluster, or was restored from a different backup than the peers. */
   | "Foreign"
   /** The storage was wiped, or is an old copy. This replica ends, because its vote could lose commands. */
   | "LostData"

@@ -7,7 +7,9 @@ export function toJson(value: unknown): Uint8Array<ArrayBuffer> {
   return encoder.encode(JSON.stringify(value));
 }
 
-/** @throws SyntaxError */
+/**
+ * @throws SyntaxError
+ */
 export function fromJson(bytes: Uint8Array | undefined): unknown {
   return JSON.parse(decoder.decode(bytes));
 }

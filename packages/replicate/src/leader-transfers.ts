@@ -12,7 +12,7 @@ type Transfer = {
 
 export type LeaderTransfersOptions = {
   readonly now: () => number;
-  /** Raft aborts a transfer after an election timeout. */
+  /** The interval between attempts. It is an election timeout, after which raft aborts a transfer. */
   readonly retryMs: number;
   readonly transfer: (to: NodeId) => void;
 };

@@ -9,7 +9,7 @@ import type { LeaderChange } from "./replica.ts";
 
 /** A task that has failed is started again after this long. */
 const RESTART_MS = 1_000;
-/** A failure is reported for this long. A term can last for months, and an alert must end once the task works. */
+/** How long the status shows a failure of the task. It must expire, or an alert could last for the whole term. */
 const REPORT_MS = 300_000;
 
 export type LeadershipDeps = {
@@ -32,7 +32,7 @@ export class Leadership {
   #reported = { leader: NONE, term: 0 };
   /** The term in which this replica was elected, while it has applied no entry of that term. */
   #awaitedTerm: number | undefined;
-  /** Aborts the run of the task that belongs to `#reported`. */
+  /** Aborts the running leader task, which belongs to the term in `#reported`. */
   #run: AbortController | undefined;
   #failure: { readonly message: string; readonly atMs: number } | undefined;
 
@@ -46,7 +46,7 @@ export class Leadership {
     return failure && this.#deps.host.now() - failure.atMs < REPORT_MS ? failure.message : undefined;
   }
 
-  /** Nothing is reported before this call. Make it in the turn in which the program gets its replica. */
+  /** Starts reporting leader changes. Call it in the same turn of the event loop in which `startReplica` resolves. */
   start(): void {
     if (this.#state === "starting") this.#state = "running";
     this.update();
@@ -57,12 +57,15 @@ export class Leadership {
     this.#report(NONE, this.#deps.current()?.term ?? this.#reported.term);
   }
 
-  /** Called after each entry. */
+  /** Called after each entry is applied. */
   applied(): void {
     if (this.#awaitedTerm !== undefined && this.#deps.appliedTerm() >= this.#awaitedTerm) this.update();
   }
 
-  /** Called when the leader changes, and at each tick: raft announces no change while this replica's disk hangs. */
+  /**
+   * Reports any change of leader, and starts or ends the task. It is also called at each tick, because raft announces
+   * no leader changes while this replica's disk hangs.
+   */
   update(): void {
     const { id, current, appliedTerm, isStopping, host } = this.#deps;
     const view = this.#state === "running" ? current() : undefined;
@@ -97,7 +100,7 @@ export class Leadership {
 
   #taskFailed(signal: AbortSignal, error: unknown): void {
     this.update();
-    // An exception is the usual way in which a task reacts to its signal.
+    // Tasks commonly throw when their signal is aborted, so that does not count as a failure.
     if (signal.aborted) return;
     this.#failure = { message: messageOf(error), atMs: this.#deps.host.now() };
     this.#deps.logger.error(`the leader task failed, and will be started again: ${this.#failure.message}`);

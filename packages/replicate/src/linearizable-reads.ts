@@ -16,7 +16,7 @@ export class ReadError extends CodedError<{ readonly code: "Busy" | "TimedOut" |
 
 type Read = { readonly resolve: () => void; readonly reject: (error: ReadError) => void; readonly deadline: number };
 
-/** All contexts from `firstContext` on are those of the current round. */
+/** One ReadIndex round. Each retry has a new context number, and all numbers from `firstContext` on belong to it. */
 type Round = { readonly firstContext: number; requestedAt: number; index: number | undefined; readonly reads: Read[] };
 
 export type ReadOptions = {
@@ -49,7 +49,7 @@ export class LinearizableReads {
     });
   }
 
-  /** Raft confirmed the round tagged `context`: its reads may see everything up to `index`. */
+  /** Records raft's read index for the request `context`. The round's reads resolve once `index` is applied. */
   confirmed(context: number, index: number): void {
     if (this.#round === undefined || context < this.#round.firstContext || context > this.#context) return;
     this.#round.index ??= index;

@@ -17,7 +17,7 @@ import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "./replica-snapshot
 import { Sessions } from "./sessions.ts";
 import { chunksOf, collect, oneChunk, saveIfLarge, storedState } from "./state-stream.ts";
 
-/** Ids that are serialized or parsed in one turn of the event loop. */
+/** The number of command ids that are serialized or parsed in one turn of the event loop. */
 const IDS_PER_TURN = 2_000;
 
 export type MachineRunnerDeps<Result, Command> = {
@@ -133,7 +133,7 @@ export class MachineRunner<Result, Command> {
     throw new ReplicaError("BadMachine", "apply() returned a promise: the next command would not wait for it");
   }
 
-  /** Measures a state while it passes, and aborts it when this replica stops. */
+  /** Passes the state's chunks through and counts their bytes. Throws if this replica stops meanwhile. */
   async *#metered(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     let count = 0;
     let bytes = 0;

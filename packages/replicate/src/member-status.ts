@@ -43,7 +43,10 @@ export function memberStatus(member: RaftMember): MemberStatus | undefined {
   };
 }
 
-/** Lists each member once. A difference of outcomes is preferred, because it names the command. */
+/**
+ * Lists each diverged member once. If both its outcomes and its digests differ, the outcome is reported, because it
+ * identifies the command.
+ */
 function divergences({ peers }: RaftMember): Divergence[] {
   const found = new Map<bigint, Omit<Divergence, "member">>(peers.differences);
   for (const [id, index] of peers.digests.differences) if (!found.has(id)) found.set(id, { index, here: "digest" });

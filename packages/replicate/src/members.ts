@@ -73,7 +73,7 @@ export function urlOf(change: ConfChange): string {
 type StoredMembers = {
   readonly urls: readonly (readonly [string, string])[];
   readonly removed: readonly string[];
-  /** Stored separately, so that a legacy replica ignores them and treats their promotion as an addition. */
+  /** Learners are stored separately, so that release 0.1.1 ignores them and treats their promotion as an addition. */
   readonly learners?: readonly (readonly [string, string])[];
 };
 
@@ -85,7 +85,7 @@ export function encodeMembers({ urls, learners, removed }: Members): Uint8Array 
   return toJson(learners.size > 0 ? { ...stored, learners: listed(true) } : stored);
 }
 
-/** The members of a snapshot. Throws SyntaxError for anything else. */
+/** Decodes the output of `encodeMembers`. Throws SyntaxError if the bytes are not JSON. */
 export function decodeMembers(bytes: Uint8Array): Members {
   const { urls, removed, learners = [] } = fromJson(bytes) as StoredMembers;
   return {

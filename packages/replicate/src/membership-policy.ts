@@ -18,7 +18,10 @@ export type MembershipPolicyDeps = {
   readonly tickMs: number;
 };
 
-/** A learner has caught up once it reaches, within an election timeout, what was committed before (thesis 4.2.1). */
+/**
+ * One round of a learner's catch-up (raft thesis 4.2.1). `target` is the commit index at the start of the round. The
+ * learner has caught up if it reaches that index within an election timeout.
+ */
 type Round = { readonly target: number; readonly startedMs: number };
 
 export class MembershipPolicy {
@@ -29,27 +32,33 @@ export class MembershipPolicy {
     this.#deps = deps;
   }
 
-  /** Only contact after `requestedMs` counts as alive: a member may have died just before the request. */
+  /**
+   * Decides whether to propose a change now. A member counts as alive only if it was heard from after `requestedMs`,
+   * because it may have died just before the request.
+   */
   admit(change: ConfChange, requestedMs: number): Admission {
     const { members, peers, leader, now, tickMs } = this.#deps;
     const voters = votersOf(members);
     if (leader() === NONE || voters.length === 0) return { kind: "wait" };
     const { nodeId, type } = change;
     const isAddition = type === ConfChangeType.ConfChangeAddNode;
-    // A legacy leader would neither replicate to a learner nor promote it.
+    // Add new members as learners, unless a voter runs release 0.1.1. As leader, that voter would neither replicate to
+    // a learner nor promote it.
     if (isAddition && (members.urls.has(nodeId) || !voters.some((id) => peers.recordOf(id)?.isLegacy)))
       return { kind: "propose", change: newConfChange({ ...change, type: ConfChangeType.ConfChangeAddLearnerNode }) };
     const isLastMember = members.urls.size === 1 && voters.includes(nodeId);
-    // Raft would drop it silently. Another leader shows that this replica has not applied all changes yet.
+    // Raft would silently drop the removal of the last member, so refuse it. If another member leads, this replica's
+    // member list is out of date, and the change is proposed below.
     if (isLastMember && leader() === nodeId) return { kind: "refuse", problem: "the last member cannot be removed" };
-    // A legacy leader does not report which members are alive.
+    // A leader of release 0.1.1 does not report which members are alive, so the quorum cannot be checked.
     if (isLastMember || peers.recordOf(leader())?.isLegacy) return { kind: "propose", change };
     const after = isAddition ? [...voters, nodeId] : voters.filter((id) => id !== nodeId);
     const isAlive = (id: bigint): boolean => peers.wasActiveAfter(id, requestedMs + tickMs);
     if (hasQuorum(after, isAlive)) {
       const [survivor] = after;
       if (survivor === undefined || after.length > 1 || nodeId !== leader()) return { kind: "propose", change };
-      // If the leader crashed after its removal, with the longer log, the only other voter could never be elected.
+      // Transfer leadership before removing the leader of two voters. If it crashed during its own removal and had the
+      // longer log, the other voter could never be elected.
       this.#deps.transfer(survivor);
       return { kind: "wait" };
     }
@@ -73,9 +82,9 @@ export class MembershipPolicy {
       if (round !== undefined && Math.min(match, peers.statusOf(id)?.applied ?? match) < round.target) continue;
       this.#rounds.set(id, { target: hardState.commit, startedMs: now() });
       if (round === undefined || round.startedMs < since) continue;
-      // If the learner is alive, it and a quorum of the old voters are a quorum of the new voters.
+      // Promote only a learner that is alive. Together with a quorum of the old voters, it then forms a new quorum.
       if (!peers.wasActiveAfter(id, now() - 2 * tickMs)) continue;
-      // With its URL, because for a legacy replica this entry adds the member.
+      // The promotion includes the URL, because release 0.1.1 treats this entry as the addition of the member.
       const context = new TextEncoder().encode(members.urls.get(id));
       return newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId: id, context });
     }

@@ -13,7 +13,7 @@ class MemoryLog {
   #snapshot: Snapshot | undefined;
   #peerInfo: Uint8Array | undefined;
   #hardState: HardState = newHardState();
-  /** Contiguous; the first may precede the snapshot's index. */
+  /** The log's entries, without gaps. The first entry may precede the snapshot's index. */
   #entries: Entry[] = [];
 
   open(): ReplicaStorage {

@@ -14,7 +14,10 @@ export function fixedCertificates({ cert, key, ca }: Pem): Certificates {
   return () => value;
 }
 
-/** Files that cannot be used, such as a new certificate whose key is not written yet, leave the old ones in use. */
+/**
+ * Loads certificates from files, and reloads them when they change. If the new files are unusable, for example because
+ * the key is not written yet, the previous certificates stay in use.
+ */
 export function certificateFiles(files: Pem, logger: Logger): Certificates {
   const paths = [files.cert, files.key, files.ca];
   const read = ([cert = "", key = "", ca = ""]: readonly string[]): ReturnType<Certificates> => {
@@ -39,9 +42,12 @@ export function certificateFiles(files: Pem, logger: Logger): Certificates {
   }
 }
 
-/** Only the CAs that issued the chain count, if any are listed: during a rotation the file has others too. */
+/**
+ * Adds the time at which the certificate chain or its CA expires. CAs that did not issue the chain are ignored, because
+ * the CA file also has other CAs during a rotation.
+ */
 function withExpiry(pem: Pem): ReturnType<Certificates> {
-  // Programs in JavaScript also pass Buffers.
+  // `String` is needed because JavaScript callers may pass Buffers.
   const chain = parseCertificates(String(pem.cert));
   const issuers = parseCertificates(String(pem.ca)).filter((ca) => chain.some((one) => one.verify(ca.publicKey)));
   const ends = chain.map((one) => validityOf(one).validToMs);

@@ -10,7 +10,7 @@ import type { Identity, OpenTransport, Receiver, ReplicaTransport } from "./port
 
 /** The etcd version that is advertised to peers. */
 const PROTOCOL_VERSION = "3.5.30";
-/** A state that is not streamed travels inside the snapshot message, which etcd's 64 MiB would cap. */
+/** This is higher than etcd's 64 MiB, because a state that is not streamed must fit inside the snapshot message. */
 const MAX_SNAPSHOT_MESSAGE_BYTES = 1 << 30;
 
 /** Certificates in PEM or, for `tlsFiles`, the paths of their files. */
@@ -23,7 +23,7 @@ export type TransportTls = {
 };
 
 export type HttpTransportOptions = {
-  /** For members whose URLs begin with https. */
+  /** The certificates, in PEM. Members with https URLs need this option or `tlsFiles`. */
   readonly tls?: TransportTls | undefined;
   /** Like `tls`, but from files. When they change, new connections use the new certificates, without a restart. */
   readonly tlsFiles?: TransportTls | undefined;
@@ -56,7 +56,7 @@ function checkTls(option: string, tls: TransportTls): void {
   for (const name of ["cert", "key", "ca"] as const) if (!tls[name]) throw bad(`${option}.${name} is missing`);
 }
 
-/** Without a host it listens on all interfaces. */
+/** Parses the `listen` option. An empty host means all interfaces. */
 function listenAddress(listen: string): Address {
   checkType("listen", listen, "string");
   const address = /^[^/?#@\s]*:\d+$/.test(listen) ? addressOf(`http://${listen}`) : undefined;

@@ -17,14 +17,17 @@ import { ReplicaError } from "./errors.ts";
 import { removeOldStates, stateFiles } from "./node-state-files.ts";
 import type { Identity, ReplicaStorage } from "./ports.ts";
 
-/** In the directory of the snapshots: a CRC-32 in hex, a space, and the peer info. */
+/** The file for the peer info, in the snapshot directory. It holds a CRC-32 in hex, a space, and the peer info. */
 const PEER_INFO_NAME = "peers";
 const CHECKSUM_LENGTH = 9;
 const REPLACE_REPLICA =
   "remove this member from the cluster, move its folder aside, and add it again under a new id; " +
   "keep the old folder until the member is healthy";
 
-/** Closing the result releases the folder. @throws StorageError, and ReplicaError `Foreign`. */
+/**
+ * Closing the result releases the folder.
+ * @throws StorageError, and ReplicaError `Foreign`.
+ */
 export async function openFiles(folder: string, owner: Identity): Promise<DurableStorage & ReplicaStorage> {
   const { id: nodeId, clusterId, logger } = owner;
   const dir = dataDir(folder);
@@ -42,7 +45,7 @@ export async function openFiles(folder: string, owner: Identity): Promise<Durabl
     const peerInfo = names.includes(PEER_INFO_NAME) ? await readPeerInfo(join(dir.snap, PEER_INFO_NAME)) : undefined;
     return {
       ...storage,
-      // It stays the same object, because `dropRestoredEntries` empties that one.
+      // Extend the object instead of copying it, because `dropRestoredEntries` clears the entries of the original.
       restored: Object.assign(storage.restored, { peerInfo }),
       savePeerInfo: (bytes) => writePeerInfo(dir.snap, bytes),
       states: stateFiles(dir.snap),

@@ -41,7 +41,7 @@ function blockSink(file: SnapDbSink): StateSink {
     block = Buffer.allocUnsafe(block.length);
     length = 0;
     await file.write(full);
-    // A generator that never awaits would otherwise block the event loop.
+    // Yield to the event loop, which a snapshot generator that never awaits would otherwise block.
     await nextTurn();
   };
   return {
@@ -78,7 +78,7 @@ async function* readBlocks(path: string): AsyncGenerator<Uint8Array> {
       const block = length > BLOCK_BYTES ? undefined : await readAt(file, at + HEAD_BYTES, length);
       if (block === undefined || crc32(block, 0) !== head?.readUInt32BE(4))
         throw damaged(`it is damaged or cut short at byte ${at}`);
-      // Zeros in place of a block's head look like the last block.
+      // A zeroed block header looks like the final empty block, so check that the file really ends here.
       if (length === 0 && at + HEAD_BYTES < (await file.stat()).size) throw damaged(`it is damaged at byte ${at}`);
       if (length === 0) return;
       at += HEAD_BYTES + length;
@@ -89,7 +89,7 @@ async function* readBlocks(path: string): AsyncGenerator<Uint8Array> {
   }
 }
 
-/** Returns undefined if the file ends earlier. */
+/** Reads exactly `length` bytes. Returns undefined if the file is too short. */
 async function readAt(file: FileHandle, position: number, length: number): Promise<Buffer | undefined> {
   const bytes = Buffer.allocUnsafeSlow(length);
   for (let at = 0; at < length; ) {

@@ -18,9 +18,9 @@ export type NewReplica = {
   readonly id: number;
   /** The voters of the new cluster. They need not have the ids or URLs of the old one. */
   readonly members: Readonly<Record<number, string>>;
-  /** A name that no earlier cluster had. It keeps the old replicas out. */
+  /** A name that no earlier cluster had, so that replicas of the old cluster are refused. */
   readonly cluster: string;
-  /** It must be empty. */
+  /** The storage for the new replica, which must be empty. */
   readonly storage: OpenStorage;
   readonly logger?: Logger | undefined;
 };
@@ -30,7 +30,7 @@ export type RestoreOptions = NewReplica & {
   readonly backup: State;
 };
 
-/** `members` lists only this replica. `machine` is a new one with an empty state, and is of no use afterwards. */
+/** `members` must list only this replica. `machine` must be new and empty, and must not be reused afterwards. */
 export type RecoverOptions<Result, Command = Uint8Array> = NewReplica &
   Pick<ReplicaOptions<Result, Command>, "machine" | "codec"> & {
     /** The survivor, which may be a learner. Its data is only read. */

@@ -95,7 +95,7 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
   readonly #runner: MachineRunner<Result, Command>;
   readonly #proposals: Proposals<Result>;
   readonly #timeoutMs: number;
-  /** The constructor of the member creates it. */
+  /** Set by `#createLoop`, which the constructor of `RaftMember` calls. */
   #loop!: ReadyLoop;
 
   constructor(options: ReplicaOptions<Result, Command>, parts: Parts) {
@@ -170,7 +170,7 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
 
   async addMember(id: number, url: string, options?: CallOptions): Promise<void> {
     const signal = this.#begin("addMember", options);
-    // The check of the log knows only the URLs with which the members were added.
+    // Refuse a URL to which another member has moved. The check at apply time knows only the members' original URLs.
     for (const other of this.members.urls.keys())
       if (other !== idOf(id) && this.#options.members[Number(other)] === url && this.members.urls.get(other) !== url)
         throw new ReplicaError("Refused", `member ${other} has moved to ${url}`);
@@ -248,13 +248,18 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
     return signal;
   }
 
-  /** Names the failure, because a program may not be watching `ended`. */
+  /**
+   * Returns a `Stopped` error. It includes the replica's failure, if any, because the program may not await `ended`.
+   */
   #stopped(message: string): ReplicaError {
     const { failure } = this.member;
     return new ReplicaError("Stopped", failure === undefined ? message : `${message}: ${messageOf(failure)}`, failure);
   }
 
-  /** It covers all that is known to be committed: after a restart, the state is old until the log is applied again. */
+  /**
+   * Takes a snapshot at the commit index or later. The applied index could be stale, because the log is applied again
+   * after a restart.
+   */
   #takeSnapshot(signal: AbortSignal | undefined): Promise<Snapshot> {
     const index = this.member.status()?.hardState.commit ?? 0;
     if (index === 0 || this.member.peers.isFounding) throw new ReplicaError("Refused", "this replica has no data yet");
@@ -292,7 +297,8 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
       restoreId: () => this.#runner.restoreId,
       createLoop: (deps, start) => this.#createLoop(deps, start),
       getSnapshot: (index) => {
-        // The snapshot on disk refers to its unreadable state, so even a small replacement must be stored there.
+        // When an unreadable state is rewritten, it must go to the state store even if it is small, because the
+        // snapshot on disk refers to it there.
         const isRepair = index === this.#loop.snapshots.savedIndex;
         return this.#runner.snapshot(index, isRepair && states ? forAnySize(states) : states);
       },
@@ -329,7 +335,7 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
         this.#takeDigest(index);
         this.leadership.applied();
       },
-      // Snapshots by size thus write about as many bytes as the log does, however large the state is.
+      // The threshold grows with the state, so that snapshots write no more bytes than the log does.
       snapshotBytes: () => Math.max(minBytes, this.#runner.stateBytes),
       isTransient: (error) => !hasCode(error, "BadMachine") && !this.member.isStopping,
     };
@@ -348,7 +354,10 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
     }
   }
 
-  /** An exception only skips one comparison. It would come on all replicas at once, so it must not end them. */
+  /**
+   * Records the state's digest if one is due. An exception from `digest` is only logged, because it would occur on all
+   * replicas at once and stop the whole cluster.
+   */
   #takeDigest(index: number): void {
     const { machine, digestEvery, logger } = this.#options;
     if (!digestEvery || index % digestEvery !== 0) return;
@@ -374,7 +383,9 @@ async function awaitChange(change: Promise<void>, signal: AbortSignal | undefine
   });
 }
 
-/** A change is proposed until it is applied, so one that timed out or was stopped may be in the log. */
+/**
+ * Converts the error of a membership change. After a timeout or a stop it may be in the log: its outcome is unknown.
+ */
 function changeError(error: ChangeError | ReplicaError): ReplicaError {
   if (error instanceof ReplicaError) return error;
   if (error.code === "Refused" || error.code === "Busy") return new ReplicaError(error.code, error.message, error);

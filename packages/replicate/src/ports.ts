@@ -13,7 +13,7 @@ export type Identity = {
   /** Where the other replicas reach this one. */
   readonly url: string;
   readonly logger: Logger;
-  /** The storage is opened only to be read, so a missing one need not be created. `url` is then empty. */
+  /** Set if the storage is opened only for reading, so it need not be created if it is missing. `url` is then empty. */
   readonly mustExist?: boolean;
 };
 
@@ -40,13 +40,13 @@ export type ReplicaStorage = {
    * restarts.
    */
   readonly savePeerInfo?: (bytes: Uint8Array) => Promise<void>;
-  /** Without it, every snapshot is held in memory. */
+  /** Stores large states separately. If it is absent, every snapshot is held in memory. */
   readonly states?: StateStore;
 };
 
-/** Large states of the machine, each beside the snapshot with the same index. `release` removes the older ones. */
+/** Stores large states of the machine, by the index of their snapshot. The storage's `release` removes older states. */
 export type StateStore = {
-  /** Smaller states stay in their snapshots. At least 1. */
+  /** States below this size are stored inside their snapshots instead. It must be at least 1. */
   readonly minBytes: number;
   readonly create: (index: number) => Promise<StateSink>;
   /** The caller owns the chunks. Throws rather than yield damaged or incomplete data. */
@@ -87,7 +87,7 @@ export type ReplicaTransport = {
   readonly sendSnapshot?: (message: Message, state: AsyncIterable<Uint8Array>) => void;
   readonly addPeer: (id: bigint, url: string) => void;
   readonly removePeer: (id: bigint) => void;
-  /** Returns the value for the status field of this name. */
+  /** Returns the value for `ReplicaStatus.certificateExpiresAt`. */
   readonly certificateExpiresAt?: () => number | undefined;
   readonly close: () => Promise<void>;
 };

@@ -25,13 +25,13 @@ type Waiter<Result> = {
   readonly reject: (error: unknown) => void;
   readonly deadline: number;
   readonly data: Uint8Array;
-  /** Set for a command of the leader task. */
+  /** For a command of the leader task: the only term in which it may be appended. */
   readonly term: number | undefined;
-  /** Undefined once they are met. */
+  /** The conditions that all members must meet before the command is proposed. Cleared once they are met. */
   conditions: Conditions | undefined;
   /** The latest attempt. */
   proposal: Proposal | undefined;
-  /** When to propose it again; undefined while it waits for a leader, or if it must not be repeated. */
+  /** When to propose the command again. Undefined while it waits for a leader, or if it must not be repeated. */
   retryAt: number | undefined;
   /** Raft has accepted an attempt, so the command may be in the log. */
   mayBeInLog: boolean;
@@ -48,7 +48,7 @@ export type ProposalsOptions = {
 
 export class Proposals<Result> {
   readonly #options: ProposalsOptions;
-  /** By sequence number, the oldest first. */
+  /** The pending commands by sequence number, oldest first. */
   readonly #waiting = new Map<number, Waiter<Result>>();
   readonly #blocks = new Slab(BLOCK_BYTES);
   #sequence = 0;
@@ -86,7 +86,7 @@ export class Proposals<Result> {
   /** Called for every committed command, whoever proposed it. `outcome` is undefined for a duplicate. */
   applied({ origin, sequence }: CommandId, outcome: Outcome<Result> | undefined): void {
     if (origin !== this.#options.origin) return;
-    // A duplicate that still has a waiter was first applied as part of a snapshot, which holds no results.
+    // If a duplicate still has a waiter, the original reached this replica inside a snapshot, without its result.
     if (outcome === undefined) return this.#fail(sequence, new ReplicaError("OutcomeUnknown", RESULT_MISSED));
     const waiter = this.#waiting.get(sequence);
     this.#waiting.delete(sequence);

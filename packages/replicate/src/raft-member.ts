@@ -120,7 +120,7 @@ export class RaftMember {
     const { index, confState } = log.snapshot().metadata;
     this.#firstMembers = { ...newMembers(), urls: new Map(firstMembers) };
     const restoring = snapshot && application.recover(snapshot.data ?? EMPTY_BYTES, index);
-    // Reads must not wait for an entry to be applied: there may be none after the snapshot.
+    // Report the snapshot's index as applied. Otherwise reads would wait for a later entry, which may never come.
     if (restoring instanceof Promise) this.#restoring = restoring.then(() => this.reads.applied(index));
     else this.reads.applied(index);
     this.peers = this.#createPeerView(log);
@@ -179,7 +179,7 @@ export class RaftMember {
     return this.#end?.reason === "failed" ? this.#end.error : undefined;
   }
 
-  /** 0 while there is none. */
+  /** The leader's id, or 0 if no leader is known. */
   get leader(): bigint {
     return this.#leader;
   }
@@ -197,7 +197,7 @@ export class RaftMember {
     return this.appliedIndex < this.log.firstIndex() - 1 ? 0 : this.log.term(this.appliedIndex);
   }
 
-  /** Undefined once it has ended. */
+  /** Returns raft's status, or undefined once this member has ended. */
   status(): Status | undefined {
     return this.node.status();
   }
@@ -274,7 +274,7 @@ export class RaftMember {
       onLeader: (leader) => this.#leaderChanged(leader),
       onConfChange: (change, problem) => this.changes.applied(change, problem),
       onRemoved: () => this.#linger(),
-      // After its removal a member may meet commands that it cannot apply.
+      // A removed member may fail on later commands that it cannot apply. Report that as a removal, not as a failure.
       onFatal: (error) =>
         this.end(this.members.removed.has(id) ? { reason: "removed" } : { reason: "failed", error: error as Error }),
       logger,
@@ -303,7 +303,7 @@ export class RaftMember {
 
   /** Restores a snapshot from the leader, in which the members may have changed. */
   #recover(data: Uint8Array, index: number): unknown {
-    // No read may see a state that is half restored.
+    // Block reads until the restore ends, so that none sees a partly restored state.
     this.reads.applied(0);
     this.peers.outcomes.restartAt(index);
     const restoring = this.#parts.application.recover(data, index);
@@ -312,8 +312,8 @@ export class RaftMember {
   }
 
   /**
-   * Delays the shutdown after this member's removal. If only one voter remains, it needs this member's vote until it
-   * has applied the removal, after which it stops sending to this member.
+   * Delays the shutdown after this member's removal. If only one voter remains, that voter needs this member's vote
+   * until it has applied the removal. So this member stays until that voter stops sending messages to it.
    */
   #linger(): void {
     const { host } = this.#parts;
@@ -349,7 +349,7 @@ export class RaftMember {
     this.transfers.expire();
   }
 
-  /** A failed assertion stops this member, not the process. */
+  /** Runs `work`, so that an exception stops only this member and not the process. */
   #guard(work: () => void): void {
     try {
       work();
@@ -378,7 +378,7 @@ export class RaftMember {
     // Stop all three synchronously: a member that has failed must not take another step.
     await Promise.all([application.stop(), this.#loop.stop(), this.peers.stop()]);
     await transport.close();
-    // The cause of the shutdown matters more than an error from closing, which a failed write makes likely.
+    // After a failure, closing is likely to fail too. Ignore that error, so that the original cause is reported.
     if (isGraceful) await storage.close();
     else await storage.close().catch(() => undefined);
   }

@@ -44,7 +44,7 @@ export type Peers = PublisherDeps["peers"] & {
 
 export type ReadyLoopDeps = PublisherDeps &
   SnapshotsDeps & {
-    /** `ReadyLoop` needs one with asynchronous storage writes. */
+    /** For `ReadyLoop`, the node must be configured with asynchronous storage writes. */
     readonly node: Node;
     readonly log: DurableLog;
     readonly peers: Peers;
@@ -52,7 +52,7 @@ export type ReadyLoopDeps = PublisherDeps &
     readonly onReadState: (requestCtx: Uint8Array, index: number) => void;
     /** Called when raft's soft state changes, with the leader or 0. */
     readonly onLeader?: (id: bigint) => void;
-    /** The disk or an assertion failed, and the member must stop. etcd's errorC. */
+    /** Called when the disk or an assertion has failed, and the member must stop. It corresponds to etcd's errorC. */
     readonly onFatal: (error: unknown) => void;
     readonly logger: Logger;
     readonly trace: TracePoints;
@@ -65,7 +65,7 @@ export type StartPoint = {
   readonly snapshotIndex: number;
   /** Holds the snapshot at `snapshotIndex` with its data, for followers that need it. */
   readonly snapshot?: Snapshot | undefined;
-  /** Resolves when the state machine has restored it. */
+  /** Resolves when the state machine has restored `snapshot`. */
   readonly restoring?: Promise<void> | undefined;
 };
 
@@ -101,7 +101,7 @@ export class ReadyLoop {
     this.#appends = new AppendLine(
       {
         save: log.save,
-        // The log takes ownership of the data, which the state machine needs too.
+        // Copy the data, because the log takes ownership of it and the state machine needs it too.
         saveSnapshot: (snapshot, done) => log.saveSnapshot({ ...snapshot, data: copyOf(snapshot.data) }, done),
       },
       (append) => this.#appended(append),
@@ -133,7 +133,10 @@ export class ReadyLoop {
     this.snapshots.tick();
   }
 
-  /** Resolves with a durable snapshot at `index` or later. It starts in another turn: the caller may be `apply`. */
+  /**
+   * Resolves with a durable snapshot at `index` or later. The snapshot starts in a later turn of the event loop,
+   * because this may be called from inside the machine's `apply`.
+   */
   requestSnapshot(index: number): Promise<Snapshot> {
     this.#applies.wake();
     return this.snapshots.request(index);
@@ -236,7 +239,7 @@ export class ReadyLoop {
   }
 }
 
-/** Copies a Buffer too, whose `slice` would share the memory. */
+/** Copies the bytes. `slice` would not do, because on a Buffer it shares the memory. */
 function copyOf(data: Uint8Array | undefined): Uint8Array | undefined {
   return data === undefined ? undefined : new Uint8Array(data);
 }

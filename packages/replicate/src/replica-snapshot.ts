@@ -19,7 +19,7 @@ export type ReplicaSnapshot = {
   /** Identifies the restore or recovery with which this cluster began, if any. */
   readonly restoreId?: string | undefined;
   readonly idLists: readonly Uint8Array[];
-  /** Undefined if it is in the storage's `states`. */
+  /** The machine's state, or undefined if it is stored separately in the storage's `states`. */
   readonly state: Uint8Array | undefined;
 };
 

@@ -24,8 +24,8 @@ export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array 
    */
   readonly apply: (command: Command, index: number) => Result;
   /**
-   * The state at the moment of the call. The bytes may come later, but commands that are applied meanwhile must not
-   * show in them. If it throws, the replica keeps its log and tries again later.
+   * Returns the state as of this call. The bytes may be produced later, but must not reflect commands that are applied
+   * meanwhile. If it throws, the replica keeps its log and tries again later.
    */
   readonly snapshot: () => State | Promise<State>;
   /** Replaces the whole state by that of a snapshot. A promise is awaited. Required unless there is `restoreStream`. */
@@ -38,8 +38,8 @@ export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array 
    */
   readonly digest?: (() => string | Uint8Array) | undefined;
   /**
-   * A whole number from 1 that commands can require. With it, any exception of `apply` other than a `Rejection` ends
-   * the replica.
+   * The version of the state machine, a positive integer that commands can require. If it is set, the replica ends when
+   * `apply` throws anything other than a `Rejection`.
    */
   readonly version?: number | undefined;
 };
@@ -48,7 +48,7 @@ export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array 
 export type Applied<Command> = Command &
   (Uint8Array extends Command ? OwnBytes | Exclude<Command, Uint8Array> : unknown);
 
-/** `undefined` means the default. */
+/** The options of `startReplica`. An option that is `undefined` has its default. */
 export type ReplicaOptions<Result, Command = Uint8Array> = {
   /** This replica's id in `members`. */
   readonly id: number;
@@ -60,7 +60,7 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
   /** True for a replica that was added to a running cluster. */
   readonly join?: boolean | undefined;
   readonly machine: StateMachine<Result, Applied<Command>, OwnBytes>;
-  /** For commands that are not bytes; see `jsonCodec`. */
+  /** Converts commands that are not bytes; see `jsonCodec`. */
   readonly codec?: Codec<Command, Result> | undefined;
   readonly storage: OpenStorage;
   readonly transport: OpenTransport;
@@ -69,20 +69,20 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
   /** Commands between two snapshots. Default: 10,000. */
   readonly snapshotEvery?: number | undefined;
   /**
-   * A snapshot is also taken after this many bytes of commands, or after as many as the state has if that is more.
+   * A snapshot is also taken once the commands since the last snapshot reach both this size and the size of the state.
    * Default: 64 MiB.
    */
   readonly snapshotEveryBytes?: number | undefined;
   /**
-   * Replicas compare their machines' `digest` at each index that is a multiple of this number. Give all the same one.
-   * Default: never.
+   * Replicas compare their machines' `digest` at each index that is a multiple of this number. Use the same number on
+   * all replicas. Default: never.
    */
   readonly digestEvery?: number | undefined;
   /** The timeout of each call. Default: 7,000. */
   readonly timeoutMs?: number | undefined;
-  /** A leader that is silent for ten to twenty heartbeats is replaced. Default: 100. */
+  /** The heartbeat interval. A leader that is silent for ten to twenty intervals is replaced. Default: 100. */
   readonly heartbeatMs?: number | undefined;
-  /** Without one, nothing is logged. */
+  /** By default, nothing is logged. */
   readonly logger?: Logger | undefined;
   /**
    * Called when this replica learns of a new leader, loses its leader, or ends, but never before `startReplica` has
@@ -96,7 +96,7 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
   readonly leaderTask?: ((leader: LeaderTerm<Result, Command>) => unknown) | undefined;
 };
 
-/** What a leader task gets. */
+/** The argument of `leaderTask`. */
 export type LeaderTerm<Result, Command = Uint8Array> = {
   readonly term: number;
   /** Aborted when this replica notices that it no longer leads, or stops. */
@@ -109,10 +109,10 @@ export type LeaderTerm<Result, Command = Uint8Array> = {
 };
 
 export type LeaderChange = {
-  /** Undefined while there is none. */
+  /** The leader's id, or undefined if no leader is known. */
   readonly leader: number | undefined;
   readonly isLeader: boolean;
-  /** Each term has at most one leader, so it can serve as a fencing token. */
+  /** Each term has at most one leader, so the term can serve as a fencing token. */
   readonly term: number;
 };
 
@@ -128,17 +128,17 @@ export type ProposeOptions = CallOptions & {
   readonly version?: number | undefined;
 };
 
-/** `apply` threw for a command on one replica, and did not on another; or their digests differ. */
+/** Evidence that a peer's state differs: `apply` threw on only one of the two replicas, or their digests differ. */
 export type Divergence = {
   readonly member: number;
-  /** The first such command, or the index of the first digests that were found to differ. */
+  /** The index of the first command with different outcomes, or of the first digests that were found to differ. */
   readonly index: number;
-  /** The outcome on this replica, or `digest`. */
+  /** The command's outcome on this replica, or `digest` if the digests differ. */
   readonly here: "applied" | "thrown" | "digest";
 };
 
 export type PeerProgress = {
-  /** The time since this replica last accepted a message from the peer. A healthy one sends one at each heartbeat. */
+  /** The time since this replica last accepted a message from the peer. Healthy peers send at every heartbeat. */
   readonly silentMs: number;
   /** The applied index that the peer last reported. */
   readonly applied: number | undefined;
@@ -152,10 +152,10 @@ export type SnapshotPoint = { readonly index: number };
 export type ReplicaStatus = {
   readonly id: number;
   readonly role: "leader" | "follower" | "candidate";
-  /** Undefined while there is none. */
+  /** The leader's id, or undefined if no leader is known. */
   readonly leader: number | undefined;
   readonly term: number;
-  /** The index of the last entry that a quorum has, and of the last that was applied here. */
+  /** The index of the last committed entry. `applied` is the index of the last entry that this replica has applied. */
   readonly committed: number;
   readonly applied: number;
   readonly members: Readonly<Record<number, string>>;
@@ -167,7 +167,7 @@ export type ReplicaStatus = {
   readonly diverged: readonly Divergence[];
   /** The other members, by id. */
   readonly peers: Readonly<Record<number, PeerProgress>>;
-  /** The bytes of the commands in the log in memory. */
+  /** The total size of the commands in the in-memory log. */
   readonly logBytes: number;
   /** The newest snapshot, and the size of the machine's state in it. */
   readonly snapshot: (SnapshotPoint & { readonly bytes: number }) | undefined;
@@ -202,11 +202,11 @@ export type Replica<Result, Command = Uint8Array> = {
   /** Saves a snapshot of all that this replica knows to be committed. It needs no quorum, and has no timeout. */
   snapshot(options?: CallOptions): Promise<SnapshotPoint>;
   /**
-   * Yields such a snapshot as the bytes for `restoreReplica`. Await `read()` first, if the backup must have every
-   * acknowledged command.
+   * Takes a snapshot, and yields it as the bytes for `restoreReplica`. Await `read()` first if the backup must have
+   * every acknowledged command.
    */
   backup(options?: CallOptions): AsyncIterable<Uint8Array>;
-  /** Undefined once it has ended. */
+  /** Returns the replica's status, or undefined once the replica has ended. */
   status(): ReplicaStatus | undefined;
   /** Resolves when the replica has ended, whatever the reason, and never rejects. */
   readonly ended: Promise<ReplicaEnd>;

@@ -30,7 +30,7 @@ export async function restore(options: RestoreOptions, host: Pick<Host, "newOrig
   checkNames("restoreReplica", options, [...NEW_REPLICA_OPTIONS, "backup"]);
   const reader = new BackupReader(options.backup);
   try {
-    // This comes first, because the error of a stream that nobody reads would end the process.
+    // Start reading before the options are checked, because an error on an unread stream would crash the process.
     const reading = reader.read();
     checkNewReplica(options, (await reading.catch(() => undefined))?.header.cluster);
     return await createReplica(options, host, async (states) => {
@@ -43,7 +43,9 @@ export async function restore(options: RestoreOptions, host: Pick<Host, "newOrig
   }
 }
 
-/** @param oldCluster is undefined if the backup cannot be read. */
+/**
+ * @param oldCluster is undefined if the backup cannot be read.
+ */
 export function checkNewReplica(options: NewReplica, oldCluster: string | undefined): void {
   checkPlace(options);
   if (typeof options.cluster !== "string") throw bad("cluster must be a new name, and has no default here");
@@ -83,7 +85,7 @@ export function createReplica(
   });
 }
 
-/** Closes the storage after the work. An error of the work matters more than one from closing. */
+/** Runs `work` and closes the storage. If both fail, it throws the error from `work`. */
 export async function withStorage<T>(
   opening: Promise<ReplicaStorage>,
   work: (storage: ReplicaStorage) => Promise<T>,

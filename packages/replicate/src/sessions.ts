@@ -33,7 +33,7 @@ export class Sessions {
     return true;
   }
 
-  /** For a snapshot, as JSON data. */
+  /** Returns the sessions as JSON data, for a snapshot. */
   list(): unknown[] {
     return [...this.#sessions].map(([origin, { oldest, applied }]) => [`${origin}`, oldest, ...applied]);
   }

@@ -2,7 +2,10 @@
 import { type Entry, newEntry, type Snapshot } from "@quorate/proto";
 import { MemoryStorage } from "@quorate/raft";
 
-/** A larger payload gets a buffer of its own. Its neighbours in a socket's chunk are often copies already. */
+/**
+ * A payload above this size is copied into its own buffer. Otherwise it could keep a whole socket chunk alive, although
+ * the other entries in that chunk have often been copied already.
+ */
 const MAX_SHARED_BYTES = 16 * 1024;
 
 export class SizedLog extends MemoryStorage {
@@ -13,7 +16,7 @@ export class SizedLog extends MemoryStorage {
     return this.bytesBetween(0, this.lastIndex());
   }
 
-  /** Counts the entries in (after, upTo] that are not compacted. */
+  /** Returns the payload bytes of the entries in (after, upTo] that are not compacted. */
   bytesBetween(after: number, upTo: number): number {
     return this.#totalAt(upTo) - this.#totalAt(after);
   }
@@ -43,7 +46,10 @@ export class SizedLog extends MemoryStorage {
   }
 }
 
-/** An entry that was sent or received keeps its encoded batch alive, which doubles its size. A new object does not. */
+/**
+ * Copies an entry for the log. An entry that was sent or received keeps its encoded batch alive, which would double its
+ * memory use.
+ */
 function detached(entry: Entry): Entry {
   const copy = newEntry(entry);
   const { data } = entry;

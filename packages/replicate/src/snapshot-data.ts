@@ -12,7 +12,7 @@ export function snapshotHead(members: Members): Uint8Array {
   return withLength(encodeMembers(members));
 }
 
-/** The two parts; the state shares the memory of `data`. Throws for malformed data. */
+/** Splits snapshot data into members and state. The state shares the memory of `data`. Throws if it is malformed. */
 export function splitSnapshot(data: Uint8Array): { readonly members: Members; readonly state: Uint8Array } {
   const [members, state] = splitLength(data);
   return { members: decodeMembers(members), state };
@@ -26,7 +26,7 @@ export function withLength(part: Uint8Array): Uint8Array {
   return out;
 }
 
-/** The first part, and what follows it. */
+/** Splits off a part that `withLength` has prefixed. Returns that part and the remaining bytes. */
 export function splitLength(data: Uint8Array): readonly [Uint8Array, Uint8Array] {
   const end = LENGTH_BYTES + new DataView(data.buffer, data.byteOffset, data.byteLength).getUint32(0);
   return [data.subarray(LENGTH_BYTES, end), data.subarray(end)];

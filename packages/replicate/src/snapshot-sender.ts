@@ -8,12 +8,12 @@ import { collect, storedState } from "./state-stream.ts";
 
 export type SavedStates = { readonly states: StateStore | undefined; readonly snapshots: Snapshots };
 
-/** Yields the state that is stored beside the snapshot at `index`. A failure of the consumer is not reported. */
+/** Yields the separately stored state of the snapshot at `index`, and reports read errors to `snapshots`. */
 export async function* readSavedState({ states, snapshots }: SavedStates, index: number): AsyncGenerator<Uint8Array> {
   let isReading = true;
   try {
     for await (const chunk of storedState(states, index)) {
-      // A Node stream throws its own errors into the generator that it reads.
+      // A Node stream throws its own errors into this generator at the `yield`. They must not count as read errors.
       isReading = false;
       yield chunk;
       isReading = true;

@@ -1,7 +1,9 @@
 /**
  * Decides when this replica saves a snapshot and how much of the log it keeps. A follower that needs a snapshot gets
- * the saved one, so a join costs the state machine nothing. If the state machine fails to give a snapshot, the log is
- * kept and a later attempt follows: all replicas try at about the same index, so ending would end them all.
+ * the saved snapshot, so a join costs the state machine nothing.
+ *
+ * If the state machine fails to produce a snapshot, the replica keeps its log and retries later. It does not stop,
+ * because all replicas take snapshots at about the same index, and would all stop together.
  */
 import { EMPTY_BYTES, type Logger, messageOf } from "@quorate/base";
 import type { ConfState, Message, Snapshot } from "@quorate/proto";
@@ -12,28 +14,35 @@ import type { SizedLog } from "./sized-log.ts";
 /** Entries before a snapshot that stay in memory, so that a follower that lags a little needs no snapshot. */
 export const SNAPSHOT_CATCH_UP_ENTRIES = 5_000;
 /**
- * How much more is kept for a follower that is receiving a snapshot. With less, it needs another snapshot afterwards.
- * A larger `snapshotBytes` raises the limit, because a large state takes longer to send.
+ * The limits on the extra log that is kept for a follower while it receives a snapshot. If it needs more, it gets
+ * another snapshot. A larger `snapshotBytes` raises the byte limit, because a large state takes longer to send.
  */
 const MAX_RETAINED_BYTES = 64 * 1024 * 1024;
 const MAX_RETAINED_ENTRIES = 500_000;
-/** The pause after a failed attempt doubles from the first number to the second. */
+/** The pause after a failed snapshot starts at `MIN_RETRY_TICKS`, and doubles up to `MAX_RETRY_TICKS`. */
 const MIN_RETRY_TICKS = 10;
 const MAX_RETRY_TICKS = 600;
-/** A disk that damages every file must not make the state save itself all the time. */
+/**
+ * The minimum pause between rewrites of an unreadable state, so that a failing disk does not cause constant snapshots.
+ */
 const REPAIR_TICKS = 100;
 const MAX_REQUESTS = 1_024;
 
 export type SnapshotsDeps = {
   readonly storage: SizedLog;
   readonly snapshotCount: number;
-  /** A snapshot is also due after this many bytes of entries. Half as many are kept before it. Default: no limit. */
+  /**
+   * A snapshot is also due after this many bytes of entries. Compaction then keeps at most half as many bytes of the
+   * entries before the snapshot. Default: no limit.
+   */
   readonly snapshotBytes?: () => number;
-  /** Whether to try again after this error of `getSnapshot`, which needs calls of `tick`. Default: never. */
+  /** Whether to retry after this error from `getSnapshot`. Retries require that `tick` is called. Default: never. */
   readonly isTransient?: (error: unknown) => boolean;
-  /** Default: SNAPSHOT_CATCH_UP_ENTRIES. */
+  /** The number of entries that are kept before a snapshot. Default: SNAPSHOT_CATCH_UP_ENTRIES. */
   readonly catchUpEntries?: number;
-  /** Serializes the members and the state, which is at `index` when this is called, for `recover`. */
+  /**
+   * Serializes the members and the state in the format that `recover` reads. The state is at `index` during the call.
+   */
   readonly getSnapshot: (index: number) => Promise<Uint8Array>;
   readonly log: {
     /** Writes the snapshot file, then its WAL record, both synced. Takes ownership of its data. */
@@ -48,7 +57,7 @@ export type SnapshotsDeps = {
 type AppliedPoint = { readonly appliedIndex: number; readonly confState: ConfState };
 
 type Loop = {
-  /** Undefined while the state cannot be read. */
+  /** Returns the applied index and configuration, or undefined while the state cannot be read. */
   readonly applied: () => AppliedPoint | undefined;
   readonly status: () => Status | undefined;
   readonly onFailed: (error: unknown) => void;
@@ -78,7 +87,7 @@ export class Snapshots {
   #problem: string | undefined;
   /** Failed attempts in a row. */
   #failures = 0;
-  /** Ticks until the next attempt after a failure, and until the next one that replaces an unreadable state. */
+  /** Ticks until a failed snapshot is retried. `#repairTicks` likewise delays the rewrite of an unreadable state. */
   #retryTicks = 0;
   #repairTicks = 0;
 
@@ -102,7 +111,7 @@ export class Snapshots {
     return this.#problem;
   }
 
-  /** A snapshot from the leader is on its way to the log. A snapshot of an older state must not follow it. */
+  /** Records that a snapshot from the leader is being saved, so that no older local snapshot is saved after it. */
   received(index: number): void {
     this.#receivedIndex = index;
   }
@@ -165,13 +174,13 @@ export class Snapshots {
   /** Puts the saved snapshot into a MsgSnap. Returns undefined if there is none to send now. */
   withSaved(m: Message): Message | undefined {
     const saved = this.#saved;
-    // If no new snapshot can be taken, the old one is worth another try: the read may have failed only once.
+    // Hold back an unreadable snapshot, unless replacing it has failed. The read error may have been temporary.
     if (saved === undefined || (this.#isUnreadable && this.#failures === 0)) return undefined;
     const { index, confState } = saved.metadata;
     this.#sent.set(m.to, index);
     if (confState.voters.includes(m.to) || confState.learners.includes(m.to)) return { ...m, snapshot: saved };
-    // Raft refuses a snapshot that lacks its recipient. A learner changes no quorum, and the entry that added it
-    // follows.
+    // Raft refuses a snapshot whose configuration lacks the recipient, so list it as a learner. That changes no quorum,
+    // and the entry that really added the recipient comes after the snapshot.
     const metadata = { ...saved.metadata, confState: { ...confState, learners: [...confState.learners, m.to] } };
     return { ...m, snapshot: { ...saved, metadata } };
   }
@@ -194,7 +203,7 @@ export class Snapshots {
     logger.info(`start snapshot [applied index: ${index} | last snapshot index: ${this.#savedIndex}]`);
     const data = await getSnapshot(index).catch((error: unknown) => this.#retryLater(index, error));
     if (data === undefined || index < this.#receivedIndex) return;
-    // Only the unreadable state had to be written again. The log has its snapshot already.
+    // This snapshot is already recorded in the log. Only its unreadable state had to be written again.
     if (index === this.#saved?.metadata.index) return this.saved({ ...this.#saved, data });
     const snapshot = { ...storage.createSnapshot(index, confState, EMPTY_BYTES), data };
     this.#saved = snapshot;
@@ -218,7 +227,7 @@ export class Snapshots {
     this.rejectRequests(error);
   }
 
-  /** Returns the index after which the entries before a snapshot are within their limits of count and bytes. */
+  /** Returns the compaction index that keeps as many entries before the snapshot as the count and byte limits allow. */
   #catchUpStart(index: number): number {
     const { storage, catchUpEntries = SNAPSHOT_CATCH_UP_ENTRIES } = this.#deps;
     const maxBytes = this.#maxBytes / 2;

@@ -9,7 +9,7 @@ import { SizedLog } from "./sized-log.ts";
 export const ELECTION_TICKS = 10;
 const HEARTBEAT_TICKS = 1;
 const MAX_SIZE_PER_MESSAGE = 1024 * 1024;
-/** The most that raft hands out for applying at a time. */
+/** The maximum size of the committed entries that raft hands out for applying at a time. */
 const MAX_APPLIED_BYTES = 256 * 1024;
 const MAX_PROBE_BYTES = 16 * 1024;
 const MAX_INFLIGHT_MESSAGES = 512;
@@ -29,7 +29,7 @@ export type RaftOptions = {
   readonly trace: TracePoints;
 };
 
-/** Unlike `isNew`, this also holds after a first start that failed before it saved anything. */
+/** Whether the storage has no raft state. Unlike `isNew`, this is also true after a first start that failed early. */
 export function isEmpty({ snapshot, hardState, entries }: Restored): boolean {
   return snapshot === undefined && hardState.term === 0 && entries.length === 0;
 }
@@ -38,7 +38,7 @@ export function isEmpty({ snapshot, hardState, entries }: Restored): boolean {
 export function replayLog({ snapshot, hardState, entries }: Restored): SizedLog {
   const log = new SizedLog();
   log.save({
-    // The state machine has its data.
+    // The in-memory log needs only the snapshot's metadata. The data goes to the state machine.
     snapshot: snapshot && { ...snapshot, data: undefined },
     hardState: withKnownCommit({ ...hardState, commit: commitInLog({ hardState, entries }) }, snapshot),
     entries,

@@ -9,9 +9,9 @@ import type { PeerView } from "./peers/peer-view.ts";
 export type VersionGateDeps = {
   readonly members: Members;
   readonly peers: Pick<PeerView, "recordOf">;
-  /** With a leader, this replica also has the leader's records of the members. */
+  /** Whether a leader is known. If so, this replica has also received the leader's records of the members. */
   readonly hasLeader: boolean;
-  /** A member that was just upgraded has had time to report its version. */
+  /** The command has waited long enough for a member that was just upgraded to report its version. */
   readonly hasWaited: boolean;
 };
 

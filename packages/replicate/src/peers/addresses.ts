@@ -17,7 +17,7 @@ export type AddressesDeps = {
 
 export class Addresses {
   readonly #deps: AddressesDeps;
-  /** The peers that the transport has. */
+  /** The peers that have been added to the transport. */
   readonly #dialled = new Set<bigint>();
   readonly #warned = new Set<bigint>();
 
@@ -33,7 +33,7 @@ export class Addresses {
   update(): void {
     const { id: self, configured, members, transport } = this.#deps;
     for (const id of members.removed) if (this.#dialled.delete(id)) transport.removePeer(id);
-    // The configuration may name a leader that is newer than this replica's log.
+    // Dial configured members too, because the leader may have joined after the end of this replica's log.
     for (const [id, url] of new Map([...members.urls, ...configured])) {
       this.#warnIfMoved(id, url);
       if (id === self || members.removed.has(id) || this.#dialled.has(id)) continue;

@@ -1,11 +1,12 @@
 /**
- * The recent digests of this replica's state, and their comparison with the peers'. Replicas take snapshots at
- * different indexes, so digests have indexes of their own: the multiples of a number that all replicas share.
+ * Keeps the recent digests of this replica's state, and compares them with the peers' digests. Snapshots cannot serve
+ * for this, because replicas take them at different indexes. Digests are taken at the multiples of `digestEvery`, which
+ * is the same on all replicas.
  */
 import { crc32c } from "@quorate/base";
 import { toJson } from "../json.ts";
 
-/** A peer that lags by more digests than this is compared again when it has caught up. */
+/** The number of digests that are kept. A peer that lags further is not compared until it catches up. */
 const MAX_DIGESTS = 64;
 
 /** The checksum of what the machine's `digest` returned after the entry at `index`. */
@@ -26,7 +27,10 @@ export class Digests {
     return this.#recent.findLast(({ index }) => index <= applied);
   }
 
-  /** Returns true for a new difference. A known one remains until the digests agree at its index or a later one. */
+  /**
+   * Compares a peer's digest, and returns true if it shows a new difference. A recorded difference is cleared when the
+   * digests agree at the same index or later.
+   */
   compare(peer: bigint, { index, checksum }: Digest): boolean {
     const own = this.newestUpTo(index);
     if (own?.index !== index) return false;

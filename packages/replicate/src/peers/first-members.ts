@@ -6,7 +6,7 @@
 import { type Message, MessageType } from "@quorate/proto";
 import { confChangeOfEntry, type MemoryStorage } from "@quorate/raft";
 
-/** No leader is elected in this term. */
+/** The term of the entries that list the initial members. No leader is elected in it. */
 export const BOOTSTRAP_TERM = 1;
 
 /** The sorted ids, as one string. */
@@ -14,7 +14,7 @@ export function listOf(ids: Iterable<bigint>): string {
   return [...ids].sort((a, b) => Number(a - b)).join(", ");
 }
 
-/** Undefined if the log no longer has its first entries. */
+/** Returns the initial members, formatted by `listOf`, or undefined if the log no longer has its first entries. */
 export function firstMembersIn(log: MemoryStorage): string | undefined {
   const ids: bigint[] = [];
   for (let index = 1; isBootstrapEntry(log, index); index++) {

@@ -8,7 +8,7 @@ import { type Message, MessageType } from "@quorate/proto";
 
 export type LineageStatus = {
   readonly restoreId?: string | undefined;
-  /** The replica is joining, and has received no entry or snapshot yet. It fits any cluster. */
+  /** The replica is joining and has no entry or snapshot yet, so it is compatible with any restore id. */
   readonly isBlank?: boolean | undefined;
 };
 
@@ -28,13 +28,14 @@ export class Lineage {
   }
 
   /**
-   * Returns whether raft may get a message. A blank replica takes the lineage of the first leader that sends it data.
-   * @param peer is the sender's last status. A legacy replica has none.
+   * Returns whether to pass a message to raft. A replica without data adopts the restore id of the first leader that
+   * sends it data.
+   * @param peer The sender's last status. Release 0.1.1 sends none.
    */
   admit({ type }: Message, peer: LineageStatus = {}): boolean {
     if (this.isForeign(peer)) return false;
     if (type !== MessageType.MsgApp && type !== MessageType.MsgSnap) return true;
-    // No leader is blank, so that status is out of date.
+    // A leader always has data, so the sender's status is out of date. Drop the message until a new status arrives.
     if (peer.isBlank) return false;
     if (this.#own.isBlank) this.#own = { restoreId: peer.restoreId };
     return true;

@@ -3,7 +3,7 @@
  * different states from then on, typically because only one of them was upgraded.
  */
 
-/** Beyond this many, the older half is forgotten. */
+/** The limit on remembered indexes at which `apply` threw. When it is exceeded, the older half is dropped. */
 const MAX_THROWN = 65_536;
 const MAX_REPORTED = 2_000;
 
@@ -24,7 +24,7 @@ export class Outcomes {
     this.#thrown = this.#thrown.slice(MAX_THROWN / 2);
   }
 
-  /** The state was replaced by a snapshot. */
+  /** Forgets all outcomes, because a snapshot at `index` has replaced the state. */
   restartAt(index: number): void {
     this.#after = index;
     this.#thrown = [];
@@ -44,7 +44,8 @@ export class Outcomes {
   }
 
   /**
-   * A known difference remains until the peer, or this replica, has applied that command again with the other outcome.
+   * Returns the first difference from a peer's report. The `known` difference is kept until either replica has applied
+   * that command again, and the outcomes agree.
    */
   compare({ after, upTo, thrown }: OutcomeReport, known: Difference | undefined): Difference | undefined {
     const from = Math.max(after, this.#after);

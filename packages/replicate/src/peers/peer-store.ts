@@ -10,7 +10,9 @@ type Stored = {
   readonly startedEmpty: boolean;
   readonly peers: readonly (readonly [string, PeerRecord])[];
   readonly differences: readonly (readonly [string, Difference])[];
-  /** Set by a restore: empty at first, and then the position of the snapshot that it is about to save. */
+  /**
+   * Marks a restore in progress. It is "" at first, and then "TERM/INDEX" of the snapshot that is about to be saved.
+   */
   readonly restoreMark?: string;
 };
 
@@ -22,7 +24,10 @@ export function restoreMarkOf(restored: Restored): string | undefined {
   return storedIn(restored)?.restoreMark;
 }
 
-/** The storage counts as having started empty, so peers refuse a replica that is restored a second time. */
+/**
+ * Marks the storage as being restored. It also sets `startedEmpty`, so that peers refuse a replica that has run before
+ * and is restored again.
+ */
 export async function markRestore(storage: ReplicaStorage, disk: string, restoreMark: string): Promise<void> {
   const stored: Stored = { disk, startedEmpty: true, peers: [], differences: [], restoreMark };
   await storage.savePeerInfo?.(toJson(stored));
@@ -31,9 +36,9 @@ export async function markRestore(storage: ReplicaStorage, disk: string, restore
 export class PeerStore {
   readonly disk: string;
   readonly startedEmpty: boolean;
-  /** The storage was written by a legacy replica, and this is the first start since the upgrade. */
+  /** The storage was written by release 0.1.1, and this is the first start since the upgrade. */
   readonly isUpgraded: boolean;
-  /** Call `save` after changing either map. */
+  /** Call `save` after changing `peers` or `differences`. */
   readonly peers: Map<bigint, PeerRecord>;
   readonly differences: Map<bigint, Difference>;
   readonly #storage: ReplicaStorage;
@@ -42,7 +47,9 @@ export class PeerStore {
   #saving: Promise<void> | undefined;
   #hasChanged = false;
 
-  /** @param run A random string, which becomes the storage's id if it has none. */
+  /**
+   * @param run A random string, which becomes the storage's id if it has none.
+   */
   constructor(storage: ReplicaStorage, run: string, onSaved: () => void, onFailed: (error: unknown) => void) {
     const { restored } = storage;
     const stored = storedIn(restored);
@@ -93,7 +100,7 @@ export class PeerStore {
   }
 }
 
-/** JSON has no bigints. */
+/** Converts a map's bigint keys to strings, for JSON. */
 export function withStringKeys<T>(map: Iterable<readonly [bigint, T]>): [string, T][] {
   return Array.from(map, ([id, value]) => [`${id}`, value]);
 }

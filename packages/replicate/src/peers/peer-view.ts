@@ -19,7 +19,7 @@ import { type Difference, Outcomes } from "./outcomes.ts";
 import { PeerStore, withStringKeys } from "./peer-store.ts";
 import { isFromLegacy, type PeerRecord, type PeerStatus, type StartCheck, statusIn, statusMessage } from "./status.ts";
 
-/** Senders that are tracked, members or not. */
+/** The maximum number of senders that are tracked, including senders that are not members. */
 const MAX_PEERS = 256;
 const REPLACE_IT = "remove it from the cluster, and add it again under a new id";
 
@@ -31,7 +31,7 @@ export type PeerViewDeps = {
   readonly isFounding: boolean;
   readonly lineage: LineageStatus;
   readonly storage: ReplicaStorage;
-  /** What is on this replica's disk. */
+  /** The part of the log that is on this replica's disk. */
   readonly log: MemoryStorage;
   /** The members, or the configured ones while none are known. */
   readonly members: () => Members;
@@ -44,10 +44,13 @@ export type PeerViewDeps = {
 };
 
 type Peer = {
-  /** The peer has accepted this replica's run, or is a legacy replica, which cannot check it. */
+  /** The peer has accepted this start of the replica, or runs release 0.1.1, which does not check starts. */
   hasAccepted: boolean;
   lastActiveMs: number;
-  /** Unlike `lastActiveMs`, this ignores what other peers report. At first it is when the peer became known. */
+  /**
+   * When this replica last heard from the peer directly, or else when it first learned of the peer. `lastActiveMs` also
+   * counts contacts that other peers report.
+   */
   lastReceivedMs: number;
   status: PeerStatus | undefined;
   startCheck: StartCheck | undefined;
@@ -64,7 +67,7 @@ export class PeerView {
   readonly #store: PeerStore;
   readonly #acks: PeerAckTracker;
   readonly #peers = new Map<bigint, Peer>();
-  /** Peers whose different first members were logged. */
+  /** The peers for which a mismatch of the initial members has been logged. */
   readonly #warned = new Set<bigint>();
   readonly #startCommit: number;
   /** The first members, if this run began with an empty log and without `join`. */
@@ -85,9 +88,7 @@ export class PeerView {
     this.#presumesLegacy = this.#store.isUpgraded;
   }
 
-  /**
-   * True while bootstrapping: until peers have accepted this replica as an initial member. Nothing may be saved before.
-   */
+  /** True until peers have accepted this new replica as an initial member. Until then, raft must save nothing. */
   get isFounding(): boolean {
     return this.#isFounding;
   }
@@ -180,7 +181,7 @@ export class PeerView {
     const isNewRun = status.run !== peer.status?.run;
     if (isNewRun) peer.compared = 0;
     peer.status = status;
-    // A new run gets a reply at once. A sender that is no member gets one at the next tick, as members do.
+    // Reply at once to a peer that has just started. Other senders get a reply at the next tick, even non-members.
     peer.isStatusDue = true;
     if (isNewRun) this.#deps.host.nextTurn(() => this.#sendDue(peer));
     if (this.#lineage.isForeign(status)) return this.#refuseForeign(id, peer, isNewRun);
@@ -194,7 +195,10 @@ export class PeerView {
     this.#compareDigests(id, status);
   }
 
-  /** Nothing is recorded about a foreign peer, so that it can still be restored from the right backup. */
+  /**
+   * Handles a peer with a different restore id. Its storage id is not recorded, so that it can still be restored from
+   * the right backup.
+   */
   #refuseForeign(id: bigint, peer: Peer, isNewRun: boolean): void {
     const { id: self, members, logger } = this.#deps;
     peer.startCheck = undefined;
@@ -209,7 +213,7 @@ export class PeerView {
     else if (isNewRun) logger.error(`${problem}, so they ignore each other`);
   }
 
-  /** Another version of the state machine may compute its digest in another way. */
+  /** Compares digests only with peers that have the same machine version, since other versions may hash differently. */
   #compareDigests(id: bigint, { digest, version }: PeerStatus): void {
     if (digest === undefined || version !== this.#deps.version || !this.digests.compare(id, digest)) return;
     this.#deps.logger.error(
@@ -217,12 +221,13 @@ export class PeerView {
     );
   }
 
-  /** Returns undefined while this replica does not know enough. */
+  /** Decides whether a peer that has just started may take part. Returns undefined if this replica cannot tell yet. */
   #checkStart(id: bigint, { run, disk, startedEmpty, isFounding, applied }: PeerStatus): StartCheck | undefined {
     const report = formatProgressReport(this.#acks.reportOn(id));
     const knownDisk = this.recordOf(id)?.disk ?? disk;
     if (startedEmpty && knownDisk !== disk) return { run, report, problem: "lostData" };
-    // A joiner that has nothing yet cannot tell a new replica from a wiped one, nor who the first members are.
+    // While this replica is joining and has no data, it knows neither the initial members nor whether the peer was
+    // wiped.
     if (applied === 0 && !this.#isFounding && this.#deps.appliedIndex() === 0) return undefined;
     if (!isFounding) return { run, report };
     return { run, report, problem: votersOf(this.#deps.members()).includes(id) ? undefined : "mustJoin" };
@@ -243,9 +248,9 @@ export class PeerView {
   }
 
   /**
-   * Ends bootstrapping once a peer has started with the same initial members, or a majority is about to. A peer that
-   * merely lists this replica proves nothing: it may have been added too, or have started late with the current
-   * members.
+   * Ends bootstrapping once a peer has started with the same initial members, or a majority is about to. It is not
+   * enough that a peer lists this replica as a member: that peer may have been added later, or may have started late
+   * with the current member list.
    */
   #checkBootstrap(id: bigint, { isFounding, firstMembers }: PeerStatus): void {
     const own = this.#firstMembers();
@@ -273,12 +278,16 @@ export class PeerView {
     if (report === undefined) return undefined;
     const { term, vote } = log.initialState().hardState;
     const own = { id, term, vote, lastIndex: log.lastIndex(), voters: votersOf(members()) };
-    // What this replica committed as the leader can be checked only against the voters of that time.
+    // The commit index that this replica sent as leader can be checked only against the voters of that time. Skip that
+    // check if the voters may have changed.
     const ledCommit = report.ledCommit > own.lastIndex && this.#mayHaveOtherVoters() ? 0 : report.ledCommit;
     return checkLogRegression(own, new Map([[peer, { ...report, ledCommit }]]));
   }
 
-  /** The commit index is not synced, so a change that was applied before a crash may be unapplied now. */
+  /**
+   * Whether the log may have unapplied membership changes. The commit index is not synced, so even a change that was
+   * applied before a crash can be unapplied now.
+   */
   #mayHaveOtherVoters(): boolean {
     const { log, appliedIndex } = this.#deps;
     const [from, to] = [appliedIndex() + 1, log.lastIndex() + 1];
@@ -330,8 +339,8 @@ export class PeerView {
   }
 
   /**
-   * The record stays while there is space: after a restart, that replica is a member until its removal is applied
-   * again.
+   * Forgets a removed peer. Its stored record is kept while there is space, because after a restart the peer is a
+   * member again until its removal is reapplied.
    */
   #forget(id: bigint): void {
     this.#peers.delete(id);
@@ -342,7 +351,7 @@ export class PeerView {
   }
 
   #compareOutcomes(id: bigint, peer: Peer, { outcomes }: PeerStatus): void {
-    // The report may be meant for an earlier run, which had applied more.
+    // Ignore a report beyond the applied index. It may have been sent before this replica restarted.
     if (outcomes === undefined || outcomes.upTo > this.#deps.appliedIndex()) return;
     const { differences } = this.#store;
     const known = differences.get(id);
@@ -359,7 +368,10 @@ export class PeerView {
     );
   }
 
-  /** Nothing is sent during a save: a start check relies on the record of that peer being durable. */
+  /**
+   * Sends the statuses that are due. It waits for any save, because a status can accept a peer's start, and the peer's
+   * storage id must be durable by then.
+   */
   #sendDue(only?: Peer): void {
     if (this.#isStopped || this.#store.isSaving) return;
     for (const [id, peer] of this.#peers) {

@@ -1,6 +1,6 @@
 /**
- * The status that replicas send each other at every tick, beside raft's messages. It is a message of a type that raft
- * ignores, so any transport can carry it, and a "legacy" replica, one of release 0.1.1, drops it.
+ * Defines the status that replicas send each other at every tick. It is sent as a raft message with a type that raft
+ * ignores, so any transport can carry it. A "legacy" replica, which runs release 0.1.1, drops it.
  */
 import { type Message, MessageType, newMessage } from "@quorate/proto";
 import { fromJson, toJson } from "../json.ts";
@@ -10,7 +10,7 @@ import type { OutcomeReport } from "./outcomes.ts";
 
 const STATUS_TYPE = 100 as MessageType;
 
-/** Raft does not use `rejectHint` in these messages. Only a legacy replica leaves it at zero. */
+/** Raft does not use `rejectHint` in these messages, so `mark` sets it. A zero identifies a sender of release 0.1.1. */
 const MARKED_TYPES: ReadonlySet<MessageType> = new Set([
   MessageType.MsgHeartbeat,
   MessageType.MsgHeartbeatResp,
@@ -23,10 +23,11 @@ const MARKED_TYPES: ReadonlySet<MessageType> = new Set([
 /** What is remembered about another replica. */
 export type PeerRecord = {
   /**
-   * The random id of its storage. Empty if it has data but has not reported the id; missing if it may never have run.
+   * The random id of the peer's storage. It is "" if the peer has data but has not reported an id, and undefined if the
+   * peer may never have run.
    */
   readonly disk?: string | undefined;
-  /** The version of its state machine, or 0. */
+  /** The version of the peer's state machine, or 0. */
   readonly version: number;
   readonly isLegacy: boolean;
 };
@@ -35,28 +36,31 @@ export type PeerRecord = {
 export type StartCheck = {
   readonly run: string;
   readonly problem?: "lostData" | "mustJoin" | undefined;
-  /** What the sender had received from that replica before this run, as a `PeerProgressReport`. */
+  /** The votes and acknowledgements that the sender received from the checked replica, as a `PeerProgressReport`. */
   readonly report: string;
 };
 
-/** Member ids are decimal strings. */
+/** The status that a replica sends to a peer, as JSON. Member ids are decimal strings. */
 export type PeerStatus = LineageStatus & {
-  /** Random for each start. */
+  /** A random id, which is new at each start of the sender. */
   readonly run: string;
   readonly disk: string;
-  /** The storage was empty when it got that id. */
+  /** The sender's storage was empty when it got the id in `disk`. */
   readonly startedEmpty: boolean;
-  /** False while a restart would look like a wiped storage. */
+  /** Whether peers may record `disk`. It is false while a restart of the sender would look like a wiped storage. */
   readonly isDurable: boolean;
   /** The sender is bootstrapping: it is about to write the first entries of a new cluster. */
   readonly isFounding: boolean;
-  /** The initial members that it is about to write, or has written, formatted by `listOf`. Missing if unknown. */
+  /** The sender's list of initial members, formatted by `listOf`. Missing if unknown. */
   readonly firstMembers?: string | undefined;
   readonly version: number;
   readonly applied: number;
   readonly acceptsStreams: boolean;
   readonly records: readonly (readonly [string, PeerRecord])[];
-  /** The time since the sender's last contact with each peer. Legacy followers talk only to the leader. */
+  /**
+   * The time since the sender's last contact with each peer. It is shared because followers of release 0.1.1 talk only
+   * to the leader.
+   */
   readonly silentMs: readonly (readonly [string, number])[];
   readonly startCheck?: StartCheck | undefined;
   /** The index up to which the sender has compared the recipient's outcomes. */
@@ -78,7 +82,7 @@ export function statusIn({ type, context }: Message): PeerStatus | undefined {
   throw new TypeError("the status of a replica is malformed");
 }
 
-/** Marks an outgoing message as coming from a replica that is not legacy. */
+/** Marks an outgoing message as coming from a release after 0.1.1. */
 export function mark(message: Message): void {
   if (MARKED_TYPES.has(message.type)) message.rejectHint = 1;
 }

@@ -1,4 +1,4 @@
-/** Compares what all machines of a simulation showed at each index, and keeps the first mistake. */
+/** Compares the results and states of all machines in a simulation at each index, and keeps the first failure. */
 import { messageOf } from "@quorate/base";
 
 const MAX_SHOWN = 200;
@@ -25,7 +25,9 @@ export class Observations {
     this.mistake ??= { message: cause === undefined ? message : `${message}: ${messageOf(cause)}`, cause };
   }
 
-  /** @param problem describes a difference, if the caller knows its cause. */
+  /**
+   * @param problem describes a difference, if the caller knows its cause.
+   */
   add(seen: Observation, problem?: string): void {
     const { what, index, value } = seen;
     const first = this.#first[what].get(index) ?? seen;
@@ -41,7 +43,7 @@ export class Observations {
     return text === undefined ? "no command" : `the command ${text} at index ${index}`;
   }
 
-  /** The cluster was restored from a backup, so later indexes will get other commands. */
+  /** Drops the observations after `index`. After a restore from a backup, those indexes get different commands. */
   forgetAfter(index: number): void {
     for (const map of [this.commands, this.#first.result, this.#first.state])
       for (const at of map.keys()) if (at > index) map.delete(at);

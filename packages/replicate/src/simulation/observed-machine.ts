@@ -1,6 +1,6 @@
 /**
- * Stands between a simulated replica and the user's machine, and reports each result and state. The machine may use
- * real files, whose timing must not change the run. So the world stands still while its promises are awaited.
+ * Wraps the user's machine in a simulated replica, and reports each result and state. The machine may use real files,
+ * whose timing must not affect the run. So the simulation pauses while the machine's promises are pending.
  */
 import { concatBytes, isBytes, latin1FromBytes, messageOf, toHex } from "@quorate/base";
 import type { OwnBytes } from "../codec.ts";
@@ -86,7 +86,7 @@ export class ObservedMachine<Command> implements StateMachine<unknown, Command> 
     const [index, bytes] = splitLength(data);
     return this.#run("restoring a snapshot", async () => {
       await restoreInto(this.#subject.machine, bytes);
-      // The replica discards a snapshot that a restore has overtaken, so that one may fail.
+      // Ignore errors from a snapshot that was in progress during the restore, because the replica discards it.
       await this.#finishSnapshot().catch(() => undefined);
       this.#index = fromJson(index) as number;
       this.#wasRestored = true;
@@ -127,8 +127,9 @@ export class ObservedMachine<Command> implements StateMachine<unknown, Command> 
   }
 
   /**
-   * The world waits for a snapshot's first chunk, but a real replica applies commands in the next turn. This does the
-   * same on a spare machine, to find a `snapshot` that awaits something before it captures the state.
+   * Takes a snapshot of a spare machine while commands are applied in the next turn, as in a real replica. This detects
+   * a `snapshot` that awaits something before it captures the state. The simulation alone would miss that, because it
+   * pauses until the first chunk.
    */
   async #snapshotUnderLoad(machine: Subject<Command>["machine"], index: number): Promise<Uint8Array> {
     const apply = async (command: Command, i: number): Promise<unknown> => machine.apply(command, index + 1 + i);
@@ -184,7 +185,7 @@ async function restoreInto(machine: AnyMachine, bytes: Uint8Array): Promise<void
   await (machine.restoreStream === undefined ? machine.restore?.(bytes.slice()) : machine.restoreStream(thirds(bytes)));
 }
 
-/** A real replica does not keep the boundaries of the chunks either. */
+/** Splits the bytes into three chunks, because a real replica does not preserve the snapshot's chunk boundaries. */
 async function* thirds(bytes: Uint8Array): AsyncGenerator<OwnBytes> {
   const size = Math.ceil(bytes.length / 3);
   for (let at = 0; at < bytes.length; at += size) yield bytes.slice(at, at + size);

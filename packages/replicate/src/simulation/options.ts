@@ -23,12 +23,15 @@ export type SimulationOptions<
 
 /** What happened in a simulation that found no mistake. */
 export type SimulationReport = {
-  /** The commands for which `apply` returned, and those for which it threw. Faults keep some from being applied. */
+  /**
+   * The number of commands for which `apply` returned; `rejected` counts those for which it threw. Because of faults,
+   * some proposed commands are never applied.
+   */
   readonly applied: number;
   readonly rejected: number;
   readonly crashes: number;
   readonly partitions: number;
-  /** The snapshots that were verified, and those that a replica restored. */
+  /** The number of verified snapshots. `restores` counts the snapshots that replicas restored. */
   readonly snapshots: number;
   readonly restores: number;
 };

@@ -21,7 +21,7 @@ import { World } from "./world.ts";
 const IDS = [1, 2, 3];
 const MEMBERS = Object.fromEntries(IDS.map((id) => [id, `http://replica-${id}:1`]));
 const DEFAULT_COMMANDS = 100;
-/** Calls outlast every fault. */
+/** The timeout of calls, which is longer than any simulated fault. */
 const TIMEOUT_MS = 300_000;
 const FAULTS = ["partition", "crash", "partition", "crashAll", "restore"] as const;
 
@@ -89,7 +89,7 @@ class Simulation<Command> {
         await this.#heal();
       }
     } catch (error) {
-      // A mistake can end a replica, whose calls then fail.
+      // A bug in the machine can stop a replica and make its calls fail. In that case, the bug is reported below.
       if (observations.mistake === undefined) throw error;
     } finally {
       await this.#kill(IDS);
@@ -119,7 +119,7 @@ class Simulation<Command> {
     }
   }
 
-  /** The others often get so far ahead that the absent replica needs their snapshot. */
+  /** Proposes commands while one replica is absent, often so many that it needs a snapshot to catch up. */
   async #continueWithout(absent: number): Promise<void> {
     await this.#read(IDS.filter((id) => id !== absent));
     await this.#propose(this.#prng.below(30));
@@ -169,7 +169,7 @@ class Simulation<Command> {
     await this.#until(Promise.all(ids.map((id) => this.#replicas.get(id)!.read())));
   }
 
-  /** A call fails before its replica has ended, so the reason is taken from the error. */
+  /** Runs the simulation until `call` settles. A failure is recorded from the call's error, which precedes `ended`. */
   #until<T>(call: Promise<T>): Promise<T> {
     return this.#world.until(call).catch((error: unknown) => {
       this.#observations.fail("a replica failed", error);

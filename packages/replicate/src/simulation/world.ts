@@ -33,13 +33,13 @@ const MIN_STATE_BYTES = 200;
 export class Disk {
   readonly open: OpenStorage = memoryStorage();
   readonly states: Map<number, readonly Uint8Array[]> = new Map();
-  /** Opens it for an offline function, whose writes complete at once. */
+  /** Opens the disk for `restore` or `recover`. Writes complete at once. */
   readonly offline: OpenStorage = storageOn(this, (_what, save) => save());
 }
 
 export class World {
   readonly network: MemoryNetwork = memoryNetwork();
-  /** Delete one to wipe it. */
+  /** The disk of each replica. Delete an entry to wipe that disk. */
   readonly disks: Map<number, Disk> = new Map();
   /** Replaces a message in transit, or drops it by returning undefined. */
   filter: (message: Message) => Message | undefined = (message) => message;
@@ -77,7 +77,7 @@ export class World {
     return recover({ ...options, storage: this.#newDisk(options.id).offline }, host);
   }
 
-  /** Runs work that takes real time before the next turn of any replica, one piece of work after another. */
+  /** Runs work that takes real time. Such work runs one item at a time, and all replicas are paused meanwhile. */
   exclusively<T>(work: () => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => void this.#exclusive.push(() => work().then(resolve, reject)));
   }
@@ -208,7 +208,7 @@ export class World {
         const sink = await peer?.receiver?.createState?.(message.snapshot?.metadata.index ?? 0);
         if (sink === undefined) throw new Error("the peer is not running");
         for await (const chunk of state) await sink.write(chunk);
-        // A peer that is killed never finishes its write.
+        // Time out, because a peer that is killed never finishes its write.
         await Promise.race([sink.commit(), this.sleep(Number(self.id), 1_000).then(() => Promise.reject(new Error()))]);
         send([message]);
       };

@@ -92,7 +92,7 @@ class Schedule {
   readonly #prng: Prng;
   readonly #world: World;
   readonly #tally: Tally;
-  /** Undefined while it starts. */
+  /** The running replicas by id. The value is undefined while a replica is starting. */
   readonly #running = new Map<number, Running | undefined>();
   /** The ids of all past, present and requested members. */
   #ids = [...FIRST];
@@ -183,7 +183,9 @@ class Schedule {
     this.#tally.restoredBackups++;
   }
 
-  /** @param kept is the number of commands that the new cluster must have. */
+  /**
+   * @param kept The number of commands that the new cluster must have.
+   */
   #beginCluster(first: number[], kept: number): void {
     this.#reconnect(0);
     this.#disasters++;
@@ -209,7 +211,7 @@ class Schedule {
   }
 
   #writeAsLeader({ term, propose }: LeaderTerm<number, Command>): void {
-    // It is odd, like the number of every command without an id.
+    // Use an odd number, as every command without an id does.
     const n = -1 - 2 * ++this.#last;
     const acknowledged = (position: number): void => {
       this.#acknowledged.set(n, position);
