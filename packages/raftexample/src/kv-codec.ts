@@ -52,7 +52,10 @@ export function encodePut({ origin, sequence, key, value }: Put, slab: Slab): Ui
   return out;
 }
 
-/** Decodes the proposal in an entry. Its value shares the entry's memory. @throws KvCodecError. */
+/**
+ * Decodes the proposal in an entry. Its value shares the entry's memory.
+ * @throws KvCodecError.
+ */
 export function decodePut(data: Uint8Array): CommittedPut {
   const view = viewOf(data);
   if (data.length < PUT_HEADER_BYTES) throw malformed("a proposal is too short");
@@ -72,7 +75,10 @@ export function decodePut(data: Uint8Array): CommittedPut {
 const PAIR_HEADER_BYTES = 8;
 const COUNT_BYTES = 4;
 
-/** The size of a pair in a dump. @param keyBytes Length of the key in UTF-8. */
+/**
+ * The size of a pair in a dump.
+ * @param keyBytes Length of the key in UTF-8.
+ */
 export function pairSize(keyBytes: number, valueBytes: number): number {
   return PAIR_HEADER_BYTES + keyBytes + valueBytes;
 }
@@ -83,7 +89,10 @@ export class DumpWriter {
   readonly #view: DataView;
   #at: number;
 
-  /** @param init.sizeBytes The sum of `pairSize` over all pairs. @param init.headroom Bytes to reserve in front. */
+  /**
+   * @param init.sizeBytes The sum of `pairSize` over all pairs.
+   * @param init.headroom Bytes to reserve in front.
+   */
   constructor(init: { readonly count: number; readonly sizeBytes: number; readonly headroom: number }) {
     this.#bytes = new Uint8Array(init.headroom + COUNT_BYTES + init.sizeBytes);
     this.#view = new DataView(this.#bytes.buffer);
@@ -108,7 +117,10 @@ export class DumpWriter {
   }
 }
 
-/** The pairs of a dump, and the sum of their `pairSize`. Values are copies. @throws KvCodecError. */
+/**
+ * The pairs of a dump, and the sum of their `pairSize`. Values are copies.
+ * @throws KvCodecError.
+ */
 export function decodeDump(data: Uint8Array): Dump {
   const view = viewOf(data);
   let at = 0;

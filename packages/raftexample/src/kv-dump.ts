@@ -28,7 +28,7 @@ export class StoreDump {
     if (!this.#original.has(key)) this.#original.set(key, value);
   }
 
-  /** Writes up to `count` more pairs; true once all are written. */
+  /** Writes up to `count` more pairs. Returns true once all pairs are written. */
   advance(count: number): boolean {
     for (let n = 0; n < count; n++) {
       const next = this.#pairs.next();

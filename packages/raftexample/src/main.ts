@@ -41,7 +41,7 @@ async function main(args: readonly string[]): Promise<number> {
   return 0;
 }
 
-/** The first signal stops gracefully, the second at once. So does one during the start. */
+/** The first signal stops the member gracefully. A second signal, or a signal during startup, exits at once. */
 function stopOnSignals(started: () => Member | undefined): void {
   let isStopping = false;
   for (const signal of ["SIGINT", "SIGTERM"] as const) {

@@ -151,7 +151,8 @@ class RunningMember implements Member {
           stop: async () => {
             this.#api.close();
             store.stop();
-            // Pending requests get their error responses in this turn, so keep their connections open until the next.
+            // Pending requests get their error responses in this turn of the event loop, so close their connections in
+            // the next turn.
             await nextTurn();
             this.#api.closeAllConnections();
           },

@@ -86,7 +86,7 @@ async function record({ member, id }: { readonly member: Member; readonly id: bi
   try {
     const response = await fetch(`http://127.0.0.1:${member.apiPort}/${KEY}`, { method: "PUT", body: "28 steps" });
     if (response.status !== 204) throw new Error(`the PUT was answered ${response.status}`);
-    // The response is sent before the last trace points of its turn are emitted.
+    // The response can arrive before the last trace points are emitted, so wait for them.
     for (const deadline = performance.now() + TIMEOUT_MS; performance.now() < deadline; await pause(POLL_MS)) {
       const steps = sortIntoSteps(records, id);
       if (steps.length === WRITE_PATH.length) return steps;
