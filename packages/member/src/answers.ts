@@ -1,20 +1,20 @@
-/** The responses of a step. Each caller gets one, with the store's revision at that moment. */
+/** Adds responses for waiting callers to the effects of a step. A failure carries the store's current revision. */
 import type { Applier } from "./applier.ts";
 import type { FailureCode } from "./errors.ts";
 import { CONFIRMED, type Effects, type Settled } from "./events.ts";
 
 export class Answers<W> {
-  /** Requests that the cluster failed, for metrics. */
+  /** The number of requests that `fail` has rejected, for metrics. */
   failures = 0;
   readonly #applier: Applier<W>;
   #effects: Pick<Effects<W>, "waiters" | "settled"> = { waiters: [], settled: [] };
 
-  /** @param applier provides the store. */
+  /** @param applier provides the store, whose revision is reported with each failure. */
   constructor(applier: Applier<W>) {
     this.#applier = applier;
   }
 
-  /** Later responses are added to these effects. */
+  /** Sets the effects that collect the responses until the next step begins. */
   beginStep(effects: Pick<Effects<W>, "waiters" | "settled">): void {
     this.#effects = effects;
   }
@@ -28,7 +28,7 @@ export class Answers<W> {
     this.#settle(waiter, { kind: "failed", code, revision: this.#applier.machine.parts.store.currentRev });
   }
 
-  /** Reports success if there is no code. */
+  /** Fails the request with `code`, or reports success if `code` is undefined. */
   end(waiter: W, code: FailureCode | undefined): void {
     if (code === undefined) this.confirm(waiter);
     else this.fail(waiter, code);

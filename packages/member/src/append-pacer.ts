@@ -1,15 +1,16 @@
 /**
- * Groups a rapid stream of small appends for the followers that the last commit did not need. Such a follower gets its
- * appends once per interval, in one write, and stores them with one sync. The members that formed the quorum get each
- * append at once; if one of them stalls, the commit waits for one interval and the roles change. Messages are only
- * delayed, never dropped or reordered.
+ * Saves writes and syncs on the followers during a rapid stream of small appends. A commit needs only a quorum, and the
+ * followers that the last commit did not need are called spare. A spare follower gets its appends once per interval, in
+ * one write, and stores them with one sync. The other followers get each append at once. If one of those stalls, the
+ * commit waits for one interval, and the stalled follower becomes spare. Messages are only delayed, never dropped or
+ * reordered.
  */
 import { type Message, MessageType } from "@quorate/proto";
 import { payloadsSize } from "@quorate/raft";
 import { type Effects, stepWithin } from "./events.ts";
 
 export const PACE_MS = 5;
-/** Appends of this size are worth a write and a sync of their own. */
+/** Once the appends that are held for a follower reach this size, they are sent at once. */
 const MAX_HELD_BYTES = 8 * 1024;
 /** After a follower forwards a proposal, its clients are assumed to be waiting on it for this long. */
 export const CLIENT_ACTIVITY_MS = 1_000;
@@ -18,7 +19,7 @@ type Follower = {
   readonly id: bigint;
   isSpare: boolean;
   hasClientsUntilMs: number;
-  /** The end of the interval that began with the last append sent. */
+  /** When the held appends must be sent: `PACE_MS` after the last append was sent. */
   dueMs: number;
   held: Message[];
   heldBytes: number;
@@ -44,13 +45,15 @@ export class AppendPacer {
     if (follower !== undefined) follower.hasClientsUntilMs = this.#nowMs + CLIENT_ACTIVITY_MS;
   }
 
-  /** The leader or the membership has changed, so the last quorum says nothing about the next. */
+  /** Marks no follower as spare. After a change of leader or membership, the next commit may need any of them. */
   reset(): void {
     this.#followers = this.#followers.filter(({ held }) => held.length > 0);
     for (const follower of this.#followers) follower.isSpare = false;
   }
 
-  /** At the end of a step: removes the messages that wait from the effects, and adds those that are due. */
+  /**
+   * Called at the end of a step. Removes the appends to delay from `effects`, and adds the held appends that are due.
+   */
   pace(nowMs: number, effects: Pick<Effects<never>, "messages" | "stepAgainMs">): void {
     this.#nowMs = nowMs;
     if (this.#followers.length === 0) return;

@@ -26,20 +26,20 @@ import type { MemberFigures } from "./member-options.ts";
 import type { Proposals } from "./proposals.ts";
 import { QuotaRefusals } from "./quota-refusals.ts";
 
-/** The budget of one step, in mvcc's units: about 1,000 small puts. A turn must take only a few milliseconds. */
+/** How much one step may apply, in mvcc's work units. About 1,000 small puts keep a step to a few milliseconds. */
 const APPLY_BUDGET = 50_000;
 /** No further entry is applied while the write buffer of the backend holds this much. */
 const MAX_BUFFERED_BYTES = 64 * 1024 * 1024;
 
-/** The replicated state: rows, and the machine over them. Replaced as a whole when a snapshot is installed. */
+/** The backend, and the state machine that uses it. Both are replaced when a snapshot is installed. */
 export type ReplicatedState = { readonly machine: Machine; readonly backend: HostBackend };
 
 type Position = Pick<SnapshotMetadata, "index" | "term">;
 
-/** Entries to apply, and the responses for raft once all of them are. */
+/** Committed entries, and the responses to pass to raft once all of the entries are applied. */
 export type CommittedBatch = { readonly entries: readonly Entry[]; readonly responses: readonly Message[] };
 
-/** What the member must handle before anything else is applied. */
+/** A result of applying entries that the member must handle before the next entry is applied. */
 export type ApplyEvent =
   | { readonly kind: "confChange"; readonly change: ConfChange; readonly outcome: ConfChangeOutcome }
   /** A new leader's first entry of its term. */
@@ -48,7 +48,7 @@ export type ApplyEvent =
   | { readonly kind: "overQuota" }
   /** An alarm may have been raised or disarmed. */
   | { readonly kind: "alarm" }
-  /** All of a batch is applied: its responses go to raft. */
+  /** A whole batch has been applied, so its responses must be passed to raft. */
   | { readonly kind: "batchApplied"; readonly responses: readonly Message[] };
 
 const OVER_QUOTA: ApplyEvent = { kind: "overQuota" };
@@ -56,9 +56,9 @@ const OVER_QUOTA: ApplyEvent = { kind: "overQuota" };
 export type ApplierOptions = {
   /** The ID of this member. */
   readonly id: bigint;
-  /** Bytes of the backend as they count against the quota. */
+  /** Returns the size of the backend that is compared with the quota. */
   readonly backendBytes: () => number;
-  /** Infinity for none. */
+  /** The backend quota, or Infinity if there is no quota. */
   readonly quotaBytes: number;
   readonly figures?: MemberFigures | undefined;
 };
@@ -68,7 +68,9 @@ export class Applier<W> {
   failures = 0;
   /** Counts the applied entries for which a caller was waiting here. */
   answered = 0;
-  /** The state may be partial, so nothing more is applied or committed. */
+  /**
+   * Set after the backend was found damaged. The state may be inconsistent, so nothing more is applied or committed.
+   */
   isFrozen = false;
   readonly #proposals: Proposals<W>;
   readonly #refusals: QuotaRefusals<W>;
@@ -90,7 +92,8 @@ export class Applier<W> {
     this.#refusals = new QuotaRefusals(proposals);
     this.#figures = figures;
     const isReplica = (): boolean => this.#state.machine.parts.cluster.isReplica(ownId);
-    // Queried while each entry is applied: a record of the results would have to be filled for each entry too.
+    // The machine queries these options while it applies an entry. Functions and getters save filling in a new object
+    // for each entry.
     this.#options = {
       isWanted: (id) => proposals.has(id),
       isAnyWanted: () => proposals.size > 0,
@@ -125,7 +128,7 @@ export class Applier<W> {
     return this.#term;
   }
 
-  /** Takes committed entries; raft hands each out once, in order. */
+  /** Queues committed entries. Raft delivers each entry once, in order. */
   add(batch: CommittedBatch): void {
     this.#queue.push({ batch, next: 0 });
   }
@@ -134,7 +137,10 @@ export class Applier<W> {
     return this.#installing === undefined && this.#queue.length > 0 && !this.isBackendBehind && !this.isFrozen;
   }
 
-  /** Applying must wait for a commit. A started entry is finished first, because no commit starts inside an entry. */
+  /**
+   * Whether the backend's write buffer is full, so that applying must wait for a backend commit. A partly applied entry
+   * is finished first, because the backend cannot commit in the middle of an entry.
+   */
   get isBackendBehind(): boolean {
     return (this.#state.backend.bufferedBytes ?? 0) >= MAX_BUFFERED_BYTES && !this.isMidEntry;
   }
@@ -149,7 +155,10 @@ export class Applier<W> {
     return this.#installing !== undefined;
   }
 
-  /** One step's budget. Founders are applied together: with only some, a restart would see a smaller cluster. */
+  /**
+   * Returns the apply budget of one step. The first entries add the founding members, and always get the default budget
+   * so that they are applied together. If only some were applied, a restart would see a smaller cluster.
+   */
   newBudget(units: number = APPLY_BUDGET): Budget {
     return { left: this.#index === 0 ? APPLY_BUDGET : units };
   }
@@ -186,8 +195,9 @@ export class Applier<W> {
   }
 
   /**
-   * Continues on the received state; if a newer snapshot arrived meanwhile, only once that is installed. Skips the
-   * entries that the snapshot covers, and returns their responses for raft.
+   * Switches to the state of a received snapshot, and drops the queued entries that the snapshot covers. If a newer
+   * snapshot has arrived meanwhile, the queue stays paused until that snapshot is installed too.
+   * @returns the responses of the dropped batches, which must be passed to raft.
    */
   install(state: ReplicatedState, { index, term }: Position): readonly Message[] {
     assert(state.machine.appliedIndex === index, "the machine holds what the snapshot says");
@@ -238,7 +248,7 @@ export class Applier<W> {
   #applyChange(entry: Entry, budget: Budget): ApplyEvent {
     budget.left -= WRITE_UNITS;
     const change = decodeMembershipEntry(entry);
-    // etcd changes its membership one member at a time, and crashes on anything else.
+    // etcd changes one member at a time, and also crashes on any other kind of configuration change.
     if (change === undefined) throw new UnknownEntryError(entry.index, `data of type ${entryTypeName(entry.type)}`);
     const outcome = this.#state.machine.applyConfChange(entry.index, change);
     assert(outcome !== undefined, "raft hands out each entry once");

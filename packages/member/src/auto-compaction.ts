@@ -2,10 +2,10 @@
  * Automatic compaction (etcd's compactor): the leader compacts what is older than a period or a number of revisions.
  * This file chooses the revision; the request goes through the log like a client's.
  */
-/** The interval of the revision mode. */
+/** How often the revision mode compacts. */
 const REVISION_INTERVAL_MS = 5 * 60_000;
 const HOUR_MS = 60 * 60_000;
-/** Samples of the revision in one interval of the periodic mode. */
+/** How many times the periodic mode samples the current revision between two compactions. */
 const SAMPLES_PER_INTERVAL = 10;
 
 export type AutoCompactionOptions =
@@ -17,7 +17,7 @@ export class AutoCompaction {
   readonly #options: AutoCompactionOptions;
   readonly #intervalMs: number;
   readonly #samplesKept: number;
-  /** Revisions, one a sample, oldest first. */
+  /** The sampled revisions, oldest first. */
   #samples: number[] = [];
   #sampledMs: number | undefined;
   #compactedMs: number | undefined;
@@ -30,7 +30,10 @@ export class AutoCompaction {
     this.#samplesKept = Math.ceil((SAMPLES_PER_INTERVAL * retentionMs) / this.#intervalMs) + 1;
   }
 
-  /** The revision to compact to now, if any. Followers call it too: they need their samples once they lead. */
+  /**
+   * Returns the revision to compact to now, if any. Followers call it too, so that they have samples if they become the
+   * leader.
+   */
   tick(nowMs: number, currentRev: number, isLeader: boolean): number | undefined {
     if (this.#options.mode === "off") return undefined;
     if (this.#options.mode === "revision")

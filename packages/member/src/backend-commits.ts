@@ -1,28 +1,33 @@
 /**
- * When the backend commits. The log is durable at once; the backend follows in large transactions. A commit costs two
- * syncs and several pages however little it holds, so a small one that nobody waits for is deferred.
+ * Decides when the backend commits. The WAL already makes each write durable, so the backend can commit later, in large
+ * transactions. Even a tiny commit costs two syncs and several pages, so a small commit that nobody waits for is
+ * deferred.
  */
 import type { AppliedPosition, HostBackend } from "@quorate/base";
 
 /** A write buffer of this size is committed without waiting for the interval. */
 const COMMIT_BYTES = 8 * 1024 * 1024;
 /**
- * A larger buffer is not deferred: writing it would delay the log's syncs on the same disk. Each member adds up to the
- * spread, by its id. Then they commit at different times, and the quorum hides the delay.
+ * The commit of a write buffer above `DEFERRED_KIB` is not deferred, because a large write would delay the WAL's syncs
+ * on the same disk. Each member raises the limit by up to `SPREAD_KIB`, depending on its id. So members commit at
+ * different times, and the others form a quorum while one is slow.
  */
 const DEFERRED_KIB = 256;
 const SPREAD_KIB = 256n;
-/** The quota counts committed pages, so nothing is deferred this close to it. */
+/** The quota counts only committed pages, so no commit is deferred when the backend is this close to the quota. */
 const QUOTA_MARGIN_BYTES = 2 * 1024 * 1024;
 
 export type BackendCommitOptions = {
   readonly id: bigint;
-  /** The batch interval and the batch limit. */
+  /** The backend commits after this interval, or once it has buffered `backendBatchLimit` changes. */
   readonly backendBatchMs: number;
   readonly backendBatchLimit: number;
-  /** Replaces the batch interval for a small commit that nobody has requested. Undefined: none is deferred. */
+  /**
+   * A small commit that nobody has requested waits this long instead of `backendBatchMs`. If this is undefined, no
+   * commit is deferred.
+   */
   readonly backendDeferMs?: number | undefined;
-  /** Infinity for none. */
+  /** The backend quota, or Infinity if there is no quota. */
   readonly quotaBytes: number;
 };
 
@@ -31,10 +36,10 @@ export class BackendCommits {
   readonly #backendBytes: () => number;
   readonly #maxDeferredBytes: number;
   #startedMs = 0;
-  /** The index and the start of the last commit, whether it was due or forced. */
+  /** The applied index and the start time of the last commit, whether it was due or forced. */
   #last = { index: 0, startedMs: 0 };
 
-  /** @param backendBytes as they count against the quota. */
+  /** @param backendBytes returns the size of the backend that is compared with the quota. */
   constructor(options: BackendCommitOptions, backendBytes: () => number) {
     this.#options = options;
     this.#backendBytes = backendBytes;
@@ -43,7 +48,7 @@ export class BackendCommits {
 
   /** Starts a commit of everything up to `applied`, if one is due and none is in progress. */
   step(backend: HostBackend, applied: AppliedPosition, nowMs: number): void {
-    // A compaction removes rows long after its entry: the buffer counts, not only the index.
+    // A compaction deletes rows long after its entry was applied, so there can be changes without a new index.
     if (applied.index <= backend.committed.index && backend.bufferedChanges === 0) return;
     if (this.#isDue(backend, nowMs - this.#startedMs) && this.start(backend, applied, nowMs)) this.#startedMs = nowMs;
   }
@@ -55,7 +60,7 @@ export class BackendCommits {
     return true;
   }
 
-  /** When the commit in progress began; undefined if there is none, or if it holds no new entry. */
+  /** Returns the start time of the running commit, or undefined if no commit with new entries is running. */
   inProgressSinceMs(backend: HostBackend): number | undefined {
     return backend.committed.index < this.#last.index ? this.#last.startedMs : undefined;
   }

@@ -3,21 +3,21 @@
  * if the backlog persists.
  */
 
-/** Committed entries that wait before requests are refused (etcd: maxGapBetweenApplyAndCommitIndex). */
+/** Requests are refused above this many committed but unapplied entries (etcd: maxGapBetweenApplyAndCommitIndex). */
 const MAX_ENTRIES = 5_000;
 /** With the PriorityRequest gate, requests that free space are refused only above this many unapplied entries. */
 const MAX_URGENT_ENTRIES = 10_000;
-/** How long a larger backlog is tolerated. */
+/** Requests are refused only once a committed entry has waited this long to be applied. */
 const MAX_WAIT_MS = 1_000;
 
 export class Backlog {
   #length = 0;
-  /** The commit index when the previous goal was found applied, and the time of that. */
+  /** A sample of the commit index, used to measure how long entries wait. A new sample is taken once it is applied. */
   #goal = 0;
   #goalSetMs = 0;
   #waitedMs = 0;
 
-  /** At the start of each step. */
+  /** Updates the length and the age of the backlog. Called at the start of each step. */
   observe(commitIndex: number, appliedIndex: number, nowMs: number): void {
     this.#length = commitIndex - appliedIndex;
     if (appliedIndex >= this.#goal) {

@@ -1,16 +1,17 @@
 /**
- * Decides when the commit index gets a sync of its own. Raft needs none, because a leader tells the index again. But a
- * member that starts alone after a power cut has no leader, and would report an older revision than it has
- * acknowledged. Under load each append carries the index, so only the last write of a burst costs this sync.
+ * Decides when to sync the WAL just to make the commit index durable. Raft does not need this, because the leader sends
+ * the commit index again after a restart. But a member that starts alone after a power cut has no leader, and would
+ * report an older revision than it has acknowledged. Under load each append carries the commit index, so only the last
+ * write of a burst costs an extra sync.
  */
 import type { Append } from "./events.ts";
 
 const DELAY_MS = 1_000;
 
 export class CommitSync {
-  /** The commit index that the log has at least, once it has written the appends so far. */
+  /** A lower bound of the commit index in the WAL, once all appends so far are written. */
   #written: number;
-  /** The same for what it has synced. It is never above `#written`. */
+  /** A lower bound of the commit index that those appends also sync. It is never above `#written`. */
   #synced: number;
   /** When a tick first found an applied entry after `#synced`. */
   #behindSinceMs: number | undefined;
@@ -21,8 +22,9 @@ export class CommitSync {
   }
 
   /**
-   * Takes every append in order. The WAL lowers a commit index to its synced entries, so only `applyingIndex` is sure
-   * to be written: raft hands out an entry to be applied once it is both committed and durable.
+   * Must be called with every append, in order. The WAL caps the commit index that it writes at its last synced entry,
+   * so it may write less than `hardState.commit`. It writes at least `applyingIndex`, because raft only lets an entry
+   * be applied once the entry is both committed and durable.
    */
   note({ hardState, mustSync }: Append, applyingIndex: number): void {
     if (hardState !== undefined) this.#written = Math.max(this.#written, applyingIndex);

@@ -1,7 +1,10 @@
 /**
- * The pace of a compaction: a batch in slices of one step each, then a pause, which leaves the event loop and the
- * backend's writer to requests. While clients write, every slice is short and followed by a pause, because a write
- * takes several steps on each member and would wait for a slice in each. It decides when rows are removed, not which.
+ * Paces a compaction of the key history. This file decides when rows are removed, not which rows.
+ *
+ * A compaction runs in batches, with pauses that leave the event loop and the backend's writer to requests. A batch is
+ * split into slices, and each step of the member runs at most one slice. A write takes several steps on each member,
+ * and would wait for a slice in each step. So while clients write, slices are "gentle": they are short, and each is
+ * followed by a pause.
  */
 import { assert } from "@quorate/base";
 import { type Effects, stepWithin } from "./events.ts";
@@ -10,20 +13,20 @@ import { type Effects, stepWithin } from "./events.ts";
 const SLICE_ROWS = 500;
 /** A slice also ends after this time, because a row that is not in the page cache can take a millisecond. */
 const SLICE_MS = 5;
-/** The slice while clients write, and how long after a write that holds. */
+/** While clients write, a slice visits only this many rows. That lasts until `WRITING_MS` after the last write. */
 const GENTLE_ROWS = 100;
 const WRITING_MS = 1_000;
-/** The longest such slice, and the pause after it. A compaction that is not over in ten seconds speeds up. */
+/** The time limit of a slice while clients write, and the pause after it. The faster pace begins after `EARLY_MS`. */
 const GENTLE_PACE = { early: { sliceMs: 1, pauseMs: 5 }, late: { sliceMs: SLICE_MS, pauseMs: 1 } } as const;
 const EARLY_MS = 10_000;
-/** etcd's defaults. If an operator has chosen a slower pace, every pause is kept. */
+/** etcd's default batch size and pause. If an operator has configured a slower pace, no pause is skipped. */
 const DEFAULT_BATCH_ROWS = 1_000;
 const DEFAULT_PAUSE_MS = 10;
-/** Rows to visit for each row written meanwhile, so that compaction keeps up with any load. */
+/** A compaction must visit this many rows for each row that clients write, so that it keeps up with any load. */
 const ROWS_PER_WRITE = 2;
 /**
- * A commit copies the pages that it changes, so the file grows by a few commits' worth. Each covers a batch, or this
- * share of the keys.
+ * A backend commit copies the pages that it changes, so large commits grow the file. A compaction therefore commits
+ * after each batch, or after visiting this fraction of the keys if that is more.
  */
 const COMMIT_SHARE = 1 / 200;
 const COMMIT_RETRY_MS = 1;
@@ -101,7 +104,7 @@ export class CompactionSchedule {
     return undefined;
   }
 
-  /** Returns true if it was the last one. */
+  /** Runs one slice. Returns true if the compaction has finished. */
   #slice(run: Run, nowMs: number, effects: Pick<Effects<unknown>, "more" | "stepAgainMs">): boolean {
     const isGentle = this.#maySkipPauses && nowMs < this.#writingUntilMs && !isBehindWrites(run);
     const rows = isGentle ? GENTLE_ROWS : Math.min(SLICE_ROWS, run.rowsLeft);
@@ -134,7 +137,11 @@ export class CompactionSchedule {
     return true;
   }
 
-  /** The default pause is skipped unless a read holds the compaction up: nobody writes, or writes outrun it. */
+  /**
+   * Returns true if a batch has ended and a pause must follow. At the default pace the pause is skipped, because this
+   * is only called when no client writes or the compaction lags behind the writes. The exception is a batch that made
+   * no progress because it waits for a read.
+   */
   #pausesAfterSlice(run: Run): boolean {
     run.rowsLeft -= SLICE_ROWS;
     if (run.rowsLeft > 0) return false;

@@ -10,7 +10,7 @@ export class ConfChanges {
   readonly #raft: RaftDriver;
   #confState: ConfState;
 
-  /** @param id of this member. */
+  /** @param id the id of this member. */
   constructor(id: bigint, raft: RaftDriver, confState: ConfState) {
     this.#id = id;
     this.#raft = raft;
@@ -26,7 +26,10 @@ export class ConfChanges {
     this.#confState = confState;
   }
 
-  /** The machine has applied a change. A refused one goes to raft without its id, so that raft counts it as done. */
+  /**
+   * Called after the state machine has applied or refused a membership change. A refused change is passed to raft
+   * without its node id, so that raft treats it as finished but changes nothing.
+   */
   applied(
     change: ConfChange,
     outcome: ConfChangeOutcome,
@@ -41,7 +44,8 @@ export class ConfChanges {
     effects.membership.push({ change: outcome.change, member: outcome.member });
     if (outcome.change !== "remove") return;
     if (outcome.member.id === this.#id) effects.removed = true;
-    // A removed member exits. If a power loss made this one forget the commit, it would still count on that member.
+    // The removed member will exit. Sync the commit index, or after a power loss this member could forget the removal
+    // and still count the removed member towards the quorum.
     else this.#raft.syncCommitIndex(effects);
   }
 }

@@ -1,8 +1,9 @@
 /**
- * Piggybacks the commit index. An append without entries only carries the commit index, which only readers at the
- * follower wait for, and the next append carries it too. So it waits briefly for that one, which saves the follower a
- * turn of its event loop for each lone put. If writes are further apart, waiting would only cost the leader a timer. To
- * raft, an omitted message was lost.
+ * Piggybacks the commit index on the next append. Raft announces a new commit index with an empty MsgApp, which only
+ * readers on the follower wait for. The next MsgApp with entries carries the commit index too. So the leader holds the
+ * empty message briefly, and drops it if such an append follows; to raft, the message was lost. That saves the follower
+ * one turn of its event loop for each of a series of puts. If writes are further apart, the message is sent at once,
+ * because waiting would only cost the leader a timer.
  */
 import { type Message, MessageType } from "@quorate/proto";
 import { type Effects, stepWithin } from "./events.ts";
@@ -13,15 +14,20 @@ const DELAY_MS = 1;
 type Deferred = { readonly message: Message; dueMs: number | undefined };
 
 export class DeferredCommits {
-  /** For each follower the newest. */
+  /** The newest empty MsgApp that is held for each follower. */
   readonly #deferred = new Map<bigint, Deferred>();
-  /** Followers whose own clients wait until this index is applied there; it is not known before the entries leave. */
+  /**
+   * For each follower that has forwarded proposals, the index that its clients wait for. It is Infinity until the
+   * entries are sent to that follower. Commit indexes for these followers are not delayed.
+   */
   readonly #awaited = new Map<bigint, number>();
-  /** What this step has posted. */
+  /** Whether the current step has posted an empty MsgApp, and whether it has posted a MsgApp with entries. */
   #hasCommit = false;
   #hasEntries = false;
   #lastCommitMs = Number.NEGATIVE_INFINITY;
-  /** The last append followed the commit before it so soon that waiting for it paid off, or would have. */
+  /**
+   * Whether the last MsgApp with entries followed an empty MsgApp within the delay. Only then is waiting worthwhile.
+   */
   #isRapid = true;
 
   /** A follower has forwarded proposals: it responds to its clients once it learns that they are committed. */
@@ -42,7 +48,8 @@ export class DeferredCommits {
     this.#hasEntries ||= isAppend;
     if (deferred !== undefined) {
       this.#deferred.delete(to);
-      // A follower that gets a read index waits until it learns that this index is committed.
+      // Only an append replaces the held message. A follower that gets a read index, for example, still needs to learn
+      // that this index is committed.
       if (!isAppend) leaving.push(deferred.message);
     }
     if (isAppend && this.#awaited.get(to) === Number.POSITIVE_INFINITY) {

@@ -34,10 +34,10 @@ export type DutiesOptions = {
   readonly autoCompaction: AutoCompactionOptions;
 };
 
-/** What is to be done now. */
+/** An action that the member must perform now. */
 export type Duty =
   | { readonly kind: "propose"; readonly body: InternalRaftRequestBody }
-  /** A request as etcd before 3.5 writes it: it puts `value` at `path`. */
+  /** Propose a v2 request, the format of etcd before 3.5, that puts `value` at `path`. */
   | { readonly kind: "proposeV2"; readonly path: string; readonly value: Uint8Array }
   /** Confirm that this member still leads, then call `leaseRound`. */
   | { readonly kind: "confirmLeadership" }
@@ -82,7 +82,7 @@ export class Duties {
     return duties.filter((duty) => duty !== undefined);
   }
 
-  /** The first entry of this leader's term is applied. */
+  /** Called when the first entry of a leader's term has been applied. */
   firstCommitInTerm(nowMs: number): Duty {
     this.#isConfirming = false;
     return this.#askVersions(nowMs);
@@ -93,7 +93,10 @@ export class Duties {
     this.#isOverQuota = true;
   }
 
-  /** Leadership was just confirmed, so expired leases may be revoked. A paused leader's earlier view does not count. */
+  /**
+   * Returns the proposals that revoke expired leases and checkpoint long leases. Call it right after confirming
+   * leadership, because a leader whose process was paused may have been replaced without knowing it.
+   */
   leaseRound({ lessor }: MachineParts, stillLeads: boolean): Duty[] {
     this.#isConfirming = false;
     if (!stillLeads || !lessor.isPrimary) return [];
@@ -103,7 +106,10 @@ export class Duties {
     return duties;
   }
 
-  /** All members have reported their versions. */
+  /**
+   * Takes the versions that the members have reported. Returns a proposal if the cluster version must change or a
+   * downgrade is complete.
+   */
   versions({ cluster }: MachineParts, serverVersions: readonly (string | undefined)[]): Duty | undefined {
     this.#hasOldPeer ||= serverVersions.some(needsV2);
     const state = { current: cluster.version, serverVersions, downgradeTo: cluster.downgradeTo };
@@ -126,7 +132,10 @@ export class Duties {
     return { kind: "confirmLeadership" };
   }
 
-  /** Publishes name and client URLs, once this member is in the cluster and the cluster version decides the format. */
+  /**
+   * Proposes this member's name and client URLs. It waits until the member is in the cluster and the cluster version is
+   * known, because the version decides the format of the request.
+   */
   #publish(parts: MachineParts, nowMs: number): Duty | undefined {
     const { version, members } = parts.cluster;
     const { id, name, clientUrls } = this.#options;
@@ -142,8 +151,9 @@ export class Duties {
   }
 
   /**
-   * Whether to write the format of etcd 3.5 and later. An older member crashes permanently on such a request in its
-   * log, and 3.7 on an older request. So the older format is written only beside a member that is known to need it.
+   * Whether to propose attributes and the cluster version as v3 requests, as etcd 3.5 and later do. An older etcd
+   * crashes permanently if its log has such a request, and etcd 3.7 crashes on a v2 request. So v2 is used only if some
+   * member is known to need it.
    */
   #speaksV3(clusterVersion: string): boolean {
     const own = this.#options.version;
@@ -151,7 +161,10 @@ export class Duties {
     return !this.#hasOldPeer && !needsV2(own) && !needsV2(clusterVersion);
   }
 
-  /** Divergence: etcd keeps them, and refuses writes for a removed member. It is proposed, so etcd members follow. */
+  /**
+   * Disarms an alarm of a removed member. Divergence: etcd keeps such an alarm, and continues to refuse writes. The
+   * change goes through the log, so etcd members apply it too.
+   */
   #disarmRemoved({ alarms, cluster }: MachineParts, nowMs: number): Duty | undefined {
     if (!alarms.isAnyRaised || nowMs - this.#disarmMs < REPEAT_MS) return undefined;
     const stale = alarms.list().find(({ memberID }) => cluster.removed.has(memberID));
@@ -160,11 +173,14 @@ export class Duties {
     return propose({ kind: "alarm", value: newAlarmRequest({ ...stale, action: AlarmAction.DEACTIVATE }) });
   }
 
-  /** After `overQuota`, proposes this member's NOSPACE alarm until a call finds it raised. */
+  /**
+   * After `overQuota`, returns a proposal to raise this member's NOSPACE alarm, repeatedly until the alarm is raised.
+   */
   raiseAlarm({ alarms, cluster }: MachineParts, nowMs: number): Duty | undefined {
     if (!this.#isOverQuota) return undefined;
     const { id } = this.#options;
-    // A joining member learns from its own addition whether it is a read replica, which raises no alarm.
+    // A read replica raises no alarm. A joining member only knows whether it is a replica once it has applied the entry
+    // that adds it.
     if (!cluster.members.has(id)) return undefined;
     if (cluster.isReplica(id) || alarms.list(AlarmType.NOSPACE).some(({ memberID }) => memberID === id)) {
       this.#isOverQuota = false;
@@ -178,7 +194,7 @@ export class Duties {
   }
 }
 
-/** The minimum version only says that the members have not agreed on one yet. */
+/** Whether `version` is before 3.5. `MIN_CLUSTER_VERSION` does not count: it means that no version is agreed yet. */
 function needsV2(version: string | undefined): boolean {
   return version !== undefined && version !== MIN_CLUSTER_VERSION && !clusterBehavior(version).hasV3Membership;
 }

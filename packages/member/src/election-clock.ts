@@ -1,10 +1,16 @@
-/** Decides which ticks reach raft. A member that would lead badly skips some, so others campaign first. */
+/**
+ * Decides which ticks reach raft. A member that is low on disk space or has just stepped down skips ticks, so that
+ * other members campaign first.
+ */
 import { type RawNode, StateType } from "@quorate/raft";
 import type { DiskSpace } from "./events.ts";
 
 /** A member that is low on space waits this many times longer to campaign. */
 const LOW_DISK_PATIENCE = 3;
-/** After it has stepped down, a leader gives the others this many election timeouts, enough for one split vote. */
+/**
+ * A leader that steps down skips ticks for this many election timeouts, so that the others can elect a successor even
+ * after one split vote.
+ */
 const ABSTAINED_ELECTIONS = 4;
 
 export class ElectionClock {
@@ -12,7 +18,7 @@ export class ElectionClock {
   readonly #electionTicks: number;
   /** The ticks that the member has spent as a follower that is low on space. */
   #patientTicks = 0;
-  /** Raft's ticks since a leader was last heard. */
+  /** The ticks that raft has received since the last message from a leader. */
   #silentTicks = 0;
   /** How many more ticks are skipped because the member has stepped down. */
   #abstainedTicks = 0;
@@ -37,7 +43,7 @@ export class ElectionClock {
     this.#abstainedTicks = 0;
   }
 
-  /** A leader has the longest log, so it would win again if it campaigned with the others. */
+  /** Gives up leadership, and delays the next campaign. This member has the longest log, so it would win again. */
   stepDown(): void {
     if (this.#node.basicStatus().raftState !== StateType.Leader) return;
     this.#node.stepDown();

@@ -11,12 +11,14 @@ import type { FailureCode } from "./errors.ts";
 export type { Append } from "@quorate/raft";
 
 /**
- * A member's free disk space. `low`: it follows, and neither seeks nor accepts leadership. `full`: it also refuses
- * proposals, because most members are short of space too. `away`: most are not, so it withdraws until there is space.
+ * The state of a member's free disk space.
+ * - `low`: the member works as a follower, but avoids becoming the leader.
+ * - `full`: the disk is full, and most members are short of space too. The member also refuses proposals.
+ * - `away`: the disk is full, but most members have space. The member ignores its peers until it has space again.
  */
 export type DiskSpace = "enough" | "low" | "full" | "away";
 
-/** What happened. */
+/** An input to `Member.step`. */
 export type MemberEvent<W> =
   /** One tick of the clock (etcd: a heartbeat interval) has passed. */
   | { readonly kind: "tick" }
@@ -38,15 +40,17 @@ export type MemberEvent<W> =
   | { readonly kind: "moveLeader"; readonly target: bigint; readonly waiter: W }
   /** A leader that cannot commit gives up its leadership, and lets the others campaign first. */
   | { readonly kind: "stepDown" }
-  /** A message from a peer. A snapshot's backend has been received and is durable before its message comes. */
+  /**
+   * A message from a peer. A MsgSnap is delivered only after the database that it carries is durable on this member.
+   */
   | { readonly kind: "receive"; readonly message: Message }
-  /** An append is durable. They come back in the order in which they were handed out. */
+  /** An append is durable. Appends must be reported in the order in which they appeared in the effects. */
   | { readonly kind: "appended"; readonly append: Append }
   /** The result of `readLog`: some entries from `lo` on, or undefined if they cannot be read. */
   | { readonly kind: "logRead"; readonly lo: number; readonly batch: EntryBatch | undefined }
   /** The snapshot file of `saveSnapshot` is durable. */
   | { readonly kind: "snapshotSaved"; readonly metadata: SnapshotMetadata }
-  /** The received snapshot is in the backend, and a machine was opened over it. */
+  /** A received snapshot has been opened as a new backend and state machine. */
   | {
       readonly kind: "installed";
       readonly metadata: SnapshotMetadata;
@@ -59,14 +63,14 @@ export type MemberEvent<W> =
   | { readonly kind: "disk"; readonly space: DiskSpace }
   /** The result of sending a snapshot to a peer. */
   | { readonly kind: "snapshotSent"; readonly id: bigint; readonly outcome: "finish" | "failure" }
-  /** Versions of all members, asked for by `askVersions`; undefined for one that did not respond. */
+  /** The result of `askVersions`: the version of each member, or undefined if that member did not respond. */
   | { readonly kind: "versions"; readonly versions: readonly (string | undefined)[] }
-  /** Advances the election clock: at a start, the last contact with a leader is older than this process. */
+  /** Fast-forwards the election clock at startup, since the member also had no leader while its process was down. */
   | { readonly kind: "advanceTicks"; readonly ticks: number }
   /** Campaigns as soon as all committed entries are applied: a single member need not wait for the timeout. */
   | { readonly kind: "campaign" };
 
-/** The result of a request. `revision` is the store's, for the header. */
+/** The result of a request. `revision` is the store's revision, for the response header. */
 export type Settled =
   | Exclude<Outcome, { readonly kind: "failed" | "skipped" }>
   /** A read may proceed, or a change of membership or leadership is done. */
@@ -79,14 +83,14 @@ export type MembershipChange = {
   readonly member: ClusterMember;
 };
 
-/** The entries from `lo` on and before `hi`. */
+/** The log entries from index `lo` (inclusive) to `hi` (exclusive). */
 export type LogRange = { readonly lo: number; readonly hi: number };
 
 /** What the host has to do after a step, in any order unless a comment says otherwise. */
 export type Effects<W> = {
   /** Send these now. */
   readonly messages: Message[];
-  /** Send these with an image of the backend. The image's position replaces their placeholder snapshot. */
+  /** Send these MsgSnaps with an image of the backend. Their snapshot metadata must be replaced with the image's. */
   readonly snapshots: Message[];
   /** Hand these to the log in this order. */
   readonly appends: Append[];
@@ -94,7 +98,9 @@ export type Effects<W> = {
   readonly waiters: W[];
   readonly settled: Settled[];
   readonly membership: MembershipChange[];
-  /** After the appends: save this snapshot file, then report `snapshotSaved`; the log before it may be released. */
+  /**
+   * Save this snapshot once the appends are durable, then report `snapshotSaved`. The older log may then be released.
+   */
   saveSnapshot: Snapshot | undefined;
   /** Read some of these entries from disk for a follower, then report `logRead`. */
   readLog: LogRange | undefined;
@@ -102,13 +108,16 @@ export type Effects<W> = {
   install: SnapshotMetadata | undefined;
   /** Ask all members for their versions, then report `versions`. */
   askVersions: boolean;
-  /** Lead or role has changed. */
+  /** The leader, or this member's raft role, has changed. */
   leadChanged: boolean;
-  /** This member was removed from the cluster. It runs for a moment, so that others learn of the commit, and stops. */
+  /**
+   * This member was removed from the cluster. It should run a moment longer, so that the other members learn that the
+   * removal is committed, and then stop.
+   */
   removed: boolean;
   /** The error, if this step found the backend damaged. The member has frozen (`Member.freeze`). */
   damage: unknown;
-  /** There is work left: step again in the next turn, with no events if there are none. */
+  /** Work is left, so step again in the next turn of the event loop, even if no event has arrived. */
   more: boolean;
   /** Step again after this many milliseconds, unless an event comes first. */
   stepAgainMs: number | undefined;

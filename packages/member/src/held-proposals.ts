@@ -1,10 +1,11 @@
 /**
  * Holds proposals that followers forwarded while this member transfers its leadership or knows no leader. Raft would
- * drop them, and their clients would time out; held, they go to the next leader. To raft, what does not fit was lost.
+ * drop them, and their clients would time out. Instead they are passed to the next leader. Proposals above the size
+ * limit are dropped, like lost messages.
  */
 import type { Message } from "@quorate/proto";
 
-/** The limit: a few turns of full load. */
+/** The size limit of the held proposals. It is enough for a few turns of the event loop under full load. */
 const MAX_HELD_BYTES = 64 * 1024 * 1024;
 /** The overhead of a message, and of each entry beyond its payload. */
 const OVERHEAD_BYTES = 128;
@@ -30,7 +31,11 @@ export class HeldProposals {
     return !this.isEmpty && commitIndex >= this.#awaitedIndex;
   }
 
-  /** @param awaitedIndex must be committed first. A new leader ignores a membership change until it has committed. */
+  /**
+   * Holds a proposal, or drops it if the size limit is reached.
+   * @param awaitedIndex the proposals are held until this index is committed. A membership change needs this, because a
+   *   new leader ignores such a change until it has committed an entry of its own term.
+   */
   add(message: Message, awaitedIndex = 0): void {
     const bytes = message.entries.reduce((sum, { data }) => sum + OVERHEAD_BYTES + (data?.length ?? 0), OVERHEAD_BYTES);
     if (this.#bytes + bytes > MAX_HELD_BYTES) return;

@@ -1,12 +1,13 @@
 /**
- * Tells which of a leader's events need no step of their own, because nothing can follow from them. They wait for the
- * next step, at the latest for the tick. That saves two of the four steps of a lone write, and two of three at rest.
+ * Recognizes the events on a leader that cannot have any effect by themselves, and so need not trigger a step. They
+ * stay queued until another event triggers a step, at the latest the next tick. That saves two of the four steps of a
+ * single write, and two of three steps in an idle cluster.
  */
 import { type Message, MessageType } from "@quorate/proto";
 import { ProgressState, type RawNode } from "@quorate/raft";
 import type { Append } from "./events.ts";
 
-/** A leader after its last step. */
+/** The leader's state after its last step. */
 export type LeaderView = {
   readonly id: bigint;
   readonly node: Pick<RawNode, "withProgress" | "basicStatus">;
@@ -14,7 +15,10 @@ export type LeaderView = {
   readonly lastIndex: number;
 };
 
-/** The leader's own sync commits nothing before another voter has acknowledged, which causes a step. */
+/**
+ * Whether the completion of the leader's own append can wait. It can if no other voter has acknowledged the entries:
+ * nothing commits before such an acknowledgement arrives, and its arrival triggers a step.
+ */
 export function mayAppendWait({ id, node }: LeaderView, { entries, responses }: Append): boolean {
   const first = entries[0]?.index;
   if (first === undefined || responses.some(({ to }) => to !== id)) return false;
@@ -27,7 +31,10 @@ export function mayAppendWait({ id, node }: LeaderView, { entries, responses }: 
   return voters > 0 && acks === 0;
 }
 
-/** A voter reports that it has the whole log, which is committed already, and confirms no read. */
+/**
+ * Whether a voter's response can wait. It can if it confirms no read, and only reports that the voter has the whole
+ * log, which is already committed.
+ */
 export function mayMessageWait({ node, commitIndex, lastIndex }: LeaderView, m: Message): boolean {
   const isAck = m.type === MessageType.MsgAppResp && !m.reject && m.index === lastIndex;
   const isHeartbeat = m.type === MessageType.MsgHeartbeatResp && (m.context?.length ?? 0) === 0;
@@ -42,7 +49,9 @@ export function mayMessageWait({ node, commitIndex, lastIndex }: LeaderView, m: 
   return isCurrent;
 }
 
-/** A read replica responds to an append or a heartbeat, and raft has already handed out every entry for it. */
+/**
+ * Whether a read replica's response to an append or a heartbeat can wait. It can if raft has no more entries to send.
+ */
 export function mayReplicaWait({ node, lastIndex }: LeaderView, m: Message): boolean {
   const isResponse = m.type === MessageType.MsgHeartbeatResp || (m.type === MessageType.MsgAppResp && !m.reject);
   if (!isResponse || m.term !== node.basicStatus().hardState.term) return false;

@@ -26,7 +26,10 @@ export class LeaderTransfer<W> {
     if (this.#transfer !== undefined && this.#transfer.deadlineMs <= nowMs) this.end("TimeoutLeaderTransfer");
   }
 
-  /** Responds to the waiter. @param code why it failed; undefined if the target leads. */
+  /**
+   * Ends the transfer, and responds to its waiter.
+   * @param code the reason for the failure, or undefined if the target has become the leader.
+   */
   end(code: FailureCode | undefined): void {
     const transfer = this.#transfer;
     if (transfer === undefined) return;

@@ -1,11 +1,11 @@
-/** The leader that this member knows, and since when. The error for a lost request depends on it. */
+/** Tracks the current leader and the time of its election. They decide which error a timed-out request gets. */
 import { NONE, type SoftState, StateType } from "@quorate/raft";
 import type { FailureCode } from "./errors.ts";
 import type { MemberOptions, MemberPorts } from "./member-options.ts";
 import { timeoutCode } from "./timeout-code.ts";
 
 export class Leadership {
-  /** Leaders that this member has seen, for metrics. */
+  /** The number of leader changes that this member has seen, for metrics. */
   changes = 0;
   readonly #id: bigint;
   readonly #electionMs: number;
@@ -21,7 +21,7 @@ export class Leadership {
     this.#activeSince = activeSince;
   }
 
-  /** 0n for none. */
+  /** The id of the leader, or 0n if no leader is known. */
   get lead(): bigint {
     return this.#lead;
   }
@@ -46,7 +46,10 @@ export class Leadership {
     return hasNewLead;
   }
 
-  /** The error for a request that timed out. @param members of the cluster. */
+  /**
+   * Returns the error code for a request that timed out.
+   * @param members the ids of all members of the cluster.
+   */
   timeoutCode(startedMs: number, members: Iterable<bigint>): FailureCode {
     return timeoutCode(startedMs, {
       id: this.#id,

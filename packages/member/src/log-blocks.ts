@@ -29,7 +29,7 @@ export class LogBlocks {
     this.#blockBytes = blockBytes;
   }
 
-  /** Appends entries that follow the last one. */
+  /** Appends entries, which must directly follow the last stored entry. */
   append(entries: readonly Entry[]): void {
     const batches = entryBatches(entries);
     for (let i = 0, from = 0; i < batches.length; from += batches[i++]!.count) {
@@ -62,7 +62,7 @@ export class LogBlocks {
     for (let at = this.#search(index + 1) - 1; at >= 0 && blocks[at]!.pieces.length > 0; at--) blocks[at]!.pieces = [];
   }
 
-  /** The size of the entries after `index`. Entries within one block count as equally large. */
+  /** Estimates the size of the entries after `index`, by assuming that the entries of a block are equally large. */
   bytesAfter(index: number): number {
     const at = this.#search(index + 1);
     if (at === this.#blocks.length) return 0;
@@ -70,7 +70,7 @@ export class LogBlocks {
     return this.#end - position - Math.floor((Math.max(0, index + 1 - firstIndex) * byteLength) / count);
   }
 
-  /** The lowest index for which `bytesAfter` is at most `bytes`; 0 if that holds for all. */
+  /** Returns the lowest index for which `bytesAfter` is at most `bytes`, or 0 if the whole log fits in `bytes`. */
   indexWithin(bytes: number): number {
     const cut = this.#end - bytes;
     const block = this.#blocks[this.#partition(({ position }) => position < cut) - 1];

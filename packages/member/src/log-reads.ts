@@ -1,26 +1,29 @@
 /**
- * Entries that have left memory, and that a lagging follower needs. One read from disk runs at a time, and its result
- * is kept for a moment: raft asks for the entries again once they are there.
+ * Reads entries from disk that a lagging follower needs and that are no longer in memory. One read runs at a time. Its
+ * result is cached for a few ticks, because raft asks for the entries again after the read has finished.
  */
 import { type Entry, type EntryBatch, readEntryBatch } from "@quorate/proto";
 import { RaftError } from "@quorate/raft";
 import type { LogRange } from "./events.ts";
 
-/** Followers that can catch up at once without displacing each other's entries. */
+/** The number of cached reads. This many followers can catch up at once without evicting each other's entries. */
 const MAX_RESULTS = 8;
 const KEEP_TICKS = 10;
 
 type Result = { readonly lo: number; readonly batch: EntryBatch; ticksLeft: number };
 
 export class LogReads {
-  /** An entry that could not be read, or 0. Nothing more is read until it is compacted. */
+  /** The index of an entry that could not be read, or 0. No further read starts until that entry is compacted. */
   unreadableIndex = 0;
   #wanted: LogRange | undefined;
   #isReading = false;
   #compactedIndex = 0;
   #results: Result[] = [];
 
-  /** Some entries of [lo, hi), from `lo` on. @throws RaftError `LogTemporarilyUnavailable` if they must be read. */
+  /**
+   * Returns a prefix of the entries in [lo, hi).
+   * @throws RaftError `LogTemporarilyUnavailable` if they must first be read from disk.
+   */
   get(lo: number, hi: number): Entry[] {
     const found = this.#results.find((result) => result.lo <= lo && lo < result.lo + result.batch.count);
     if (found === undefined) {

@@ -5,7 +5,10 @@
  */
 import type { PackedLog } from "./packed-log.ts";
 
-/** How long the log is kept for a follower after a snapshot, from its last progress (etcd: 30 s after sending). */
+/**
+ * After a follower was sent a snapshot, the log that follows the snapshot is kept until the follower has been inactive
+ * for this long. etcd keeps it for 30 s after sending.
+ */
 export const KEEP_LOG_AFTER_SEND_MS = 30_000;
 
 export type RetentionOptions = {
@@ -14,7 +17,7 @@ export type RetentionOptions = {
   readonly catchUpBytes: number;
   /** How far an active follower may lag before it needs a snapshot. */
   readonly maxLagBytes: number;
-  /** The limit for a follower that is recovering from a snapshot, however large the backend. */
+  /** The most log that is kept for a follower that is recovering from a snapshot, however large the backend is. */
   readonly maxLogBytes: number;
   readonly backendBytes: () => number;
 };
@@ -25,7 +28,7 @@ export type FollowerProgress = { readonly id: bigint; readonly match: number; re
 type Recovery = { readonly index: number; deadlineMs: number };
 
 export class LogRetention {
-  /** The entries up to this index are kept for nobody once a snapshot covers them. */
+  /** Once a snapshot covers this index, the entries up to it are compacted even if a follower still needs them. */
   retiredIndex = 0;
   readonly #options: RetentionOptions;
   readonly #log: PackedLog;
@@ -41,13 +44,18 @@ export class LogRetention {
     this.#recoveries.set(id, { index, deadlineMs: Number.POSITIVE_INFINITY });
   }
 
-  /** The transfer has ended. One that is reported as failed may have arrived anyway. */
+  /**
+   * Notes that a snapshot transfer has ended. The log is kept even after a failure, as the snapshot may have arrived.
+   */
   sent(id: bigint, nowMs: number): void {
     const recovery = this.#recoveries.get(id);
     if (recovery !== undefined) recovery.deadlineMs = nowMs + KEEP_LOG_AFTER_SEND_MS;
   }
 
-  /** Compacts the log as far as allowed. @param followers empty unless this member is the leader. */
+  /**
+   * Compacts the log as far as allowed.
+   * @param followers empty unless this member is the leader.
+   */
   compact(followers: readonly FollowerProgress[], nowMs: number): void {
     const log = this.#log;
     this.#updateRecoveries(followers, nowMs);
@@ -97,8 +105,11 @@ export class LogRetention {
   }
 
   /**
-   * A transfer takes time in proportion to the backend, so with a fixed limit a large backend would be sent again and
-   * again. A log that outgrows the backend is written faster than the follower receives, and keeping it would not help.
+   * Returns the index after which the log must be kept for followers that are recovering from a snapshot.
+   *
+   * The size limit grows with the backend. A large backend takes long to send, so with a fixed limit the log would be
+   * gone after each transfer, and the backend would be sent again and again. If the log outgrows the backend, it is
+   * written faster than the follower can receive it, and keeping it would not help.
    */
   #recoveryIndex(followers: readonly FollowerProgress[]): number {
     const { maxLagBytes, maxLogBytes, backendBytes } = this.#options;

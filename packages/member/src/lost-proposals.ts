@@ -1,7 +1,8 @@
 /**
- * Tracks requests that went to a former leader. Once the next leader's first entry is applied, so are all of them that
- * reached the log. The rest can only succeed if the old leader forwards them, which is quick if it is alive. So their
- * clients soon get a leader failure instead of waiting for their timeout, and at once if its process has exited.
+ * Tracks requests that were sent to a former leader, so that they can fail before their timeout. Once the next leader's
+ * first entry is applied, every such request that reached the log has been applied too. The remaining requests can only
+ * succeed if the old leader forwards them, which it does quickly if it is alive. So they fail after a short wait, or at
+ * once if the old leader's process is known to have exited.
  */
 
 export class LostProposals {
@@ -10,8 +11,8 @@ export class LostProposals {
   #term = 0;
   /** The last term whose leader is known to have exited. */
   #endedTerm = -1;
-  /** Whether a leader that may be alive has any of them. */
-  #mayBePassedOn = false;
+  /** Whether some tracked request went to a former leader that may be alive, and so may still forward it. */
+  #mayBeForwarded = false;
   #ids: readonly bigint[] = [];
   #dueMs = Number.POSITIVE_INFINITY;
 
@@ -25,9 +26,12 @@ export class LostProposals {
     return this.#term;
   }
 
-  /** Requests go to another leader from now on. @param sent the open requests that went to earlier ones. */
+  /**
+   * Notes that requests go to the leader of `term` from now on.
+   * @param sent the ids of the pending requests that were sent to earlier leaders.
+   */
   replace(term: number, sent: readonly bigint[]): void {
-    this.#mayBePassedOn = this.#endedTerm !== this.#term || (this.#mayBePassedOn && this.#ids.length > 0);
+    this.#mayBeForwarded = this.#endedTerm !== this.#term || (this.#mayBeForwarded && this.#ids.length > 0);
     this.#term = term;
     this.#ids = sent;
     this.#dueMs = Number.POSITIVE_INFINITY;
@@ -38,10 +42,10 @@ export class LostProposals {
     this.#endedTerm = this.#term;
   }
 
-  /** The first entry of a term is applied. */
+  /** Called when the first entry of `term` has been applied. Sets the time at which the tracked requests fail. */
   settle(term: number, nowMs: number): void {
     if (term !== this.#term) return;
-    this.#dueMs = Math.min(this.#dueMs, this.#mayBePassedOn ? nowMs + this.#patienceMs : nowMs);
+    this.#dueMs = Math.min(this.#dueMs, this.#mayBeForwarded ? nowMs + this.#patienceMs : nowMs);
   }
 
   /** The requests to fail now. Some may have completed meanwhile. */

@@ -17,7 +17,10 @@ export class Maintenance {
   readonly #snapshots: SnapshotPolicy;
   readonly #raft: RaftDriver;
   readonly #minCompactionCommit: number;
-  /** The index of the last applied entry in the replica format that may still be in the log, or 0. */
+  /**
+   * The index of the last applied membership entry in the format for read replicas, which etcd cannot apply. It is 0 if
+   * the log has no such entry.
+   */
   #replicaFormatIndex: number;
 
   constructor(
@@ -38,28 +41,32 @@ export class Maintenance {
   /** Returns the duration of a compaction that ended in this step. */
   step<W>(applier: Applier<W>, confState: ConfState, nowMs: number, effects: Effects<W>): number | undefined {
     if (applier.isInstalling || applier.isFrozen) return undefined;
-    // An entry is committed together with its index, entirely or not at all.
+    // The backend must commit all changes of an entry together with its index, so wait for the end of the entry.
     if (applier.isMidEntry) return undefined;
     const { index, term, backend, machine } = applier;
     this.#commits.step(backend, { index, term }, nowMs);
     const { store, cluster } = machine.parts;
     this.#snapshots.require(machine.downgradeIndex);
-    // Once the replicas are gone, an etcd may join, and must not be sent their entries.
+    // Once all read replicas are removed, an etcd member may join. It must not be sent the entries that added them.
     if (this.#replicaFormatIndex > 0 && cluster.replicaCount === 0) this.#raft.retireLog(this.#replicaFormatIndex);
-    // A snapshot of term 1 marks a restored member, and would make peers refuse a founder that starts late.
+    // Take no snapshot in term 1. Such a snapshot marks a member as restored from a backup, and peers would then refuse
+    // a founding member that starts late.
     const isDue = term > 1 && this.#snapshots.isDue(index, this.#raft.bytesSinceSnapshot);
     if (isDue) {
       this.#snapshots.capture({ index, term }, confState, v2Document(cluster));
       backend.requestCommit();
     }
     effects.saveSnapshot = this.#snapshots.takeSavable(backend.committed);
-    // Much of a compaction removes nothing. Commits of a few changes are left to the interval.
+    // Many batches of a compaction remove almost nothing. Their few changes wait for the regular commit.
     const commit = (): boolean =>
       backend.bufferedChanges < this.#minCompactionCommit || this.#commits.start(backend, { index, term }, nowMs);
     return this.#compaction.step(store, nowMs, effects, commit);
   }
 
-  /** Returns the snapshot that is still required when the member stops, if the backend has committed enough. */
+  /**
+   * Called when the member stops. Returns a required snapshot that is not saved yet, provided that the backend has
+   * committed up to its index.
+   */
   lastSnapshot<W>(applier: Applier<W>, confState: ConfState): Snapshot | undefined {
     const { index, term, backend, machine, isInstalling, isMidEntry } = applier;
     if (!this.#snapshots.lacksRequired || isInstalling || isMidEntry || term <= 1) return undefined;

@@ -8,7 +8,7 @@ import type { OwnProposal } from "./duties.ts";
 import type { RetentionOptions } from "./log-retention.ts";
 import type { SnapshotPolicyOptions } from "./snapshots.ts";
 
-/** Entry bytes in one append, and handed out at once to be applied (etcd: maxSizePerMsg). */
+/** The size limit of the entries in one MsgApp, and in one batch to apply (etcd: maxSizePerMsg). */
 const MAX_SIZE_PER_MESSAGE = 1024 * 1024;
 const MAX_PROBE_BYTES = 16 * 1024;
 const MAX_INFLIGHT_MESSAGES = 512;
@@ -24,7 +24,7 @@ export type MemberOptions = {
   readonly id: bigint;
   readonly name: string;
   readonly clientUrls: readonly string[];
-  /** The version of etcd that it claims. */
+  /** The version of etcd that this member reports. */
   readonly version?: string;
   /** Milliseconds of a tick, which is a heartbeat interval. */
   readonly tickMs: number;
@@ -36,15 +36,21 @@ export type MemberOptions = {
   readonly snapshotBytes?: number;
   /** The most memory that the log may take for the sake of a follower; 1 GiB by default. */
   readonly maxLogBytes?: number;
-  /** Applied entries before a tail of this size leave memory, and are read from disk. Undefined: all stay. */
+  /**
+   * How many bytes at the end of the log stay in memory. Older applied entries are read from disk when needed. If this
+   * is undefined, the whole log stays in memory.
+   */
   readonly residentLogBytes?: number | undefined;
   readonly maxRequestBytes: number;
-  /** Infinity for none. */
+  /** The backend quota, or Infinity if there is no quota. */
   readonly quotaBytes: number;
-  /** The backend's batch interval and batch limit. */
+  /** The backend commits after this interval, or once it has buffered `backendBatchLimit` changes. */
   readonly backendBatchMs: number;
   readonly backendBatchLimit: number;
-  /** Replaces the batch interval for a small commit that nobody has requested. Undefined: none is deferred. */
+  /**
+   * A small commit that nobody has requested waits this long instead of `backendBatchMs`. If this is undefined, no
+   * commit is deferred.
+   */
   readonly backendDeferMs?: number | undefined;
   readonly autoCompaction: AutoCompactionOptions;
   /** Overrides the apply budget of one step, in mvcc's units. */
@@ -66,39 +72,47 @@ export type MemberStart = {
   readonly log: MemoryStorage;
   readonly machine: Machine;
   readonly backend: HostBackend;
-  /** The newest raft snapshot on disk; 0 for none. */
+  /** The index of the newest raft snapshot on disk, or 0 if there is no snapshot. */
   readonly snapshotIndex: number;
-  /** Since the last snapshot the cluster version may have fallen, or a read replica may have come or gone. */
+  /**
+   * Whether to take a snapshot at once, because the log after the last snapshot may contain a downgrade of the cluster
+   * version, or the addition or removal of a read replica.
+   */
   readonly needsSnapshot?: boolean;
-  /** The index of the last applied entry in the replica format that follows the snapshot, or 0. */
+  /**
+   * The index of the last applied membership entry in the format for read replicas, or 0 if none follows the snapshot.
+   */
   readonly replicaFormatIndex?: number;
   readonly confState: ConfState;
   /** The founding members, if this start bootstraps the cluster. */
   readonly bootstrap: readonly Peer[] | undefined;
 };
 
-/** What the member asks of its host while it steps. */
+/** The functions of the host that the member calls during a step. */
 export type MemberPorts<W = never> = {
-  /** Bytes of the backend as they count against the quota. */
+  /** Returns the size of the backend that is compared with the quota. */
   readonly backendBytes: () => number;
   /** When the connection to a peer came up, on the clock of `step`; undefined while there is none. */
   readonly activeSince: (id: bigint) => number | undefined;
-  /** A clock that also advances during a step. It only ends a slice of a compaction that waits for the disk. */
+  /** A clock that also advances during a step. It is only used to limit the duration of a compaction slice. */
   readonly now?: () => number;
-  /** For metrics only: they must not affect the member, or throw. */
+  /** Callbacks for metrics. They must not affect the member, or throw. */
   readonly figures?: MemberFigures;
-  /** For the audit log: a waiter for the result of a proposal of the member itself. */
+  /** Lets the audit log observe the member's own proposals. The returned waiter receives the proposal's result. */
   readonly ownWaiter?: (proposal: OwnProposal) => W | undefined;
 };
 
-/** Notified of work, so that the host can time it. */
+/** Callbacks through which the host measures the member's work. */
 export interface MemberFigures {
   /** A run of committed entries is about to be applied; `applied` follows, unless the member crashes. */
   applying(): void;
-  /** One request of that run. @param failure the code of its error, if it had one. */
+  /**
+   * Called for each request that is applied between `applying` and `applied`.
+   * @param failure the error code, if the request failed.
+   */
   requestApplied?(kind: InternalRaftRequestBody["kind"], failure: string | undefined): void;
   applied(entries: number): void;
-  /** A compaction has removed everything. */
+  /** Called when a compaction has finished, with its duration. */
   compacted(milliseconds: number): void;
 }
 
@@ -120,7 +134,7 @@ export function logLimits(options: MemberOptions): SnapshotPolicyOptions & Omit<
   return { snapshotCount, snapshotBytes, catchUpEntries, catchUpBytes: snapshotBytes, maxLagBytes, maxLogBytes };
 }
 
-/** @param applied the last entry that the machine holds. */
+/** @param applied the index of the last entry that the state machine has applied. */
 export function raftConfig(options: MemberOptions, storage: MemoryStorage, applied: number): Config {
   return {
     id: options.id,

@@ -22,7 +22,7 @@ import { pastChanges } from "./past-changes.ts";
 /** What the log on disk holds. */
 export type FoundLog = {
   readonly hardState: HardState;
-  /** After the snapshot, without gaps. */
+  /** The entries after the snapshot, without gaps. */
   readonly entries: readonly Entry[];
   /** The newest snapshot that the log records. */
   readonly snapshot: SnapshotMetadata | undefined;
@@ -33,7 +33,10 @@ export function lastIndexOf({ entries, snapshot }: FoundLog): number {
   return entries[entries.length - 1]?.index ?? snapshot?.index ?? 0;
 }
 
-/** The configuration at the applied index: the backend's if it is ahead of the snapshot. Empty before any change. */
+/**
+ * Returns the raft configuration at the applied index. It comes from the backend if the backend is ahead of the
+ * snapshot, and otherwise from the snapshot. It is empty before the first membership change.
+ */
 export function confStateOf({ snapshot }: FoundLog, { backend, machine }: ReplicatedState): ConfState {
   const isAhead = backend.committed.index > (snapshot?.index ?? 0);
   const stored = isAhead ? machine.parts.cluster.loadConfState() : undefined;
@@ -41,23 +44,27 @@ export function confStateOf({ snapshot }: FoundLog, { backend, machine }: Replic
 }
 
 /**
- * The commit index that the log proves. A bootstrap commits its entries in the write that appends them, so the WAL
- * holds that index back. After a crash before the first election, no member would know the voters, and none would ever
- * campaign. Term 1 is stored after all of those entries, and no leader has it, so it shows that they are complete.
+ * Returns the commit index according to the WAL, with a correction for a cluster that was just bootstrapped.
+ *
+ * A bootstrap appends and commits the founding members' entries in one write. The WAL never writes a commit index
+ * beyond its synced entries, so it stores a lower index. After a crash before the first election, no member would know
+ * the voters, and none would ever campaign. Term 1 is stored after all bootstrap entries, and no leader ever has that
+ * term. So a stored term of 1 proves that those entries are complete, and they count as committed.
  */
 export function commitInLog({ hardState, entries }: Pick<FoundLog, "hardState" | "entries">): number {
   const isBootstrap = hardState.term === 1 && entries.every(({ type }) => type === EntryType.EntryConfChange);
   return (isBootstrap ? entries.at(-1)?.index : undefined) ?? hardState.commit;
 }
 
-/** Applied entries were committed, even if the log's commit index is older. */
+/** Returns the HardState to start with. Applied entries count as committed, even if the WAL's commit index is lower. */
 export function hardStateOf(log: FoundLog, { backend }: ReplicatedState): HardState {
   return { ...log.hardState, commit: Math.max(commitInLog(log), backend.committed.index, log.snapshot?.index ?? 0) };
 }
 
 /**
- * A member's starting state. The caller has ensured that the log reaches the backend's index, and the backend the log's
- * start. @param bootstrap the founding members, if this is one; used only if nothing was ever written.
+ * Builds a member's starting state. The caller has ensured that the backend's applied index is between the log's
+ * snapshot and its last entry.
+ * @param bootstrap the founding members, if this member is one of them. It is used only if the log is empty.
  */
 export function memberStart(
   log: FoundLog,

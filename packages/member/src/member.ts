@@ -46,7 +46,7 @@ export class Member<W> {
     return this.#parts.raft.term;
   }
 
-  /** 0n for none. */
+  /** The id of the leader, or 0n if no leader is known. */
   get lead(): bigint {
     return this.#parts.leadership.lead;
   }
@@ -71,17 +71,17 @@ export class Member<W> {
     return this.#parts.proposals.size;
   }
 
-  /** Counts the proposals of this member's callers that have come back through the log. */
+  /** The number of applied entries for which a caller was waiting on this member. */
   get appliedProposals(): number {
     return this.#parts.applier.answered;
   }
 
-  /** How long the log has had appends without finishing one, in whole ticks. */
+  /** How long appends have been pending without the WAL completing any, rounded down to whole ticks. */
   get logWaitMs(): number {
     return this.#parts.raft.logWaitTicks * this.#parts.options.tickMs;
   }
 
-  /** When the backend's commit in progress began; undefined without one. */
+  /** The start time of the backend's running commit, or undefined if no commit is running. */
   get commitStartedMs(): number | undefined {
     return this.#parts.maintenance.commitStartedMs(this.backend);
   }
@@ -106,17 +106,17 @@ export class Member<W> {
     return this.#parts.duties.isPublished(this.machine.parts);
   }
 
-  /** Everything raft knows, with the progress of the peers; costs copies. */
+  /** Returns raft's full status. This copies the progress of every peer. */
   status(): Status {
     return this.#parts.raft.status();
   }
 
-  /** Visits raft's progress of each member, without copies. It means something only on the leader. */
+  /** Visits raft's progress of each member, without copying it. Progress is meaningful only on the leader. */
   withProgress(visit: Parameters<RawNode["withProgress"]>[0]): void {
     this.#parts.raft.withProgress(visit);
   }
 
-  /** How far a peer's log is known to match, on the leader. */
+  /** Returns the last index at which a peer's log is known to match. It is meaningful only on the leader. */
   matchOf(id: bigint): number | undefined {
     return this.#parts.raft.matchOf(id);
   }
@@ -130,7 +130,7 @@ export class Member<W> {
     return this.#parts.ids.next();
   }
 
-  /** The entries that a follower can get, for metrics: first and last index. */
+  /** The first and last index of the log that can be sent to followers, for metrics. */
   get logBounds(): { readonly first: number; readonly last: number } {
     return this.#parts.raft.logBounds;
   }
@@ -159,7 +159,8 @@ export class Member<W> {
     const effects = newEffects<W>();
     this.#loop.beginStep(nowMs, effects);
     backlog.observe(raft.commitIndex, applier.index, nowMs);
-    // Leases are granted and renewed between ticks too: on a stale clock one would expire too early.
+    // Advance the lease clock in every step. A lease that is granted or renewed between two ticks would otherwise start
+    // from a stale time, and expire too early.
     const { lessor, auth } = this.machine.parts;
     lessor.advance(nowMs);
     auth.tokens?.advance(nowMs);
@@ -200,7 +201,10 @@ export class Member<W> {
     return effects;
   }
 
-  /** After `stop`, with no commit in progress: starts a last one, so that the backend is complete without the WAL. */
+  /**
+   * Starts a last backend commit, so that the backend is complete without the WAL. Call it after `stop`, when no commit
+   * is running.
+   */
   commitApplied(): void {
     const { isInstalling, isMidEntry, backend, index, term } = this.#parts.applier;
     if (isInstalling || isMidEntry) return;
@@ -273,7 +277,7 @@ export class Member<W> {
     for (const { waiter, startedMs } of proposals.takeExpired(nowMs))
       answers.fail(waiter, leadership.timeoutCode(startedMs, parts.cluster.members.keys()));
     proposer.failLost(nowMs);
-    // Earlier proposals of this step, including this member's own, need not wait.
+    // Pass the queued proposals to raft first. `forgetAbandoned` would drop the member's own, which have no waiter.
     proposer.flush();
     proposer.forgetAbandoned();
     this.#loop.endReads(reads.tick(nowMs), "Timeout");
@@ -282,7 +286,10 @@ export class Member<W> {
     for (const duty of duties.tick(parts, nowMs, { isLeader, hasLeader: lead !== NONE })) this.#loop.perform(duty);
   }
 
-  /** Without a pre-vote a campaign would disturb a leader that is still alive. */
+  /**
+   * Handles the exit of a peer. If the peer was the leader, this schedules an early campaign. That requires pre-vote,
+   * because a plain campaign would disrupt the leader if it is in fact alive.
+   */
   #down(id: bigint): void {
     const { options, raft, leadership, confChanges, succession, proposer } = this.#parts;
     if (leadership.lead !== id || leadership.isLeader) return;
@@ -301,7 +308,7 @@ export class Member<W> {
     if (member === undefined || member.isLearner) return answers.fail(waiter, "BadLeaderTransferee");
     if (target === options.id) return answers.confirm(waiter);
     transfer.begin({ target, waiter, deadlineMs: nowMs + leadership.electionMs });
-    // Earlier proposals belong to this leader.
+    // Append the queued proposals first, because raft accepts none during the transfer.
     proposer.flush();
     raft.transferLeader(target);
   }
@@ -310,8 +317,8 @@ export class Member<W> {
     const { raft, applier, maintenance } = this.#parts;
     const { snapshot } = append;
     if (snapshot !== undefined) {
-      // Here, not when it was handed out: an earlier one may have been installed since, and raft now continues after
-      // this one.
+      // Pause applying now that the snapshot is durable and raft continues after it. When raft produced the append, an
+      // earlier snapshot may still have been waiting to be installed.
       applier.beginInstall(snapshot.metadata);
       effects.install = snapshot.metadata;
       maintenance.snapshotReceived(snapshot.metadata);

@@ -1,10 +1,10 @@
 /**
- * Proposals for raft, with their ids: those of one step, and of earlier ones while no leader is known. They are
- * batched, so that all share one append, one sync and one message per follower.
+ * Collects the proposals of one step, and keeps them across steps while no leader is known. They go to raft as a batch,
+ * so that they share one append, one sync and one message per follower.
  */
 import type { Entry } from "@quorate/proto";
 
-/** Proposals in one MsgProp. */
+/** The maximum number of proposals in one MsgProp. */
 const MAX_BATCHED_PROPOSALS = 1_024;
 
 const NO_IDS: readonly never[] = [];

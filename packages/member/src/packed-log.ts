@@ -11,7 +11,9 @@ import { LogBlocks } from "./log-blocks.ts";
 import { LogReads } from "./log-reads.ts";
 
 const BLOCK_BYTES = 64 * 1024;
-/** If more entries are waiting to be applied, they are decoded again then. */
+/**
+ * The limit of entries that are cached as objects. Above it the cache is dropped, and entries are decoded on demand.
+ */
 const MAX_CACHED_ENTRIES = 8_192;
 
 export class PackedLog extends MemoryStorage {
@@ -21,7 +23,7 @@ export class PackedLog extends MemoryStorage {
   #terms: EntryId[] = [{ index: 0, term: 0 }];
   #lastIndex = 0;
   #unloadedIndex = 0;
-  /** A suffix of the log. */
+  /** The last entries of the log, as decoded objects. */
   #cached: Entry[] = [];
 
   constructor(blockBytes: number = BLOCK_BYTES) {

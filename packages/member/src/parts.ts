@@ -15,7 +15,7 @@ import { Reads } from "./reads.ts";
 import { RequestIds } from "./request-ids.ts";
 import { Succession } from "./succession.ts";
 
-/** Waits for leadership to be confirmed before leases are revoked: the member's own read. */
+/** The waiter of the linearizable read with which the leader confirms its leadership before it revokes leases. */
 export const LEASE_ROUND: unique symbol = Symbol("lease round");
 
 export type Parts<W> = {

@@ -1,4 +1,6 @@
-/** Finds out at a start whether the log after the last snapshot has entries that older programs must not replay. */
+/**
+ * Checks at startup whether the log after the last snapshot has entries that etcd or an older release must not replay.
+ */
 import { decodeMembershipEntry, type Machine } from "@quorate/machine";
 import {
   ConfChangeType,
@@ -11,14 +13,14 @@ import {
 import type { MemberStart } from "./member-options.ts";
 
 /**
- * The entry that ends a downgrade has these bytes after its header. Comparing them saves decoding the whole log, and a
- * value that happens to end alike only costs one snapshot.
+ * The last bytes of the entry that ends a downgrade. Comparing them saves decoding the whole log. If another entry
+ * happens to end with the same bytes, that only causes an unnecessary snapshot.
  */
 const DOWNGRADE_END = encodeInternalRaftRequest(
   newInternalRaftRequest({ body: { kind: "downgradeInfoSet", value: { enabled: false, ver: "" } } }),
 );
 
-/** @param entries Those after the last snapshot. */
+/** @param entries the log entries after the last snapshot. */
 export function pastChanges(
   machine: Machine,
   snapshot: SnapshotMetadata | undefined,

@@ -25,7 +25,7 @@ export class Proposals<W> {
     return this.#pending.size >= MAX_PENDING_PROPOSALS;
   }
 
-  /** All waiters, in order of arrival. */
+  /** The ids of all pending proposals, in order of arrival. */
   get ids(): Iterable<bigint> {
     return Array.from(this.#pending.values(), ({ id }) => id);
   }
@@ -66,7 +66,7 @@ export class Proposals<W> {
   }
 }
 
-/** A member's ids ascend, and by less than 2^30 while one waits. */
+/** The low 30 bits are a unique key, because ids ascend and a member issues fewer than 2^30 while a proposal waits. */
 function keyOf(id: bigint): number {
   return lowHalf(id) & 0x3fff_ffff;
 }

@@ -25,10 +25,10 @@ import type { RequestIds } from "./request-ids.ts";
 
 type EventOf<W, K extends MemberEvent<W>["kind"]> = Extract<MemberEvent<W>, { readonly kind: K }>;
 
-/** How long an old leader that is alive may take to forward requests to the next, on a busy machine. */
-const ELECTIONS_TO_PASS_ON = 3;
+/** How many election timeouts a former leader on a busy machine may take to forward its requests to the new leader. */
+const ELECTIONS_TO_FORWARD = 3;
 
-/** Group commit begins at this many proposals in flight, and delays none by more than this time. */
+/** Proposals wait for a larger batch only if this many are in flight, and for at most `MAX_GROUP_DELAY_MS`. */
 const MIN_GROUPED_IN_FLIGHT = 128;
 const MAX_GROUP_DELAY_MS = 10;
 
@@ -47,12 +47,12 @@ export class Proposer<W> {
   readonly #parts: ProposerParts<W>;
   readonly #outbox = new Outbox();
   readonly #lost: LostProposals;
-  /** When the proposals that wait for a larger batch go to raft at the latest. */
+  /** The deadline for passing to raft the proposals that wait for a larger batch. */
   #dueMs: number | undefined;
 
   constructor(parts: ProposerParts<W>) {
     this.#parts = parts;
-    this.#lost = new LostProposals(ELECTIONS_TO_PASS_ON * parts.electionMs);
+    this.#lost = new LostProposals(ELECTIONS_TO_FORWARD * parts.electionMs);
   }
 
   /** Accepts a client's request, or responds with the reason why not. */
@@ -70,14 +70,17 @@ export class Proposer<W> {
     else this.#add(change.id, newEntry(encodeMembershipEntry(change)), waiter, nowMs);
   }
 
-  /** The member's own request, which is repeated if it is lost. @param requester on whose behalf. */
+  /**
+   * Proposes a request of the member itself. It may be dropped, because `Duties` repeats a request that is lost.
+   * @param requester the user to put in the request's header.
+   */
   proposeOwn(duty: OwnProposal, requester: Requester, nowMs: number): void {
     const { ids, raft, proposals, ownWaiter } = this.#parts;
     const id = ids.next();
     const data = this.#encode(id, duty, requester);
     // A proposal made as leader must not wait here and then be forwarded to another leader.
     if (!raft.takesProposals) return;
-    // The waiter only observes: to the outbox the proposal has none.
+    // This waiter only observes the result, so the outbox gets the id 0n, as for a proposal without a waiter.
     const waiter = ownWaiter?.(duty);
     if (waiter !== undefined) proposals.add(id, waiter, nowMs);
     this.#outbox.add(0n, newEntry({ data }));
@@ -92,8 +95,9 @@ export class Proposer<W> {
   }
 
   /**
-   * Like `flush`, but under heavy load proposals wait until they are as many as those in flight: a round of messages
-   * and syncs costs as much as dozens of entries. Returns the longest time that they will still wait.
+   * Like `flush`, but under heavy load it waits until as many proposals are queued as are in flight. Batching pays off
+   * because a round of messages and syncs costs as much as dozens of entries.
+   * @returns the longest time that the queued proposals will still wait, or undefined if it has flushed.
    */
   flushOrGroup(nowMs: number): number | undefined {
     const waiting = this.#outbox.ids.length;
@@ -128,7 +132,7 @@ export class Proposer<W> {
     );
   }
 
-  /** The first entry of a leader's term is applied. */
+  /** Called when the first entry of a leader's term has been applied. */
   leaderSettled(term: number, nowMs: number): void {
     this.#lost.settle(term, nowMs);
     this.failLost(nowMs);

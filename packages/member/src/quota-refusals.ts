@@ -1,6 +1,7 @@
 /**
- * Holds the refusals of writes that exceeded the quota when they were applied, until the NOSPACE alarm exists. So a
- * refused client finds the alarm, as with etcd. The waiters stay among the proposals, which bound them and time out.
+ * Delays the error responses to writes that exceeded the quota until the NOSPACE alarm is raised. So a client that gets
+ * the error can also see the alarm, as with etcd. The waiters stay in `Proposals`, which limits their number and times
+ * them out.
  */
 import type { Effects, Settled } from "./events.ts";
 import type { Proposals } from "./proposals.ts";
@@ -13,7 +14,7 @@ export class QuotaRefusals<W> {
     this.#proposals = proposals;
   }
 
-  /** Also drops the oldest refusals if their requests have timed out. */
+  /** Holds the error response to request `id`, and drops the held responses whose requests have timed out. */
   hold(id: bigint, refusal: Settled): void {
     for (const oldest of this.#held.keys()) {
       if (this.#proposals.has(oldest)) break;

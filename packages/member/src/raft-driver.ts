@@ -48,16 +48,15 @@ import { SnapshotQueue } from "./snapshot-queue.ts";
 /** How long forwarded proposals are held, in election timeouts: enough for one split vote. */
 const MAX_HELD_ELECTIONS = 3;
 
-/** What goes out to disk and peers. */
 export type RaftEffects = Pick<Effects<never>, "messages" | "appends" | "snapshots">;
 
 /** The parts of a Ready that concern the member itself. */
 export type RaftUpdate = {
-  /** Undefined where neither lead nor role has changed. */
+  /** Undefined if neither the leader nor this member's role has changed. */
   readonly softState: SoftState | undefined;
   /** Responses to `askReadIndex`. */
   readonly readStates: readonly { readonly id: bigint; readonly index: number }[];
-  /** Entries to apply; the responses go to `respond` when all of them are. */
+  /** Entries to apply. Once all are applied, pass the batch's responses to `respond`. */
   readonly committed: CommittedBatch | undefined;
 };
 
@@ -75,7 +74,7 @@ export class RaftDriver {
   readonly #node: RawNode;
   #term: number;
   #commitIndex: number;
-  /** The last HardState that raft has handed out to be saved. Undefined while the one on disk is still current. */
+  /** The last HardState that raft has asked to save. Undefined if it has not changed since startup. */
   #hardState: HardState | undefined;
   /** The last entry that raft has handed out to be saved. */
   #lastIndex = 0;
@@ -123,7 +122,7 @@ export class RaftDriver {
     return { first: this.#log.firstIndex(), last: this.#log.lastIndex() };
   }
 
-  /** The whole ticks for which the log has had appends without finishing one. */
+  /** For how many whole ticks appends have been pending without the WAL completing any. */
   get logWaitTicks(): number {
     return Math.max(0, this.#backlog.idleTicks - 1);
   }
@@ -160,7 +159,7 @@ export class RaftDriver {
     this.#node.withProgress(visit);
   }
 
-  /** How far a peer's log is known to match, on the leader. */
+  /** Returns the last index at which a peer's log is known to match. It is meaningful only on the leader. */
   matchOf(id: bigint): number | undefined {
     let match: number | undefined;
     this.#node.withProgress((peer, progress) => {
@@ -217,7 +216,7 @@ export class RaftDriver {
     }
   }
 
-  /** Raft drops a proposal that removes the leader of two voters, and begins a transfer. Returns true in that case. */
+  /** Raft drops a proposal to remove the leader of two voters, and transfers leadership. If so, holds it for later. */
   #holdForSuccessor(proposal: Message): boolean {
     if (this.#node.basicStatus().leadTransferee === NONE) return false;
     this.#held.add(proposal, this.#lastIndex + 1);
@@ -250,13 +249,13 @@ export class RaftDriver {
     this.#save({ hardState, entries: [], snapshot: undefined, mustSync: true, responses: [] }, effects);
   }
 
-  /** Call it after `tick`. It waits until no append is pending, so the index covers only synced entries. */
+  /** Call it after `tick`. A due sync waits until no append is pending, so the index covers only synced entries. */
   maybeSyncCommitIndex(nowMs: number, effects: RaftEffects): void {
     const isDue = this.#commitSync.tick(nowMs, this.#applyingIndex);
     if (isDue && this.#backlog.idleTicks === 0 && !this.isDiskFull) this.syncCommitIndex(effects);
   }
 
-  /** Whether nothing can follow from this event before another one comes. */
+  /** Whether this event has no effect by itself, and so can wait until another event triggers a step. */
   mayWait(event: MemberEvent<unknown>): boolean {
     if (event.kind !== "receive" && event.kind !== "appended") return false;
     if (this.#softState.raftState !== StateType.Leader || this.#isLogBehind) return false;
@@ -272,9 +271,8 @@ export class RaftDriver {
     return !this.#feed.awaits(message) && mayReplicaWait(view, message);
   }
 
-  /** Takes a message from a peer. */
   receive(message: Message): void {
-    // A full disk can store neither a vote nor an entry. This member appears down, and catches up when it is back.
+    // A full disk can store neither votes nor entries, so act as if down. With little space, refuse to become leader.
     if (this.disk === "away" || (this.disk !== "enough" && message.type === MessageType.MsgTimeoutNow)) return;
     if (isFromLeader(message) && message.term >= this.#term) this.#clock.heardLeader();
     this.#feed.received(message);
@@ -283,7 +281,7 @@ export class RaftDriver {
       this.#pacer.proposedBy(message.from);
       if (!this.takesProposals) return this.#held.add(message);
     }
-    // Unapplied entries cannot be compacted, so they wait on the leader, which sends them again.
+    // Unapplied entries cannot be compacted, so drop new entries while applying lags. The leader sends them again.
     if (message.type === MessageType.MsgApp && message.entries.length > 0 && this.#isApplyFarBehind) return;
     if (!this.#stepPeer(message) && message.type === MessageType.MsgProp) this.#holdForSuccessor(message);
   }
@@ -302,19 +300,18 @@ export class RaftDriver {
       return true;
     } catch (error) {
       if (!(error instanceof RaftError)) throw error;
-      // The leader reports as committed entries that this member acknowledged and has lost: it must not vote again.
+      // CommitOutOfRange means that this member has lost entries that it acknowledged, so it must not vote again.
       assert(error.code !== "CommitOutOfRange", `entries that were acknowledged are gone: ${error.message}`);
       this.#logger.debug(`refused a message of ${message.from.toString(16)}: ${error.message}`);
       return false;
     }
   }
 
-  /** Asks for a read state with this id. */
   askReadIndex(id: bigint): void {
     try {
       this.#node.readIndex(readContextOf(id));
     } catch (error) {
-      // Too many are pending: this round is retried, or times out.
+      // Raft has too many pending reads. The request is retried later, or its reads time out.
       if (!(error instanceof RaftError)) throw error;
     }
   }
@@ -324,8 +321,8 @@ export class RaftDriver {
   }
 
   /**
-   * Returns raft's next Ready, if any. While the disk is far behind it reports only who leads: this member stays
-   * silent, so that others elect a leader whose disk works, and must not consider itself the leader.
+   * Handles raft's next Ready, if any. While the WAL is far behind, no messages are sent, so that the others elect a
+   * leader whose disk works. Changes of leader are still reported, so that this member knows when it no longer leads.
    */
   next(effects: RaftEffects): RaftUpdate | undefined {
     if (this.#isLogBehind) return this.#hasNewSoftState ? this.#softUpdate() : undefined;
@@ -334,7 +331,6 @@ export class RaftDriver {
     return this.#node.hasReady() ? this.#take(this.#node.ready(), effects) : undefined;
   }
 
-  /** An append is durable. */
   appended(append: Append, effects: RaftEffects): void {
     const { snapshot } = append;
     this.#backlog.remove(append);
@@ -342,7 +338,7 @@ export class RaftDriver {
     this.respond(append.responses, effects);
   }
 
-  /** Responses of the local threads: to raft itself, or to a peer that waited for them. */
+  /** Delivers the responses to a finished append or apply, either to this member's raft or to a peer. */
   respond(responses: readonly Message[], { messages }: RaftEffects): void {
     for (const m of responses) {
       if (m.to === this.#id) this.#stepOwn(m);
@@ -352,7 +348,7 @@ export class RaftDriver {
 
   /** The end of a step: decides which commit indexes and appends are sent now. */
   releaseMessages(nowMs: number, cluster: Cluster, effects: Pick<Effects<never>, "messages" | "stepAgainMs">): void {
-    // In a rapid stream the next append is near, and one timer serves both.
+    // While the pacer holds appends, another append will follow soon, so commit indexes share the pacer's timer.
     this.#commits.release(nowMs, effects, this.#pacer.isHolding ? PACE_MS : undefined);
     this.#pacer.pace(nowMs, effects);
     if (this.#softState.raftState === StateType.Leader) this.#feed.pace(nowMs, cluster, effects);
@@ -389,7 +385,6 @@ export class RaftDriver {
     this.#node.entriesAvailable();
   }
 
-  /** A snapshot file is durable. */
   snapshotSaved({ index, confState }: SnapshotMetadata, nowMs: number): void {
     if (index > this.#log.snapshot().metadata.index) this.#log.createSnapshot(index, confState, EMPTY_BYTES);
     this.compactLog(nowMs);
@@ -420,7 +415,8 @@ export class RaftDriver {
     const { append, apply, messages } = splitReady(ready);
     if (softState !== undefined) this.#snapshots.reset();
     for (const m of messages) {
-      // Raft tells a follower no commit index beyond its log, and the appends that do may wait on a slow link.
+      // A follower needs the leader's commit index to know how far it lags. Raft caps a heartbeat's `commit` at the
+      // follower's log, and appends can be delayed on a slow link, so send it in the unused `index` field.
       if (m.type === MessageType.MsgHeartbeat && m.commit < this.#commitIndex) m.index = this.#commitIndex;
       if (m.type === MessageType.MsgSnap) this.#snapshots.add(m);
       else this.#commits.post(m, effects.messages);
@@ -446,7 +442,10 @@ export class RaftDriver {
     effects.appends.push(append);
   }
 
-  /** The commit index advanced. The leader applies nothing before its own sync, so it is always in the next quorum. */
+  /**
+   * Tells the pacer which followers the last commit did not need. The leader applies nothing before its own sync, so it
+   * always counts as part of the quorum.
+   */
   #findSpareFollowers(): void {
     let missing = Math.floor(this.#node.basicStatus().config.voters.incoming.size / 2);
     this.#node.withProgress((id, { match, state, isLearner }) => {
@@ -456,7 +455,10 @@ export class RaftDriver {
     });
   }
 
-  /** On a full disk writes wait for space: others are full too, and reads continue. A sole voter must stay leader. */
+  /**
+   * Whether the WAL lags so much that this member must stop handling Readys. Not so on a full disk, where writes wait
+   * for space and reads continue. A sole voter also continues if its WAL is stuck, because it must stay the leader.
+   */
   get #isLogBehind(): boolean {
     if (this.isDiskFull) return false;
     return this.#backlog.isLong || (this.#backlog.isStuck && this.#hasOtherVoters());
@@ -481,7 +483,7 @@ export class RaftDriver {
     return { softState: this.#softState, readStates: NO_READ_STATES, committed: undefined };
   }
 
-  /** This member's own acknowledgement may be stale by now, which is not an error: its log may have changed. */
+  /** Passes raft a response to itself. Raft may refuse it as stale if the log has changed since, which is harmless. */
   #stepOwn(m: Message): void {
     try {
       this.#node.step(m);

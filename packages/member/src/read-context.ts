@@ -9,7 +9,7 @@ export function readContextOf(id: bigint): Uint8Array {
   return context;
 }
 
-/** Returns nothing if another program made the request. */
+/** Decodes the request id of a read state. Returns an empty array if the context is not in this format. */
 export function readStateOf({
   requestCtx: context,
   index,

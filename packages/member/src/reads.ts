@@ -1,19 +1,24 @@
 /**
- * Linearizable reads (thesis section 6.4; etcd's linearizableReadLoop). All waiting reads share one ReadIndex round.
- * One that arrives during a round waits for the next, because the round may have read the commit index earlier. A round
- * without a response is retried under a new id, which no earlier run of this member has used. The first response
- * to any of its ids counts, because each was requested after its reads had arrived.
+ * Linearizable reads (thesis section 6.4; etcd's linearizableReadLoop). All waiting reads share one ReadIndex round. A
+ * read that arrives during a round waits for the next round, because the current round may have taken the commit index
+ * before the read arrived.
+ *
+ * A round without a response is retried under a new request id, which no earlier run of this member has used. The first
+ * response to any of the round's requests counts, because all of them were sent after its reads had arrived.
  */
 import type { RequestIds } from "./request-ids.ts";
 
-/** Reads that may wait at once. */
+/** The maximum number of reads that wait for the next round. */
 export const MAX_PENDING_READS = 65_536;
 /** A round is retried after this long, in case its request or response was lost (etcd: readIndexRetryTime). */
 export const RETRY_READ_INDEX_MS = 500;
 
 export type Read<W> = { readonly waiter: W; readonly startedMs: number };
 type Round<W> = {
-  /** The ids of its requests. There are few, because a round ends with the timeout of its reads. */
+  /**
+   * The ids of the round's ReadIndex request and its retries. There are few, since the round ends when its reads time
+   * out.
+   */
   readonly ids: bigint[];
   mustAsk: boolean;
   askedMs: number;
@@ -60,7 +65,7 @@ export class Reads<W> {
     return id;
   }
 
-  /** Raft's response to the request `id`: the reads of its round may see everything up to `index`. */
+  /** Takes raft's response to the request `id`. The reads of that round must wait until `index` is applied. */
   answered(id: bigint, index: number): void {
     if (this.#round?.ids.includes(id)) this.#round.index ??= index;
   }
@@ -73,7 +78,10 @@ export class Reads<W> {
     return round.reads;
   }
 
-  /** The leader has changed, or has committed in its term: earlier requests or responses may have been dropped. */
+  /**
+   * Repeats the current round's request, which may have been dropped. Called when the leader changes, and when a leader
+   * commits the first entry of its term.
+   */
   askAgain(): void {
     if (this.#round !== undefined) this.#round.mustAsk = true;
   }

@@ -22,14 +22,14 @@ export class ReadyLoop<W> {
     this.#parts = parts;
   }
 
-  /** A step begins: from now on its effects go here. */
+  /** Begins a step, whose output is collected in `effects`. */
   beginStep(nowMs: number, effects: Effects<W>): void {
     this.#nowMs = nowMs;
     this.#effects = effects;
     this.#parts.answers.beginStep(effects);
   }
 
-  /** To campaign as soon as everything that is committed is applied. */
+  /** Requests a campaign, which starts once all committed entries are applied. */
   askCampaign(): void {
     this.#isCampaignAsked = true;
   }
@@ -43,7 +43,7 @@ export class ReadyLoop<W> {
       this.#takeReadys();
       this.endReads(reads.applied(applier.index), undefined);
       this.#startReadRound();
-      // What was applied or confirmed may have led to proposals: they go to raft before anything else happens.
+      // Applied entries and confirmed reads may have caused new proposals. Pass them to raft first.
       this.#effects.stepAgainMs = proposer.flushOrGroup(this.#nowMs);
       // Raft refuses a campaign while membership changes may be unapplied, so a campaign at the start waits for them.
       if (this.#isCampaignAsked && applier.index === raft.commitIndex) {
@@ -63,14 +63,16 @@ export class ReadyLoop<W> {
     applier.machine.parts.lessor.demote();
   }
 
-  /** Lets the step finish after an error of the backend. @throws the error, unless it is damage. */
+  /**
+   * Freezes the member if `error` means that the backend is damaged, so that the step can still finish.
+   * @throws any other error.
+   */
   freezeOn(error: unknown): void {
     if (!isDamage(error)) throw error;
     this.freeze();
     this.#effects.damage = error;
   }
 
-  /** Does what a duty asks for. */
   perform(duty: Duty): void {
     const { proposer, reads, applier } = this.#parts;
     if (duty.kind === "askVersions") this.#effects.askVersions = true;
@@ -79,7 +81,10 @@ export class ReadyLoop<W> {
     else if (!reads.add(LEASE_ROUND, this.#nowMs)) this.#endLeaseRound(false);
   }
 
-  /** Responds to reads. @param code why they failed; undefined if they may proceed. */
+  /**
+   * Responds to reads.
+   * @param code why they failed; undefined if they may proceed.
+   */
   endReads(ended: readonly Read<W | typeof LEASE_ROUND>[], code: FailureCode | undefined): void {
     const { answers, leadership } = this.#parts;
     for (const { waiter } of ended) {
@@ -111,7 +116,7 @@ export class ReadyLoop<W> {
   #leadChanged(state: SoftState): void {
     const { leadership, reads, applier, transfer } = this.#parts;
     this.#effects.leadChanged = true;
-    // The old leader may never respond.
+    // Repeat a pending ReadIndex request, because the old leader may never respond.
     if (leadership.update(state, this.#nowMs)) reads.askAgain();
     if (!leadership.isLeader) applier.machine.parts.lessor.demote();
     transfer.ledBy(leadership.lead);
@@ -156,20 +161,25 @@ export class ReadyLoop<W> {
     }
   }
 
-  /** Refused writes wait for the NOSPACE alarm, so it is not left to the next tick. */
+  /**
+   * Proposes the NOSPACE alarm now instead of at the next tick, because the responses to refused writes wait for it.
+   */
   #raiseAlarm(): void {
     const { duties, applier, raft } = this.#parts;
     const duty = raft.takesProposals ? duties.raiseAlarm(applier.machine.parts, this.#nowMs) : undefined;
     if (duty !== undefined) this.perform(duty);
   }
 
-  /** A leader starts the leases once its term's first entry is applied: it then knows all earlier grants. */
+  /**
+   * A leader starts to expire leases once the first entry of its term is applied, since it then knows all earlier
+   * grants.
+   */
   #emptyEntryApplied(term: number): void {
     const { reads, applier, leadership, raft, duties, proposer } = this.#parts;
     reads.askAgain();
     proposer.leaderSettled(term, this.#nowMs);
     const { lessor } = applier.machine.parts;
-    // A change of membership that raft refused leaves an empty entry too: leases must not restart for it.
+    // A membership change that raft refused also leaves an empty entry, which must not restart the leases' TTLs.
     if (!leadership.isLeader || term !== raft.term || lessor.isPrimary) return;
     lessor.promote(leadership.electionMs);
     this.perform(duties.firstCommitInTerm(this.#nowMs));

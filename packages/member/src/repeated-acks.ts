@@ -1,7 +1,8 @@
 /**
- * Omits a follower's response to an append that only advanced its commit index. It repeats the last acknowledgement,
- * and would cost the follower a step and the leader a wake-up for each write. To raft, the message was lost: a leader
- * that needs it probes again after the next heartbeat, and that probe is answered because it advances nothing.
+ * Omits a follower's response to a MsgApp that only advanced its commit index. Such a response repeats the previous
+ * acknowledgement, and would cost the follower a step and the leader a wake-up for each write. To raft, the response
+ * was lost. A leader that needs it probes again after the next heartbeat. The probe does not advance the commit index,
+ * so it gets a response.
  */
 import { type Message, MessageType } from "@quorate/proto";
 import type { Append } from "./events.ts";
@@ -9,7 +10,10 @@ import type { Append } from "./events.ts";
 export class RepeatedAcks {
   #last: Message | undefined;
 
-  /** Takes every append in order. @param isCommitAdvanced by the Ready that it is of. */
+  /**
+   * Returns `append`, without its responses if they are repeats. Must be called with every append, in order.
+   * @param isCommitAdvanced whether the Ready that contains `append` advanced the commit index.
+   */
   omit(append: Append, isCommitAdvanced: boolean): Append {
     const { responses, mustSync } = append;
     if (isCommitAdvanced && !mustSync && responses.length > 0 && responses.every((m) => this.#isRepeated(m)))

@@ -1,8 +1,9 @@
 /**
- * Decides when the leader's messages leave for read replicas, so that a distant one costs it little. No commit waits
- * for a replica, and it can apply only what is committed. So its appends are merged into one, which leaves once it
- * has a committed entry and the replica has acknowledged the last one, or after an interval. A nearby replica thus
- * gets each write with its commit, and a distant one gets a batch per interval.
+ * Decides when the leader sends messages to read replicas, so that a distant replica costs the leader little. No commit
+ * waits for a replica, and a replica can apply only committed entries. So the appends for a replica are merged, and
+ * held until they contain a committed entry. The merged append is then sent once the replica has acknowledged the
+ * previous append, or after `FEED_MS`. A nearby replica thus gets each write as soon as it commits, and a distant
+ * replica gets one batch per interval.
  */
 import type { Cluster } from "@quorate/machine";
 import { type Message, MessageType } from "@quorate/proto";
@@ -10,7 +11,7 @@ import { payloadsSize } from "@quorate/raft";
 import { CLIENT_ACTIVITY_MS } from "./append-pacer.ts";
 import { type Effects, stepWithin } from "./events.ts";
 
-/** The longest time for which a committed entry waits for the acknowledgement of earlier ones. */
+/** The longest time that a committed entry is held while the replica has not acknowledged the previous append. */
 export const FEED_MS = 50;
 /** An append of this size does not wait. */
 const MAX_HELD_BYTES = 64 * 1024;
@@ -20,7 +21,7 @@ type Replica = {
   heldBytes: number;
   sentIndex: number;
   ackedIndex: number;
-  /** The end of the interval that began with the last append sent. */
+  /** When to stop waiting for an acknowledgement: `FEED_MS` after the last append was sent. */
   dueMs: number;
   hasClientsUntilMs: number;
   isHeartbeatDue: boolean;
@@ -52,12 +53,14 @@ export class ReplicaFeed {
     for (const replica of this.#replicas.values()) replica.isHeartbeatDue = true;
   }
 
-  /** The leader has changed. To raft, the held appends were lost. */
+  /** Drops the held appends when the leader changes. Raft treats them as lost messages. */
   reset(): void {
     this.#replicas.clear();
   }
 
-  /** At the end of a leader's step: removes the messages that wait from the effects, and adds those that are due. */
+  /**
+   * Called at the end of a leader's step. Removes the messages to delay from `effects`, and adds those that are due.
+   */
   pace(nowMs: number, cluster: Cluster, effects: Pick<Effects<never>, "messages" | "stepAgainMs">): void {
     if (cluster.replicaCount === 0 && this.#replicas.size === 0) return;
     this.#nowMs = nowMs;
@@ -86,11 +89,11 @@ export class ReplicaFeed {
   #post(replica: Replica, message: Message, leaving: Message[]): void {
     if (message.type === MessageType.MsgApp) return this.#hold(replica, message, leaving);
     if (message.type === MessageType.MsgHeartbeat) {
-      // The heartbeats between two ticks confirm reads, for which a replica's response does not count.
+      // Send one heartbeat per tick. Further heartbeats only confirm reads, and a replica is not part of that quorum.
       if (!replica.isHeartbeatDue) return;
       replica.isHeartbeatDue = false;
     }
-    // A replica that gets a read index waits for the entries up to it.
+    // Send the held append first. The message may be a read index, and the replica then needs the entries up to it.
     this.#flush(replica, leaving);
     leaving.push(message);
   }
@@ -108,7 +111,10 @@ export class ReplicaFeed {
     replica.heldBytes += bytes;
   }
 
-  /** Returns how much longer the held append waits. It is Infinity without one, or until an entry is committed. */
+  /**
+   * Returns how much longer to hold the append. Infinity means that no append is held, or that none of its entries is
+   * committed yet.
+   */
   #waitMs({ held, heldBytes, sentIndex, ackedIndex, dueMs, hasClientsUntilMs }: Replica): number {
     if (held === undefined) return Number.POSITIVE_INFINITY;
     if (heldBytes >= MAX_HELD_BYTES || this.#nowMs < hasClientsUntilMs) return 0;

@@ -15,7 +15,7 @@ const COUNTER_LIMIT = 256;
 const MEMBER_MASK = 0xffffn;
 
 export class RequestIds {
-  /** Its position in the upper half of an id. */
+  /** The low 16 bits of the member id, shifted to their place in the upper 32 bits of a request id. */
   readonly #prefix: number;
   #suffix: number;
 

@@ -1,6 +1,6 @@
 /**
- * Orders the snapshots that a leader sends. One for a voter or a plain learner starts at once. Those for read replicas
- * start one at a time, and only while no other is being sent. The queue holds at most one message for each member.
+ * Orders the snapshots that a leader sends. A transfer to a voter or an ordinary learner starts at once. A transfer to
+ * a read replica starts only while no other transfer is running. The queue holds at most one message for each member.
  */
 import type { Message } from "@quorate/proto";
 

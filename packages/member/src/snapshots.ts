@@ -15,7 +15,7 @@ import { type ConfState, newSnapshot, newSnapshotMetadata, type Snapshot, type S
 export type SnapshotPolicyOptions = {
   /** Applied entries between two snapshots. */
   readonly snapshotCount: number;
-  /** Applied bytes between two snapshots, if that comes first. It bounds the WAL that a restart replays. */
+  /** A snapshot is also due after this many bytes of applied entries. This bounds the WAL that a restart replays. */
   readonly snapshotBytes: number;
 };
 
@@ -26,7 +26,7 @@ export class SnapshotPolicy {
   #isSaving = false;
   #requiredIndex = 0;
 
-  /** @param lastIndex of the newest snapshot on disk, 0 for none. */
+  /** @param lastIndex the index of the newest snapshot on disk, or 0 if there is no snapshot. */
   constructor(options: SnapshotPolicyOptions, lastIndex: number) {
     this.#options = options;
     this.#lastIndex = lastIndex;
@@ -50,7 +50,7 @@ export class SnapshotPolicy {
     return count >= this.#options.snapshotCount || (count > 0 && bytes >= this.#options.snapshotBytes);
   }
 
-  /** The state as of `applied`; it is saved once the backend has committed so far. */
+  /** Creates the snapshot at `applied`. It is saved once the backend has committed up to that index. */
   capture(applied: AppliedPosition, confState: ConfState, data: Uint8Array): void {
     assert(applied.index > this.#lastIndex, "snapshots go forward");
     this.#captured = newSnapshot({ data, metadata: newSnapshotMetadata({ ...applied, confState }) });
@@ -71,7 +71,7 @@ export class SnapshotPolicy {
     this.#lastIndex = Math.max(this.#lastIndex, index);
   }
 
-  /** A received snapshot is newer than anything captured here. */
+  /** Notes a snapshot from the leader, and drops the captured snapshot, which is older. */
   received(index: number): void {
     this.#captured = undefined;
     this.#lastIndex = Math.max(this.#lastIndex, index);

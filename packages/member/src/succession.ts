@@ -1,18 +1,23 @@
 /**
- * Decides when this member campaigns after the leader's process has exited, before any election timeout. The members
- * take turns to avoid a split vote; one whose log cannot win leaves it to the next.
+ * Decides when this member campaigns after the leader's process has exited, without waiting for an election timeout. To
+ * avoid a split vote, the voters take turns in the order of their ids. If a voter's log is too old to win, the next
+ * voter tries.
  */
 
-/** The gap between two turns: enough to win an election. */
+/** The ticks between the campaigns of two voters, which is enough time to win an election. */
 const TICKS_APART = 3;
 
 export class Succession {
   #ticksLeft = Number.POSITIVE_INFINITY;
 
-  /** The leader is gone. @param voters the remaining ones, possibly including this member. */
+  /**
+   * Starts the countdown to this member's campaign.
+   * @param voters the voters other than the former leader, possibly including this member.
+   */
   begin(id: bigint, voters: readonly bigint[]): void {
     const place = voters.filter((voter) => voter < id).length;
-    // The first one waits a tick too: the others must notice the exit before they may vote.
+    // Even the first voter waits for a tick, because the others grant no vote until they have noticed the leader's
+    // exit.
     this.#ticksLeft = voters.includes(id) ? 1 + TICKS_APART * place : Number.POSITIVE_INFINITY;
   }
 

@@ -38,7 +38,7 @@ function memberNode({ id, peerUrls, isLearner, name, clientUrls }: ClusterMember
   return node(path, "", { ...children, attributes: leaf(`${path}/attributes`, attributes) });
 }
 
-/** The current membership. etcd also stores watchers and statistics there; they would crash some versions. */
+/** Encodes the current membership. It omits etcd's watchers and statistics, which would crash some etcd versions. */
 export function v2Document(cluster: Cluster): Uint8Array {
   const members: Record<string, V2Node> = {};
   for (const member of cluster.list()) members[idToHex(member.id)] = memberNode(member);

@@ -71,7 +71,7 @@ export class LoneMember {
     return this.step(...done.map((append) => ({ kind: "appended", append }) as const));
   }
 
-  /** A member that leads, with its first entry applied. */
+  /** Makes the member the leader, and applies the first entry of its term. */
   elect(): this {
     this.settle({ kind: "campaign" });
     return this;
@@ -93,7 +93,7 @@ export class LoneMember {
     return { event: { kind: "propose", id, data, waiter: answers }, answers };
   }
 
-  /** Runs sliced work to completion. */
+  /** Proposes a request, steps until the member is idle, and returns the responses. */
   ask(body: InternalRaftRequestBody): Answers {
     const { event, answers } = this.request(body);
     this.settle(event);

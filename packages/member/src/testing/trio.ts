@@ -77,7 +77,7 @@ export class Trio {
     return () => this.run(message.to, { kind: "installed", metadata, ...stateAt(metadata.index) });
   }
 
-  /** Steps a member, and then all that this affects, until nothing is left to do. */
+  /** Steps a member, and then every member that receives a message, until nothing is left to do. */
   run(first: bigint, ...firstEvents: MemberEvent<Answers>[]): void {
     const queue = [{ id: first, events: firstEvents }];
     for (const { id, events } of queue) {
