@@ -1,8 +1,10 @@
 /**
- * A slot for one short append, in memory shared with the storage thread. A lone write spends more time in a message
- * between threads than on its own work; under load the slot is taken or too small, and one message carries many writes.
+ * Passes one short append to the storage thread through shared memory. For a single write, a message between threads
+ * costs more than the write's own work. Under load the slot is occupied or too small, so a message is used, but that
+ * message then carries many writes.
  *
- * Only the owner fills it, while it is free; only the thread frees it. The flag is atomic, and publishes the rest.
+ * Only the owning thread fills the slot, and only while it is free. Only the storage thread frees it. The flag is set
+ * atomically and last, which makes the other fields visible to the other thread.
  */
 import { Slab } from "@quorate/base";
 import type { StorageRequest } from "./storage-protocol.ts";
@@ -12,7 +14,7 @@ type AppendRequest = Extract<StorageRequest, { readonly kind: "append" }>;
 const Field = { Id: 0, Bytes: 1, StateBytes: 2, MustSync: 3, FirstIndex: 4, LastIndex: 5, Entries: 6 } as const;
 const FIELDS_AT = 8;
 const BYTES_AT = 64;
-/** A longer batch is handed over without a copy. */
+/** The capacity of the slot. A longer batch is transferred in a message, which needs no copy. */
 const MAX_BYTES = 16 * 1024;
 const NONE = -1;
 const FREE = 0;
@@ -25,7 +27,7 @@ export class AppendSlot {
   readonly #bytes: Uint8Array;
   readonly #copies = new Slab(4 * MAX_BYTES);
 
-  /** @param memory of the slot on the other side. */
+  /** @param memory the `memory` of the other thread's `AppendSlot`. Omit it to create a new slot. */
   constructor(memory: SharedArrayBuffer = new SharedArrayBuffer(BYTES_AT + MAX_BYTES)) {
     this.memory = memory;
     this.#flag = new Int32Array(memory, 0, 1);
@@ -49,7 +51,9 @@ export class AppendSlot {
     return true;
   }
 
-  /** The request with this id, in memory of its own; undefined where the slot has none or a later one. */
+  /**
+   * Copies the request with this id out of the slot. Returns undefined if the slot is empty or holds a later request.
+   */
   take(id: number): AppendRequest | undefined {
     const fields = this.#fields;
     if (Atomics.load(this.#flag, 0) !== FULL || fields[Field.Id] !== id) return undefined;
@@ -60,7 +64,7 @@ export class AppendSlot {
       mustSync: fields[Field.MustSync] === 1,
       firstIndex: optional(fields[Field.FirstIndex]),
       lastIndex: optional(fields[Field.LastIndex]),
-      // It is the last record of its batch.
+      // The encoded HardState is at the end of the batch.
       state: stateBytes === undefined ? undefined : bytes.slice(bytes.length - stateBytes),
       entryCount: fields[Field.Entries]!,
     };

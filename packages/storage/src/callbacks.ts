@@ -9,7 +9,7 @@ type CallbackLog = {
   readonly release: (index: number) => void;
 };
 
-/** @param onFailure a call or its callback failed: nothing may be acknowledged any more. */
+/** @param onFailure called if an operation or its callback fails. After that, nothing may be acknowledged. */
 export function withCallbacks(
   storage: Pick<DurableStorage, "save" | "saveSnapshot" | "release">,
   onFailure: (error: unknown) => void,

@@ -37,7 +37,7 @@ export function prepareDataDir(disk: Disk, dir: DataDir): void {
     const unnamed = missingFrom(disk, dir.root);
     disk.makeDir(dir.wal);
     disk.makeDir(dir.snap);
-    // Even where they are there already: an earlier run may have been killed before it synced them.
+    // Sync even if the directories already existed, because an earlier run may have been killed before it synced them.
     disk.syncDir(`${dir.root}/member`);
     disk.syncDir(dir.root);
     for (const made of unnamed) disk.syncDir(parentOf(made));
@@ -47,14 +47,14 @@ export function prepareDataDir(disk: Disk, dir: DataDir): void {
   }
 }
 
-/** `path` and the directories above it that are not there, from the inside out. */
+/** Lists the missing directories among `path` and its ancestors, innermost first. */
 function missingFrom(disk: Disk, path: string): string[] {
   const missing: string[] = [];
   for (let at = path; !disk.exists(at) && at !== parentOf(at); at = parentOf(at)) missing.push(at);
   return missing;
 }
 
-/** The directory that holds the name of `path`. */
+/** Returns the parent directory of `path`. */
 export function parentOf(path: string): string {
   const slash = path.lastIndexOf("/");
   return slash < 0 ? "." : slash === 0 ? "/" : path.slice(0, slash);

@@ -5,7 +5,7 @@ import { SEGMENT_SIZE_BYTES } from "./wal/segment.ts";
 const RESERVE_BYTES = 64 * 1024 * 1024;
 /** With less than this free, requests that grow the store are refused. The log allocates a whole segment at once. */
 export const LOW_DISK_BYTES: number = RESERVE_BYTES + SEGMENT_SIZE_BYTES;
-/** They are accepted again only with this much free, so that the level does not change with every file. */
+/** A low disk counts as recovered only with this much free space, so that its state does not flap. */
 const RECOVERED_BYTES = 1.25 * LOW_DISK_BYTES;
 
 /** What statfs reports. Node has `frsize` only in its latest versions. */
@@ -17,8 +17,9 @@ export type DiskFigures = {
 };
 
 /**
- * Blocks are counted in `frsize`; `bsize` is the preferred size of a transfer, and never less. Returns Infinity for
- * figures that cannot be true, such as the zeros of a file system that keeps none, so that they refuse nothing.
+ * Returns the free bytes. Blocks are counted in units of `frsize`. The fallback `bsize` is the preferred I/O size,
+ * which is never smaller. Implausible figures, such as the zeros of a file system without statistics, give Infinity, so
+ * that no write is refused because of them.
  */
 export function freeBytesOf({ bsize, frsize, blocks, bavail }: DiskFigures): number {
   const unit = frsize || bsize;
@@ -28,13 +29,16 @@ export function freeBytesOf({ bsize, frsize, blocks, bavail }: DiskFigures): num
 
 export type DiskRoom = "enough" | "low";
 
-/** The level of a disk with this much free, after `before`. @deprecated The server decides this in `control`. */
+/**
+ * Returns the state of a disk, given its free space and its previous state.
+ * @deprecated The server decides this in `control`.
+ */
 export function judgeDiskRoom(freeBytes: number, before: DiskRoom): DiskRoom {
   if (freeBytes < LOW_DISK_BYTES) return "low";
   return before === "low" && freeBytes < RECOVERED_BYTES ? "low" : "enough";
 }
 
-/** True if a temporary file of this size fits beside the reserve: a copy that frees space is allowed on a low disk. */
+/** Whether a temporary file of this size leaves the reserve free. So a low disk can still be defragmented. */
 export function hasRoomFor(fileBytes: number, freeBytes: number): boolean {
   return freeBytes - fileBytes >= RESERVE_BYTES;
 }

@@ -15,12 +15,12 @@ export type DurableStorage = {
   /** Resolves once saved; synced first if `mustSync`. */
   readonly save: (hardState: HardState | undefined, entries: readonly Entry[], mustSync: boolean) => Promise<void>;
   /**
-   * The snapshot file, then its record in the log, both synced. It is written in pieces and overtaken by calls made
-   * after it: await it before those that depend on it. The memory of `snapshot.data` is taken over: it may be gone
-   * afterwards.
+   * Writes and syncs the snapshot file, and then its record in the WAL. The file is written in pieces, so later calls
+   * may finish first: await this call before making a call that depends on it. It takes ownership of `snapshot.data`,
+   * whose buffer may be detached afterwards.
    */
   readonly saveSnapshot: (snapshot: Snapshot) => Promise<void>;
-  /** Reads some entries of [lo, hi), from `lo` on; undefined if they cannot be read. */
+  /** Reads a prefix of the entries in [lo, hi). The result is undefined if they cannot be read. */
   readonly read: (lo: number, hi: number) => Promise<EntryBatch | undefined>;
   readonly release: (index: number) => Promise<void>;
   /** Makes writes that wait on a full disk fail, so that a member can stop. None of them was acknowledged. */

@@ -4,7 +4,7 @@ import { CodedError, REPLACE_MEMBER } from "@quorate/base";
 export type StorageErrorCode =
   /** Bytes on disk are not what was written: this member must be replaced. */
   | "Corrupt"
-  /** The log does not hold the snapshot it was to be opened at. */
+  /** The WAL has no record of the snapshot at which it should be opened. */
   | "SnapshotNotFound"
   /** No snapshot file is usable. */
   | "NoSnapshot"
@@ -14,7 +14,7 @@ export type StorageErrorCode =
   | "Exists"
   | "Locked"
   | "IoFailed"
-  /** The backend holds as much as it may. */
+  /** There is not enough space for the data. */
   | "NoSpace"
   /** A snapshot expired, because it retained too much of the file, or there are too many. */
   | "SnapshotExpired"
@@ -46,13 +46,13 @@ export class StorageError extends CodedError<{
 /** What to do about a log or a backend that cannot be trusted. */
 export const REMEDY: string = `${REPLACE_MEMBER}; without a healthy member, restore a snapshot`;
 
-/** For a program that lacks the server's flags. Returns an error without the server's remedy as it is. */
+/** Replaces the advice in an error's message, for a program without the server's flags. Other errors are unchanged. */
 export function withRemedy(error: unknown, remedy: string): unknown {
   if (!(error instanceof StorageError) || !error.message.includes(REMEDY)) return error;
   return new StorageError(error.detail.code, error.message.replace(REMEDY, remedy), error.detail, error.cause);
 }
 
-/** A log whose beginning was released, without the snapshot that replaces it. */
+/** Returns the error for a WAL whose old segments were deleted, when the snapshot that covers them is missing. */
 export function noSnapshot({ wal, snap }: { readonly wal: string; readonly snap: string }): StorageError {
   return new StorageError(
     "SnapshotNotFound",
@@ -61,7 +61,7 @@ export function noSnapshot({ wal, snap }: { readonly wal: string; readonly snap:
   );
 }
 
-/** Damage that must not be repaired by guessing. */
+/** Returns the error for a damaged file that cannot be repaired safely. */
 export function corrupt(path: string, offset: number, problem: string): StorageError {
   return new StorageError("Corrupt", `${path} is damaged at offset ${offset}: ${problem}; ${REMEDY}`, {
     path,

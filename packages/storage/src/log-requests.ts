@@ -1,6 +1,7 @@
 /**
  * The owner's side of the storage thread: numbers the requests, and notifies their callers when they are durable. A
- * lone commit index waits for the next write. The host decides how a request reaches the thread.
+ * save that changes only the commit index is deferred until the next write. The host decides how a request reaches the
+ * thread.
  */
 import { type Cancel, RingQueue, type Timers } from "@quorate/base";
 import { type Entry, type EntryBatch, encodeSnapshot, type HardState, type Snapshot } from "@quorate/proto";
@@ -10,7 +11,7 @@ import { encodeBatch } from "./wal/batch.ts";
 
 /** The limit of requests in flight; raft has one or two. */
 const MAX_PENDING_REQUESTS = 1_024;
-/** A commit index is written on its own if no other write has come for this long, which takes at most twice as long. */
+/** A deferred commit index is written by itself after one to two of these intervals without another request. */
 const DEFERRED_STATE_MS = 100;
 
 type Done = () => void;
@@ -22,7 +23,10 @@ type Work = StorageRequest extends infer R ? (R extends { readonly id: number } 
 export type LogRequestsDeps = {
   readonly post: (request: StorageRequest) => void;
   readonly timers: Pick<Timers, "after">;
-  /** Too many requests wait. The refused one left a hole in the log, so nothing may follow: it must call `fail`. */
+  /**
+   * Called when too many requests are pending. It must call `fail`, because the refused request leaves a gap in the
+   * WAL.
+   */
   readonly onFull: () => void;
 };
 
@@ -36,9 +40,11 @@ export class LogRequests {
   /** The results of reads that are not reported as done yet. */
   readonly #reads = new Map<number, EntryBatch | undefined>();
   #lastId = 0;
-  /** A HardState that nobody waits for, kept until something else wakes the thread. */
+  /** A HardState that needs no sync. It is kept until it can be written together with another request. */
   #deferredState: HardState | undefined;
-  /** The timer keeps running if a write includes the state: setting one for each put costs more. */
+  /**
+   * Cancels the timer that writes `#deferredState`. Appends leave it running, since a timer per put would cost more.
+   */
   #cancelTimer: Cancel | undefined;
   #failure: { readonly error: unknown } | undefined;
 
@@ -69,13 +75,13 @@ export class LogRequests {
   }
 
   saveSnapshot(snapshot: Snapshot, done: Done, failed: Failed = ignore): void {
-    // The commit index first: a snapshot beyond the newest one that is known does not count after a restart.
+    // Write the commit index first, because a restart ignores a snapshot that is beyond the stored commit index.
     this.#flushDeferred();
     const head = encodeSnapshot({ ...snapshot, data: undefined });
     this.#request({ kind: "saveSnapshot", snapshot: head, data: snapshot.data }, { done, failed });
   }
 
-  /** Reads some entries of [lo, hi), from `lo` on; undefined if they cannot be read. */
+  /** Reads a prefix of the entries in [lo, hi). The result is undefined if they cannot be read. */
   read(lo: number, hi: number, use: (batch: EntryBatch | undefined) => void, failed: Failed = ignore): void {
     const id = this.#lastId + 1;
     const done = (): void => {
@@ -160,7 +166,7 @@ export class LogRequests {
     const pending = { id, done: who.done, failed: who.failed };
     if (work.kind === "saveSnapshot") this.#snapshots.set(id, pending);
     else if (!this.#pending.push(pending)) {
-      // Completes this request and all before it.
+      // `onFull` fails all pending requests. The repeated call then fails this request too.
       this.#deps.onFull();
       return this.#request(work, who);
     }

@@ -1,7 +1,7 @@
 /**
- * The storage thread's work, in order: all pending requests, whose appends share one sync; then at most one piece of a
- * snapshot before the next batch. Its driver runs the steps one by one and decides how long each takes: a real thread,
- * or the simulator, which may cut the power in between.
+ * Orders the work of the storage thread. It alternates between all pending requests, whose appends share one sync, and
+ * one piece of a snapshot file. The work is returned as steps, which a driver runs one by one. The driver is a real
+ * thread, or the simulator, which may cut the power between two steps.
  */
 import { freeBytes } from "@quorate/base";
 import { decodeSnapshot } from "@quorate/proto";
@@ -50,7 +50,10 @@ export class LogWork {
     return this.#isClosed;
   }
 
-  /** The next step; undefined if there is nothing to do. @param take returns all pending requests. */
+  /**
+   * The next step; undefined if there is nothing to do.
+   * @param take returns all pending requests.
+   */
   next(take: () => readonly StorageRequest[]): DiskStep | undefined {
     if (this.#steps.length > 0) return this.#steps.shift();
     if (this.#isClosed) return undefined;
@@ -67,7 +70,7 @@ export class LogWork {
     return { kind: "other", write: nothing, sync: () => void this.#writePiece(), done: nothing };
   }
 
-  /** Requests after a close are ignored. */
+  /** Turns requests into steps, merging consecutive appends. Requests after a close are ignored. */
   #plan(requests: readonly StorageRequest[]): void {
     let appends: WalBatch[] = [];
     let last = 0;
@@ -135,7 +138,7 @@ export class LogWork {
     this.#snapshots.push({ id, step, sinceMs: this.#now() });
   }
 
-  /** Does a piece of the oldest; true if there was one. */
+  /** Writes the next piece of the oldest unfinished snapshot. Returns false if no snapshot is being written. */
   #writePiece(): boolean {
     const first = this.#snapshots[0];
     if (first === undefined) return false;

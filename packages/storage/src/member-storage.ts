@@ -16,7 +16,7 @@ import { Wal, type WalOptions, type WalStats } from "./wal/wal.ts";
 export type Restored = {
   /** The log was started just now: there is nothing to restore. */
   readonly isNew: boolean;
-  /** What the log says it belongs to; what was passed in for a new one. */
+  /** The WAL's metadata, which identifies the member and the cluster. For a new WAL it comes from the options. */
   readonly metadata: Uint8Array;
   readonly snapshot: Snapshot | undefined;
   readonly hardState: HardState;
@@ -28,7 +28,7 @@ export type MemberStorageOptions = WalOptions & {
   readonly dir: DataDir;
   readonly metadata: Uint8Array;
   readonly logger: Logger;
-  /** Snapshot files that `release` leaves. */
+  /** How many snapshot files `release` keeps. */
   readonly keepSnapshots?: number;
 };
 
@@ -39,7 +39,10 @@ export class MemberStorage {
   readonly #keepSnapshots: number | undefined;
   readonly #logger: Logger;
 
-  /** Opens or starts the storage in a directory. @throws StorageError. */
+  /**
+   * Opens or starts the storage in a directory.
+   * @throws StorageError.
+   */
   constructor(disk: Disk, options: MemberStorageOptions) {
     const { dir, metadata, logger } = options;
     this.#keepSnapshots = options.keepSnapshots;
@@ -56,7 +59,7 @@ export class MemberStorage {
     const { snapshot, read } =
       readFromNewestSnapshot(disk, dir, this.#snapshotter) ?? readFromAnySnapshot(disk, dir, this.#snapshotter);
     const { wal, content } = Wal.open(disk, dir.wal, startAt(snapshot?.metadata), options, read);
-    // An idle thread may not collect garbage for a long time.
+    // Free the segment's buffer now, because an idle thread may not collect garbage for a long time.
     freeBytes(new Uint8Array(read.lastBytes.buffer));
     this.#wal = wal;
     this.restored = { isNew: false, snapshot, ...content };
@@ -74,7 +77,7 @@ export class MemberStorage {
     this.#wal.sync();
   }
 
-  /** Reads some entries of [lo, hi), from `lo` on. Undefined if they cannot be read: a snapshot can replace them. */
+  /** Reads a prefix of the entries in [lo, hi). Returns undefined on failure; the follower then gets a snapshot. */
   read(lo: number, hi: number): EntryBatch | undefined {
     try {
       return this.#wal.read(lo, hi);
@@ -84,7 +87,7 @@ export class MemberStorage {
     }
   }
 
-  /** The file first, then the record that refers to it: a record without its file would make the log unusable. */
+  /** Saves the snapshot file, and then its WAL record. A record without its file would make the WAL unusable. */
   saveSnapshot(snapshot: Snapshot): void {
     const save = this.beginSnapshot(snapshot);
     while (save());
@@ -107,12 +110,12 @@ export class MemberStorage {
     this.#snapshotter.purge(this.#keepSnapshots);
   }
 
-  /** Whether `idle` has anything to do that is worth it. */
+  /** Whether the WAL needs more preallocated space, which `idle` provides. */
   get hasIdleWork(): boolean {
-    return this.#wal.wantsRoom;
+    return this.#wal.needsPreallocation;
   }
 
-  /** Does a piece of work that need not be done now; true while there is more. */
+  /** Preallocates a piece of the WAL. Call it when no request is pending. Returns true while there is more to do. */
   idle(): boolean {
     return this.#wal.prepareNext();
   }
@@ -124,7 +127,9 @@ export class MemberStorage {
 
 type SnapshotAndLog = { readonly snapshot: Snapshot | undefined; readonly read: WalRead };
 
-/** The usual start, which skips the segments before the newest snapshot file. Undefined if it cannot open there. */
+/**
+ * The fast path at startup: reads the WAL from the newest snapshot file on. Returns undefined if that is impossible.
+ */
 function readFromNewestSnapshot(disk: Disk, dir: DataDir, snapshotter: Snapshotter): SnapshotAndLog | undefined {
   const newest = disk
     .list(dir.snap)

@@ -1,4 +1,4 @@
-/** Measures the free space of a disk. A disk that gives no usable figure counts as unlimited: its writes will tell. */
+/** Measures the free space of a disk. If it cannot be measured, it counts as unlimited until a write fails. */
 import { spawnSync } from "node:child_process";
 import { type StatsFs, statfsSync } from "node:fs";
 import { statfs } from "node:fs/promises";
@@ -6,11 +6,11 @@ import { hasCode, messageOf, platformOf } from "@quorate/base";
 import { type DiskFigures, freeBytesOf, hasRoomFor } from "./disk-room.ts";
 import { StorageError } from "./errors.ts";
 
-/** Up to this `bsize`, it is also the unit of the block counts. */
+/** A `bsize` up to this size is assumed to equal `frsize`, the unit of the block counts. */
 const PLAIN_BLOCK_BYTES = 4096;
 const STAT_TIMEOUT_MS = 2_000;
 
-/** What `stat` said, by the type of a file system and its `bsize`. */
+/** Caches the `frsize` that the `stat` command reported, by file system type and `bsize`. */
 const fragmentSizes = new Map<string, number | undefined>();
 
 /**
@@ -36,12 +36,15 @@ export function freeBytesNow(dir: string): number {
   }
 }
 
-/** For a thread that may block: whether so many bytes may be written to `dir` and leave `spare` free. */
+/** Whether `bytes` can be written to `dir` and still leave `spare` bytes free. This call blocks. */
 export function isRoomFor(bytes: number, dir: string, spare: number): boolean {
   return freeBytesNow(dir) >= bytes + spare;
 }
 
-/** For a thread that may block, before it makes a file of this size. @throws StorageError `NoSpace` */
+/**
+ * Checks that a file of this size fits in `dir`. This call blocks.
+ * @throws StorageError `NoSpace`
+ */
 export function checkRoomFor(fileBytes: number, dir: string): void {
   const free = freeBytesNow(dir);
   if (hasRoomFor(fileBytes, free)) return;
@@ -53,8 +56,8 @@ export function checkRoomFor(fileBytes: number, dir: string): void {
 }
 
 /**
- * Where Node lacks `frsize`, the command `stat` is asked once. Without that, `bsize` gives an upper bound, which
- * refuses nothing that would fit.
+ * Adds `frsize` if this version of Node lacks it, by running the `stat` command once. If that fails, `bsize` is used.
+ * That can only overestimate the free space, so no write that would fit is refused.
  */
 function withFragmentSize(stats: StatsFs & DiskFigures, dir: string): DiskFigures {
   if (stats.frsize !== undefined || stats.bsize <= PLAIN_BLOCK_BYTES || !platformOf(process.platform).isLinux)

@@ -10,31 +10,34 @@ import { lockByAddon } from "./node-file-lock.ts";
 
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
-/** Linux sizes a page cache folio by the write that creates it; small writes and syncs cost more in a large one. */
+/**
+ * Long writes are split. On Linux a long write creates a large folio (a unit of the page cache), which makes later
+ * small writes and syncs in that part of the file slower.
+ */
 const MAX_WRITE_BYTES = 32 * 1024;
 const FLAGS: Readonly<Record<OpenMode, string>> = { read: "r", readwrite: "r+", create: "wx+" };
 const NO_SPACE: ReadonlySet<string> = new Set(["ENOSPC", "EDQUOT"]);
 const CODES: Readonly<Record<string, StorageErrorCode>> = { ENOENT: "NotFound", EEXIST: "Exists" };
 
 /** Called on a full disk. It waits for a while, and returns true to retry. */
-export type AwaitRoom = () => boolean;
+export type WaitForSpace = () => boolean;
 
 /**
  * The file system. Failures are StorageErrors: `NotFound`, `Exists`, otherwise `IoFailed`. A write that failed on a
  * full disk may be retried; a failed sync must never be.
  */
-export function createNodeDisk(awaitRoom: AwaitRoom = () => false): Disk {
+export function createNodeDisk(waitForSpace: WaitForSpace = () => false): Disk {
   return {
     open: (path, mode) => {
-      const fd = attempt(path, () => inRoom(awaitRoom, () => fs.openSync(path, FLAGS[mode], FILE_MODE)));
-      if (mode === "read" || lockByAddon(fd) !== false) return openFile(path, fd, awaitRoom);
+      const fd = attempt(path, () => retryIfFull(waitForSpace, () => fs.openSync(path, FLAGS[mode], FILE_MODE)));
+      if (mode === "read" || lockByAddon(fd) !== false) return openFile(path, fd, waitForSpace);
       fs.closeSync(fd);
       throw new StorageError("Locked", `${path} is in use by another process`, { path });
     },
     exists: (path) => fs.existsSync(path),
     list: (dir) => attempt(dir, () => fs.readdirSync(dir).sort()),
     makeDir: (dir) => attempt(dir, () => void fs.mkdirSync(dir, { recursive: true, mode: DIRECTORY_MODE })),
-    rename: (from, to) => attempt(from, () => inRoom(awaitRoom, () => fs.renameSync(from, to))),
+    rename: (from, to) => attempt(from, () => retryIfFull(waitForSpace, () => fs.renameSync(from, to))),
     remove: (path) => attempt(path, () => fs.unlinkSync(path)),
     syncDir: (dir) => attempt(dir, () => syncPathNow(dir)),
   };
@@ -47,11 +50,11 @@ export function createUnsyncedDisk(): Disk {
   return { ...disk, open: (path, mode) => ({ ...disk.open(path, mode), sync: skip, datasync: skip }), syncDir: skip };
 }
 
-function openFile(path: string, fd: number, awaitRoom: AwaitRoom): DiskFile {
+function openFile(path: string, fd: number, waitForSpace: WaitForSpace): DiskFile {
   return {
     path,
     read: (target, position) => attempt(path, () => readFully(fd, target, position)),
-    write: (bytes, position) => attempt(path, () => writeFully({ fd, awaitRoom }, bytes, position)),
+    write: (bytes, position) => attempt(path, () => writeFully({ fd, waitForSpace }, bytes, position)),
     size: () => attempt(path, () => fs.fstatSync(fd).size),
     truncate: (size) => attempt(path, () => fs.ftruncateSync(fd, size)),
     datasync: () => attempt(path, () => fs.fdatasyncSync(fd)),
@@ -70,26 +73,26 @@ function readFully(fd: number, target: Uint8Array, position: number): number {
   return done;
 }
 
-/** A write may be short; the next one finishes it, or reports why not. */
+/** Writes all of `bytes`. After a short write, the next write either continues or throws the cause. */
 function writeFully(
-  { fd, awaitRoom }: { readonly fd: number; readonly awaitRoom: AwaitRoom },
+  { fd, waitForSpace }: { readonly fd: number; readonly waitForSpace: WaitForSpace },
   bytes: Uint8Array,
   position: number,
 ): void {
   for (let done = 0; done < bytes.length; ) {
     const from = done;
     const length = Math.min(MAX_WRITE_BYTES, bytes.length - from);
-    done += inRoom(awaitRoom, () => fs.writeSync(fd, bytes, from, length, position + from));
+    done += retryIfFull(waitForSpace, () => fs.writeSync(fd, bytes, from, length, position + from));
   }
 }
 
 /** Runs an operation, and retries it on a full disk for as long as that is allowed. */
-function inRoom<T>(awaitRoom: AwaitRoom, operation: () => T): T {
+function retryIfFull<T>(waitForSpace: WaitForSpace, operation: () => T): T {
   for (;;) {
     try {
       return operation();
     } catch (error) {
-      if (!NO_SPACE.has((error as NodeJS.ErrnoException).code ?? "") || !awaitRoom()) throw error;
+      if (!NO_SPACE.has((error as NodeJS.ErrnoException).code ?? "") || !waitForSpace()) throw error;
     }
   }
 }

@@ -21,11 +21,11 @@ export const lockByAddon: FileLock = (fd) => {
   addon ??= loadAddon() ?? null;
   if (addon === null) return undefined;
   try {
-    // From 0, of length 0: all of it.
+    // Offset 0 and length 0 lock the whole file.
     addon.tryLock(fd, 0, 0, true);
     return true;
   } catch (error) {
-    // Anything else is a file system that has no such locks.
+    // Any other error means that the file system does not support these locks.
     return TAKEN_CODES.includes((error as NodeJS.ErrnoException).code) ? false : undefined;
   }
 };

@@ -1,7 +1,9 @@
 /**
- * The exclusive lock on a data directory: a lock on a file in it, which works between containers and on every system.
- * Programs without that file are detected by what they do lock: Go's etcd and older releases the log's segments, LMDB
- * its own file. On Linux older releases also hold a socket name that is derived from the directory's identity.
+ * Locks a data directory exclusively, by locking a file in it. That works between containers and on every system.
+ *
+ * Programs that do not use this lock file are detected by their own locks: etcd and older Quorate releases lock the WAL
+ * segments, and LMDB locks its own lock file. On Linux, older releases also bind an abstract socket that is named after
+ * the directory's device and inode.
  */
 import {
   accessSync,
@@ -27,12 +29,15 @@ import { type FileLock, lockByAddon, lockByCommand } from "./node-file-lock.ts";
 /** A lock that was acquired. */
 export type DataDirLock = { readonly release: () => Promise<void> };
 
-/** The file is created each time; a process that opened it just before its holder removed it retries. */
+/**
+ * Releasing the lock removes its file. A process that has just opened the removed file retries up to this many times.
+ */
 const MAX_TRIES = 100;
 const FILE_MODE = 0o600;
 
 /**
- * Locks the directory, creating it if needed. @param ways to lock a file, tried in turn. @param system the platform.
+ * Locks the directory, creating it if needed.
+ * @param ways the methods of locking a file, which are tried in order.
  * @throws StorageError `Locked` if another process, or a Go etcd, uses it; `BadDataDir` if it is not writable.
  */
 export async function lockDataDir(
@@ -41,11 +46,11 @@ export async function lockDataDir(
   system: NodeJS.Platform = process.platform,
 ): Promise<DataDirLock> {
   makeDurably(root);
-  const name = platformOf(system).isLinux ? await holdName(root) : undefined;
+  const name = platformOf(system).isLinux ? await bindLockSocket(root) : undefined;
   let fd: number | undefined;
   const release = async (): Promise<void> => {
     if (fd !== undefined) {
-      // Removed while it is still locked, so that no other process can have created a new one.
+      // Remove the file before unlocking it. Afterwards it could already be another process's lock.
       rmSync(join(root, LOCK_NAME), { force: true });
       closeSync(fd);
       fd = undefined;
@@ -54,7 +59,7 @@ export async function lockDataDir(
   };
   try {
     fd = holdFile(root, ways);
-    // If files cannot be locked, the socket name must suffice, where there is one.
+    // If files cannot be locked, the abstract socket is the only lock. Fail if there is neither.
     if (fd === undefined && name === undefined) throw unlockable(root);
     if (isUsedByOthers(root)) throw inUse(root);
   } catch (error) {
@@ -64,13 +69,13 @@ export async function lockDataDir(
   return { release };
 }
 
-/** The locked file, open; undefined where there is no way to lock one. */
+/** Opens and locks the lock file. Returns its descriptor, or undefined if no locking method is available. */
 function holdFile(root: string, ways: readonly FileLock[]): number | undefined {
   const path = join(root, LOCK_NAME);
   for (let tries = 0; tries < MAX_TRIES; tries++) {
     const fd = openForLock(root, path);
     const isHeld = firstOf(ways, fd);
-    if (isHeld === true && isStill(path, fd)) return fd;
+    if (isHeld === true && isSameFile(path, fd)) return fd;
     closeSync(fd);
     if (isHeld === undefined) {
       rmSync(path, { force: true });
@@ -99,12 +104,14 @@ function firstOf(ways: readonly FileLock[], fd: number): boolean | undefined {
 }
 
 /** False if the previous holder has removed the file since it was opened. */
-function isStill(path: string, fd: number): boolean {
+function isSameFile(path: string, fd: number): boolean {
   return existsSync(path) && statSync(path).ino === fstatSync(fd).ino;
 }
 
-/** What older releases hold and check. Such names exist only on Linux, and are not shared between containers. */
-async function holdName(root: string): Promise<Server> {
+/**
+ * Binds the abstract socket that older releases use as their lock. It is Linux-only, and not shared between containers.
+ */
+async function bindLockSocket(root: string): Promise<Server> {
   const { dev, ino } = statSync(root);
   const server = createServer((socket) => socket.destroy());
   await new Promise<void>((done, reject) => {
@@ -138,7 +145,7 @@ function namesIn(dir: string): string[] {
   try {
     return readdirSync(dir);
   } catch {
-    // Not there, or no directory.
+    // The path does not exist, or is not a directory.
     return [];
   }
 }
@@ -148,19 +155,19 @@ function isLocked(path: string): boolean {
   try {
     fd = openSync(path, "r+");
   } catch {
-    // It cannot be written: opening the log says so, and why.
+    // The file is not writable. That error is reported later, when the file is opened for use.
     return false;
   }
   try {
     const isFree = lockByAddon(fd);
-    return isFree === undefined ? isInTable(fd) : !isFree;
+    return isFree === undefined ? isInProcLocks(fd) : !isFree;
   } finally {
     closeSync(fd);
   }
 }
 
-/** What the kernel's table of locks says; nothing where there is none. */
-function isInTable(fd: number): boolean {
+/** Whether /proc/locks lists a lock on this file. Returns false on a system without /proc/locks. */
+function isInProcLocks(fd: number): boolean {
   const { dev, ino } = fstatSync(fd);
   const [major, minor] = [(dev >> 8) & 0xfff, (dev & 0xff) | ((dev >> 12) & 0xfff00)];
   const entry = [major, minor].map((part) => part.toString(16).padStart(2, "0")).join(":");
@@ -171,7 +178,7 @@ function isInTable(fd: number): boolean {
   }
 }
 
-/** Makes the directory where it is missing, and its name durable. */
+/** Creates the directory if it is missing, and syncs its parents so that it survives a crash. */
 function makeDurably(root: string): void {
   const first = make(root);
   if (first === undefined) return;
@@ -186,7 +193,7 @@ function make(root: string): string | undefined {
   try {
     return mkdirSync(root, { recursive: true, mode: 0o700 });
   } catch (error) {
-    // On a file system that is read-only Node says that there is no such directory.
+    // On a read-only file system Node reports a missing directory, so check the parent to find the real cause.
     try {
       accessSync(nearestExisting(dirname(resolve(root))), constants.W_OK);
     } catch (cause) {

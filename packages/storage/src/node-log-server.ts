@@ -17,7 +17,10 @@ export class LogServer {
   readonly #work: LogWork;
   readonly #times = new Times();
 
-  /** Opens the storage, and replies with what it holds. @throws StorageError */
+  /**
+   * Opens the storage, and replies with what it holds.
+   * @throws StorageError
+   */
   constructor(port: MessagePort, disk: Disk, init: StorageThreadInit) {
     const reply = (message: StorageReply, transfer?: ArrayBuffer[]): void => port.postMessage(message, transfer);
     this.storage = new MemberStorage(disk, { ...init, logger: portLogger(port) });
@@ -61,7 +64,7 @@ export function serveLogUnsynced(port: MessagePort, init: StorageThreadInit): vo
         while (server.step(() => pending.splice(0)));
         if (server.isClosed) port.close();
       } catch (error) {
-        // A thread's files are closed when it exits, but these would stay open and locked.
+        // No thread exits here to close the files, so they would otherwise stay open and locked.
         closeQuietly(server.storage);
         endWithFailure(port, init, error);
       }
@@ -102,7 +105,7 @@ function bufferOf(bytes: Uint8Array): ArrayBuffer {
   return bytes.buffer as ArrayBuffer;
 }
 
-/** How long appends took since this was last asked. */
+/** Adds up the time that appends have spent in writes and syncs since the last `take`. */
 class Times {
   #write: number | undefined;
   #sync: number | undefined;

@@ -1,6 +1,6 @@
 /**
- * Starts a thread, also in a process whose flags or working directory Node would not accept for one. It can also run a
- * thread's code on the calling thread instead.
+ * Starts a worker thread, even if the process has flags or a deleted working directory that would make Node refuse. It
+ * can also run a thread's code on the calling thread instead.
  */
 import { EventEmitter } from "node:events";
 import { existsSync, realpathSync } from "node:fs";
@@ -8,7 +8,7 @@ import { isMainThread, MessageChannel, type MessagePort, Worker, type WorkerOpti
 import { hasCode } from "@quorate/base";
 import { threadArgv } from "./node-thread-argv.ts";
 
-/** Nothing can be created here, so a relative path fails as it did in the deleted directory. */
+/** Replaces a deleted working directory. No file can be created here, so relative paths continue to fail. */
 const UNWRITABLE = "/proc/self/fdinfo";
 
 /** What the owner of a thread uses. It emits `message`, `error` and `exit`. */
@@ -25,12 +25,12 @@ export function startInline(main: (port: MessagePort) => void): Thread {
 }
 
 export function startThread(main: URL, options: WorkerOptions): Worker {
-  // An operator's shell is often in the data directory that was deleted for a restore.
+  // Node cannot start a thread in a deleted directory, such as a data directory that was removed for a restore.
   if (isMainThread && isWorkingDirDeleted()) process.chdir(existsSync(UNWRITABLE) ? UNWRITABLE : "/");
   return new Worker(main, { ...options, ...threadArgv() });
 }
 
-/** `process.cwd` would return the result of its first call. */
+/** Asks the operating system, because `process.cwd` caches its result. */
 function isWorkingDirDeleted(): boolean {
   try {
     realpathSync.native(".");

@@ -31,9 +31,12 @@ export type StorageThreadOptions = WalOptions & {
   readonly isDisposable?: boolean | undefined;
 };
 
-/** Opens or starts a member's storage on a thread of its own. @throws StorageError as MemberStorage does. */
+/**
+ * Opens or starts a member's storage on a thread of its own.
+ * @throws StorageError as MemberStorage does.
+ */
 export function startStorageThread(options: StorageThreadOptions): Promise<DurableStorage> {
-  // For the checksums of the calling thread, such as HashKV.
+  // This speeds up the checksums that the calling thread computes, such as those of HashKV.
   useNativeCrc32c();
   const signal = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
   const init: StorageThreadInit = {
@@ -55,14 +58,14 @@ export function startStorageThread(options: StorageThreadOptions): Promise<Durab
 class StorageThread {
   readonly #worker: Thread;
   readonly #signal: Int32Array<SharedArrayBuffer>;
-  /** Undefined without a thread of its own, where nothing sleeps on the signal and only messages arrive. */
+  /** Undefined if the storage runs on the calling thread, where all requests are passed as messages. */
   readonly #slot: AppendSlot | undefined;
   readonly #wake = (): void => void Atomics.notify(this.#signal, 0);
   readonly #logger: Logger;
   readonly #observer: LogObserver | undefined;
   readonly #requests: LogRequests;
   readonly #opened: Promise<Restored>;
-  /** The thread exits by itself after a close. Until then it holds descriptors. */
+  /** Resolves when the thread has exited after a close, and so has released its file descriptors. */
   readonly #exited: Promise<unknown>;
   #settleOpened: { resolve: (restored: Restored) => void; reject: (error: StorageError) => void } | undefined;
   #stats: WalStats = { fsyncs: 0, bytes: 0, entries: 0, saves: 0 };
@@ -84,7 +87,7 @@ class StorageThread {
     this.#opened = new Promise((resolve, reject) => {
       this.#settleOpened = { resolve, reject };
     });
-    // It may fail before it is awaited; a later await still gets the error.
+    // Avoid an unhandled rejection if opening fails before it is awaited. A later await still gets the error.
     this.#opened.catch(() => {});
     worker.on("message", (reply: StorageReply) => this.#take(reply));
     worker.on("error", (error: Error) =>
@@ -128,7 +131,7 @@ class StorageThread {
       this.#worker.postMessage({ ...request, data }, [data.buffer as ArrayBuffer]);
     } else this.#worker.postMessage(request);
     Atomics.add(this.#signal, 0, 1);
-    // After the peer messages of the same step: the woken thread may take the core.
+    // Wake the thread only after this step's peer messages are sent, because it may take over this CPU core.
     void Promise.resolve().then(this.#wake);
   }
 

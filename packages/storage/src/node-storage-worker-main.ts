@@ -14,26 +14,26 @@ import type { StorageRequest, StorageThreadInit } from "./storage-protocol.ts";
 
 /** How often a write is retried on a full disk. */
 const SPACE_POLL_MS = 100;
-const TELL_AGAIN_MS = 60_000;
+const LOG_AGAIN_MS = 60_000;
 /** Space is preallocated only while this much stays free. */
 const SPARE_BYTES = 64 * 1024 * 1024;
 
 function main(port: MessagePort, init: StorageThreadInit): void {
   const logger = portLogger(port);
   let isOpen = false;
-  let toldMs = Number.NEGATIVE_INFINITY;
-  // A start on a full disk fails. Later a full disk acts as a slow one: nothing is acknowledged until it is written.
-  const awaitRoom = (): boolean => {
+  let loggedMs = Number.NEGATIVE_INFINITY;
+  // At startup a full disk is an error. Later, writes wait for space as on a slow disk, and are not acknowledged.
+  const waitForSpace = (): boolean => {
     if (!isOpen || !init.waitsForRoom || Atomics.load(init.signal, 1) !== 0) return false;
-    if (performance.now() - toldMs > TELL_AGAIN_MS) {
+    if (performance.now() - loggedMs > LOG_AGAIN_MS) {
       logger.error(`no space is left in ${init.dir.root}: writes wait until there is`);
-      toldMs = performance.now();
+      loggedMs = performance.now();
     }
     Atomics.wait(init.signal, 1, 0, SPACE_POLL_MS);
     return true;
   };
   try {
-    const server = new LogServer(port, createNodeDisk(awaitRoom), init);
+    const server = new LogServer(port, createNodeDisk(waitForSpace), init);
     isOpen = true;
     serve(port, init, server);
     port.close();
@@ -53,14 +53,14 @@ function serve(port: MessagePort, { signal, slot, dir }: StorageThreadInit, serv
     else if (server.isClosed) return;
     else if (hasIdleWork) hasIdleWork = storage.hasIdleWork && isRoomFor(0, dir.wal, SPARE_BYTES) && storage.idle();
     else if (Atomics.wait(signal, 0, seen, collectAfterMs) === "timed-out") {
-      // It is done at rest, because a write would wait for it.
+      // Collect garbage only while idle, because the collection would delay a write.
       collectStartGarbage();
       collectAfterMs = Number.POSITIVE_INFINITY;
     }
   }
 }
 
-/** Requests in the order of their ids, whichever way each came. */
+/** Merges the requests from the shared slot and from the message port, in the order of their ids. */
 class Inbox {
   readonly #port: MessagePort;
   readonly #slot: AppendSlot;
@@ -71,7 +71,7 @@ class Inbox {
     this.#slot = slot;
   }
 
-  /** @param posted how many there have been, in 32 bits that wrap around. */
+  /** @param posted the total number of requests that were posted, as a 32-bit counter that wraps around. */
   takeUpTo(posted: number): StorageRequest[] {
     const requests: StorageRequest[] = [];
     while ((this.#lastId | 0) !== posted) {

@@ -20,11 +20,11 @@ const FILE_MODE = 0o600;
 
 export type StoredLog = {
   readonly metadata: Uint8Array;
-  /** Where it begins; undefined if it holds the cluster's whole history. */
+  /** The snapshot at which the log begins, or undefined if the log goes back to the first entry. */
   readonly snapshot: Snapshot | undefined;
-  /** Behind the snapshot. */
+  /** The entries after the snapshot. */
   readonly entries: readonly Entry[];
-  /** The files from the one with the snapshot's record on, and the valid part of the last. */
+  /** The segments from the snapshot's record on. `lastBytes` is the valid part of the last segment. */
   readonly segments: readonly SegmentName[];
   readonly lastBytes: Uint8Array;
 };
@@ -34,7 +34,7 @@ export function readStoredLog(dir: DataDir): StoredLog {
   const disk = createNodeDisk();
   const read = readWal(disk, dir.wal, undefined);
   const snapshotter = new Snapshotter(disk, dir.snap, silentLogger);
-  // A damaged one stays where it is, and an older one counts, as at a start.
+  // As at startup, fall back to an older snapshot if the newest is damaged. But do not rename the damaged file.
   const snapshot = disk.exists(dir.snap) ? snapshotter.findNewestAvailable(validOf(read), () => {}) : undefined;
   if (snapshot === undefined && !isFromStart(read)) throw noSnapshot(dir);
   const begin = snapshot?.metadata.index ?? 0;
@@ -49,7 +49,7 @@ export type LogSource = {
   readonly metadata: Uint8Array;
   readonly snapshot: SnapshotMetadata | undefined;
   readonly lastIndex: number;
-  /** Writes it to a directory that has no log. Everything but the directories' own names is durable afterwards. */
+  /** Copies the log to a directory that has no log, and syncs it. The caller must sync the parent directories. */
   readonly copyTo: (to: DataDir) => Promise<void>;
 };
 

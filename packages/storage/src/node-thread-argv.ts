@@ -1,6 +1,6 @@
 /**
- * Node's flags for a thread. A thread inherits those of its process, but Node refuses to run one from a file with the
- * flag that sets the language of a command-line program. Then the thread gets no flags.
+ * Chooses Node's flags for a worker thread. A thread normally inherits the flags of its process, but Node refuses to
+ * run a thread from a file with `--input-type`. If the process has that flag, the thread gets no flags.
  */
 import type { WorkerOptions } from "node:worker_threads";
 

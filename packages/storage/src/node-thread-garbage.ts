@@ -1,12 +1,12 @@
 /**
- * Lets the threads of the log and the backend collect the garbage of their start, once. A quiet thread allocates too
- * little for V8 to do so, and would keep several MiB. It takes a flag of V8, which affects the whole process, so only
- * Quorate's own programs allow it.
+ * Lets the WAL thread and the backend thread run one garbage collection after startup. A quiet thread allocates too
+ * little to trigger a collection, and would keep several MiB of garbage. Forcing a collection needs a V8 flag that
+ * affects the whole process, so only Quorate's own programs enable this.
  */
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 
 const ALLOWED = "quorate:collects-start-garbage";
-/** By then the member has saved its code cache, which a changed flag would make useless. */
+/** The collection waits until the member has saved its code cache, which a changed V8 flag would invalidate. */
 const DELAY_MS = 10_000;
 
 /** Call it before the threads are started. */

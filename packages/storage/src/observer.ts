@@ -1,14 +1,14 @@
 /** Receives disk latencies in seconds, on the owner's thread, for metrics. It must not throw or affect behaviour. */
 
 export interface LogObserver {
-  /** A write of appends to the log, without its sync. */
+  /** Reports the time taken to write appends to the WAL, excluding the sync. */
   written(seconds: number): void;
   synced(seconds: number): void;
-  /** A snapshot file, from the request until it is durable. */
+  /** Reports the time from the request to save a snapshot file until the file is durable. */
   snapshotSaved(seconds: number): void;
 }
 
 export interface BackendObserver {
-  /** One transaction, until it is durable. */
+  /** Reports the time that one transaction took to become durable. */
   committed(seconds: number): void;
 }

@@ -22,7 +22,7 @@ export type StorageThreadInit = {
 
 export type StorageRequest =
   | { readonly id: number; readonly kind: "append"; readonly batch: WalBatch }
-  /** A raftpb.Snapshot: everything but its data encoded, the data as it is, so that nobody copies it. */
+  /** `snapshot` is a raftpb.Snapshot that is encoded without its data. `data` is passed separately, to avoid a copy. */
   | {
       readonly id: number;
       readonly kind: "saveSnapshot";
@@ -33,10 +33,13 @@ export type StorageRequest =
   | { readonly id: number; readonly kind: "release"; readonly index: number }
   | { readonly id: number; readonly kind: "close" };
 
-/** The durations of a reply's work in seconds; undefined for what was not done. */
+/** The seconds spent writing and syncing. A field is undefined if there was no write, or no sync. */
 export type DiskTimes = { readonly write: number | undefined; readonly sync: number | undefined };
 
-/** All requests up to `id` are done, except unfinished snapshots. An array clones faster, after each write. */
+/**
+ * Reports that all requests up to `id` are done, except unfinished snapshots. It is sent after each write, so it is an
+ * array, which is cloned faster than an object.
+ */
 export type DoneReply = [
   id: number,
   writeSeconds: number | undefined,

@@ -50,7 +50,9 @@ export class BackendMaintenance<B extends MaintainedBackend> {
     for (const { settle } of reached) settle();
   }
 
-  /** Switches to a backend that is ahead of every awaited index. The old one stays open until `retire`. */
+  /**
+   * Switches to a new backend, which must be ahead of every awaited index. The old backend stays open until `retire`.
+   */
   replace(backend: B): void {
     this.#backend = backend;
     this.committed();
@@ -68,7 +70,10 @@ export class BackendMaintenance<B extends MaintainedBackend> {
     this.#retired.set(old, gone);
   }
 
-  /** Exports an image that includes at least entry `index`. @throws StoppedError, StorageError */
+  /**
+   * Exports an image that includes at least entry `index`.
+   * @throws StoppedError, StorageError
+   */
   exportImage(index: number): Promise<ImageExport> {
     return this.#run(index, (backend) => backend.exportImage());
   }
@@ -79,12 +84,13 @@ export class BackendMaintenance<B extends MaintainedBackend> {
   }
 
   /**
-   * Flushes first: the deletions of a compaction are buffered for a moment, and free no space until committed.
+   * Defragments the backend. It first waits for a commit, because the buffered deletions of a compaction free no space
+   * until they are committed.
    * @throws StoppedError, StorageError
    */
   async defragment(): Promise<void> {
     await this.#run(0, async (backend) => {
-      // A replaced backend is never flushed.
+      // Stop waiting if the backend is replaced, because the old backend will never commit again.
       await Promise.race([backend.flushed(), this.#replaced.given]);
       if (this.#isClosed) throw new StoppedError();
       await this.#backend.defragment();

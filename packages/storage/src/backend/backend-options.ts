@@ -6,7 +6,7 @@ import type { BackendObserver } from "../observer.ts";
 export type LmdbBackendOptions = {
   /** Path of the file; its directory exists and belongs to this backend. */
   readonly file: string;
-  /** From `mapSizeForQuota`. More is mapped for more data, and less if address space is short. */
+  /** The wanted size of the memory map, from `mapSizeForQuota`. More data raises it; scarce address space lowers it. */
   readonly mapSizeBytes: number;
   /** Called after each finished commit. */
   readonly onCommitted?: (position: AppliedPosition) => void;

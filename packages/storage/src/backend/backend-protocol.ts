@@ -15,27 +15,33 @@ export type BackendWriterInit = {
 
 /** The file's statistics after a commit. */
 export type BackendStats = {
-  /** Pages that the file has ever needed, free ones included: what etcd calls the size of the database. */
+  /** The size of all allocated pages, including free pages. etcd calls this the size of the database. */
   readonly sizeBytes: number;
-  /** Pages that hold rows. The rest is free, and used before the file grows. */
+  /** The size of the pages that hold rows. The other pages are free, and are reused before the file grows. */
   readonly sizeInUseBytes: number;
-  /** The size that the file may reach with what snapshots retain. It grows with data above the quota. */
+  /**
+   * The size that the file may reach, including pages that open snapshots retain. It rises if the data exceeds the
+   * quota.
+   */
   readonly mapSizeBytes: number;
 };
 
 export type BackendRequest =
-  /** Write these changes in one transaction. An unopened copy replies "followed", and has them when it opens. */
+  /**
+   * Write these changes in one transaction. A writer that is still copying replies "followed" instead of "committed",
+   * and includes the changes in its copy before it replies "opened".
+   */
   | { readonly kind: "commit"; readonly chunks: Chunk[] }
   /** The file has been renamed. */
   | { readonly kind: "renamed"; readonly file: string }
-  /** Verify the rest of the file between commits, and rest this many times as long as each step takes. */
+  /** Verify the rest of the file between commits. After each step, pause for `restFactor` times the step's duration. */
   | { readonly kind: "verify"; readonly restFactor: number }
   | { readonly kind: "close" };
 
 export type BackendReply =
   | { readonly kind: "opened"; readonly stats: BackendStats; readonly isVerified: boolean }
   | { readonly kind: "verified" }
-  /** Durable and visible. The chunks come back for reuse. */
+  /** The commit is durable, and visible to readers. The chunks are returned for reuse. */
   | { readonly kind: "committed"; readonly chunks: Chunk[]; readonly stats: BackendStats; readonly seconds: number }
   | { readonly kind: "followed"; readonly chunks: Chunk[] }
   | { readonly kind: "closed" }

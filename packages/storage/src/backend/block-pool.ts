@@ -2,14 +2,14 @@
 import { freeBytes } from "@quorate/base";
 
 const BLOCK_BYTES = 256 * 1024;
-/** 32 MiB: the log and the overlay of a large commit. */
+/** Up to 32 MiB are kept, which is enough for the change log and the overlay of a large commit. */
 const MAX_SPARE_BLOCKS = 128;
 
 type Block = Uint8Array<ArrayBuffer>;
 
 export class BlockPool {
   readonly #spare: Block[] = [];
-  /** The fewest spare blocks since the last `trim`. */
+  /** The lowest number of spare blocks since the last `trim`. That many blocks were never needed. */
   #unneeded = 0;
 
   get hasSpare(): boolean {
@@ -24,7 +24,7 @@ export class BlockPool {
     return block;
   }
 
-  /** The caller keeps no view of the block. */
+  /** Returns a block to the pool. The caller must not keep a view of it. */
   give(block: Block): void {
     if (block.length === BLOCK_BYTES && this.#spare.length < MAX_SPARE_BLOCKS) this.#spare.push(block);
     else freeBytes(block);

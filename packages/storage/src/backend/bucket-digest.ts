@@ -51,8 +51,8 @@ export function encodeDigest({ rows, sum }: Digest, transaction: bigint): Uint8A
 }
 
 /**
- * A record is stale if it does not describe the commit `transaction`: a release that keeps no digests has written
- * since.
+ * Decodes a digest record. It is "stale" if it was not written by the commit `transaction`, which happens when an older
+ * release that keeps no digests has written to the file.
  */
 export function decodeDigest(record: Uint8Array, transaction: bigint): Digest | "stale" | "damaged" {
   const view = new DataView(record.buffer, record.byteOffset, TREE_BYTES);

@@ -101,7 +101,7 @@ export function readChanges({ bytes, length }: Chunk, visit: ChangeVisitor): voi
     const valueAt = keyAt + keyLength;
     const end = valueAt + valueLength + CHECKSUM_BYTES;
     assert(end <= length, "a change is within its chunk");
-    // A third of what subarray costs.
+    // Creating the view directly is three times as fast as `subarray`.
     const key = new Uint8Array(buffer, byteOffset + keyAt, keyLength);
     if ((operation & REMOVAL) === 0)
       visit(operation, key, new Uint8Array(buffer, byteOffset + valueAt, valueLength + CHECKSUM_BYTES));

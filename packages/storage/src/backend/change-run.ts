@@ -1,8 +1,8 @@
 /**
- * Rows that were put in ascending key order, as bytes. Nearly every change is, because the keyspace's rows are keyed by
- * revision. A row costs a slot in one array of numbers and a copy of its bytes. As objects, buffered rows would survive
- * a garbage collection or two, and moving them costs more than the put. Reads return copies, so the blocks can be
- * released with their commit.
+ * Stores buffered rows that arrive in ascending key order. Nearly all rows do, because bucket `key` is keyed by
+ * revision. The rows are copied into blocks of bytes, and located through one array of numbers. As objects they would
+ * survive a garbage collection or two, and the collector would spend more on moving them than the put costs. Reads
+ * return copies, so the blocks can be released once the rows are committed.
  */
 import { Slab } from "@quorate/base";
 import type { BlockPool } from "./block-pool.ts";
@@ -10,7 +10,7 @@ import type { BlockPool } from "./block-pool.ts";
 const FIRST_ROWS = 256;
 const COPIES_BYTES = 16 * 1024;
 
-/** Numbers per row: its block, the key's offset in it, and the lengths of the key and of the value after it. */
+/** `#places` has four numbers for each row: its block, its offset there, the key's length and the value's length. */
 const STRIDE = 4;
 
 export class ChangeRun {
@@ -43,7 +43,7 @@ export class ChangeRun {
     const need = key.length + value.length;
     const start = this.#reserve(need);
     const block = this.#block!;
-    // The key is short: a loop beats `set`.
+    // Keys are short, so a loop is faster than `set`.
     for (let i = 0; i < key.length; i++) block[start + i] = key[i]!;
     if (value.length > 0) block.set(value, start + key.length);
     places[at] = this.#blocks.length - 1;
@@ -60,7 +60,7 @@ export class ChangeRun {
 
   /** The position of the row with this key, or -1. */
   find(key: Uint8Array): number {
-    // Most reads are of older rows, and most writes of newer ones.
+    // Check both ends first, because most reads are below the first key, and most writes are above the last key.
     if (this.isAbove(key) || this.#compare(0, key) > 0) return -1;
     const at = this.lowerBound(key);
     return this.#compare(at, key) === 0 ? at : -1;
@@ -94,7 +94,7 @@ export class ChangeRun {
     return this.#copies.copy(new Uint8Array(this.#blocks[block]!.buffer, start, length));
   }
 
-  /** The order of row `row` and `key`, without an array for the row's key. */
+  /** Compares the key of row `row` with `key`, without allocating an array. */
   #compare(row: number, key: Uint8Array): number {
     const places = this.#places!;
     const at = row * STRIDE;

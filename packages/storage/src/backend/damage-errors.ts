@@ -12,7 +12,7 @@ export function damagedRow(file: string, bucket: BucketName, key: Uint8Array): S
   return damagedFile(file, `the row ${name} of bucket "${bucket}" does not match its checksum`);
 }
 
-/** Adds file and remedy to damage found by code that knows no files. Returns other errors as they are. */
+/** Adds the file name and the remedy to a `Corrupt` error from a higher layer. Returns other errors unchanged. */
 export function locateDamage(file: string, error: unknown): unknown {
   const causes = causesOf(error);
   const lacksFile =
@@ -20,7 +20,10 @@ export function locateDamage(file: string, error: unknown): unknown {
   return lacksFile ? damagedFile(file, messageOf(error), error) : error;
 }
 
-/** Like `locateDamage`, for an error while the state is loaded: then the rows are the only input. */
+/**
+ * Like `locateDamage`, for an error while the state is being loaded. The rows are then the only input, so a decoding
+ * error or a failed assertion also means damage.
+ */
 export function locateLoadFailure(file: string, error: unknown): unknown {
   const isBadRow = error instanceof ProtoError || error instanceof InvariantViolation;
   return isBadRow ? damagedFile(file, `a row cannot be loaded: ${error.message}`, error) : locateDamage(file, error);

@@ -7,7 +7,7 @@ import { type BackendReader, BUCKETS, type BucketName, bytesFromLatin1, crc32c, 
 import { type ImagePlan, ImagePlanner } from "../bbolt/plan.ts";
 import type { BucketPairs, Pair } from "../bbolt/writer.ts";
 
-/** Rows fetched at a time, and their bytes: about 0.3 ms, and what is held besides the image. */
+/** The limits of one fetch, in rows and in bytes. They keep a fetch to about 0.3 ms, and bound its memory. */
 export const FETCH_ROWS = 128;
 export const FETCH_BYTES: number = 256 * 1024;
 
@@ -77,7 +77,7 @@ export function allRowsOf(reader: BackendReader): AllRows {
   };
 }
 
-/** A reader calls back, and its cursor ends with the call. */
+/** Yields a bucket's rows in batches. `range` cannot be paused, so each batch starts a new range after the last key. */
 function* fetches(reader: BackendReader, bucket: BucketName): Generator<readonly Pair[], void, void> {
   let from: Uint8Array = EMPTY_BYTES;
   for (;;) {

@@ -4,9 +4,9 @@ import type { StorageErrorCode } from "../errors.ts";
 
 export type ImageJobInit = {
   readonly file: string;
-  /** Undefined: the file is closed, and nothing is written next to it. */
+  /** Undefined if the backend is closed. The file is then read without LMDB, so no lock file is created. */
   readonly mapSizeBytes: number | undefined;
-  /** An image, or only etcd's hash over the rows. */
+  /** Whether to produce an image, or only etcd's hash of the rows. */
   readonly work: "image" | "hash";
   /** Nobody waits for the result, so the thread yields the CPU to all others. */
   readonly isBackground?: boolean;
@@ -21,7 +21,7 @@ export type ImageRequest =
   | { readonly kind: "stop" };
 
 export type ImageReply =
-  /** The view is taken: later commits do not change what comes. */
+  /** The thread has pinned one commit. Later commits do not affect the image or the hash. */
   | { readonly kind: "pinned"; readonly applied: AppliedPosition; readonly confState: Uint8Array | undefined }
   | { readonly kind: "planned"; readonly byteLength: number }
   | { readonly kind: "chunk"; readonly bytes: Uint8Array<ArrayBuffer> }
@@ -33,24 +33,28 @@ export type ImageReply =
 /** One commit, pinned until the receiver's format is known. */
 export type PinnedImage = {
   readonly applied: AppliedPosition;
-  /** What a receiver must accept to be sent the native image. */
+  /** The name of the native (LMDB) format. A receiver must support it to be sent a native image. */
   readonly nativeFormat: string;
-  /** At most once. @throws StorageError */
+  /**
+   * Starts encoding the image. Call it at most once.
+   * @throws StorageError
+   */
   readonly encode: (format: ImageFormat) => Promise<ImageExport>;
   readonly close: () => Promise<void>;
 };
 
 /** An image being sent. All chunks come from one view of the backend. */
 export type ImageExport = {
-  /** The last entry whose changes are in it. */
+  /** The last log entry whose changes are in the image. */
   readonly applied: AppliedPosition;
-  /** The row `confState` of bucket `meta` in it: the members at `applied`. */
+  /** The image's `confState` row from bucket `meta`, which lists the members as of `applied`. */
   readonly confState: Uint8Array | undefined;
-  /** Bytes of all chunks, known before the first. */
+  /** The total size of all chunks. */
   readonly byteLength: number;
   /**
    * Iterable once; ending the iteration closes the image. Chunks are up to 256 KiB (native: 1 MiB) unless a value is
-   * larger. @throws StorageError during the iteration
+   * larger.
+   * @throws StorageError during the iteration
    */
   readonly chunks: AsyncIterable<Uint8Array>;
   /** Releases the view. Required if the chunks are not iterated; harmless otherwise. */

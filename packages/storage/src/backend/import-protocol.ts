@@ -14,7 +14,7 @@ export type ImportOptions = {
   readonly image: string;
   /** The backend's file, which must not be open. An existing file is replaced once the new one is complete. */
   readonly file: string;
-  /** As for opening it. */
+  /** The same value as `LmdbBackendOptions.mapSizeBytes`. */
   readonly mapSizeBytes: number;
   /** Additional rows to set or remove. */
   readonly rows?: readonly ImportRow[];
@@ -22,13 +22,13 @@ export type ImportOptions = {
   readonly without?: readonly BucketName[];
 };
 
-/** Periodic progress. An image's free pages are never read, so it may end below the total. */
+/** The progress of an import. Free pages are never read, so `readBytes` may never reach `totalBytes`. */
 export type ImportProgress = { readonly readBytes: number; readonly totalBytes: number };
 
 export type Imported = {
   /** The image's applied position; index 0 if it has none. */
   readonly applied: AppliedPosition;
-  /** Rows that were taken. */
+  /** The number of rows that were imported. */
   readonly rows: number;
   /** The last key of bucket `key`, which is the newest change; undefined where there is none. */
   readonly lastKey: Uint8Array | undefined;

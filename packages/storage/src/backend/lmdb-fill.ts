@@ -31,10 +31,10 @@ import {
   TREE_ROWS_AT,
 } from "./lmdb-layout.ts";
 
-/** Written at once, unless one value is longer. */
+/** Pages are written in batches of this size. The buffer grows if a single value is longer. */
 const BUFFER_BYTES = 1024 * 1024;
 
-/** Writes bytes at an offset of the file. They are reused after it returns. */
+/** Writes `bytes` at an offset of the file. The array is reused after the call returns. */
 export type PageSink = (offset: number, bytes: Uint8Array) => void;
 
 /** Buffers consecutive pages for the file. */
@@ -62,7 +62,7 @@ export class PageRun {
     return this.#next - 1;
   }
 
-  /** Adds a page unchanged except for its number, which it returns. */
+  /** Appends a copy of a page under the next page number, and returns that number. */
   add(page: Uint8Array): number {
     const at = this.#reserve(1);
     this.#buffer.set(page, at);
@@ -85,7 +85,7 @@ export class PageRun {
     return { first: this.#number(at, pages), pages };
   }
 
-  /** Hands on what waits. */
+  /** Writes the buffered pages to the sink. */
   flush(): void {
     if (this.#used === 0) return;
     const pages = this.#used / this.pageBytes;
@@ -118,7 +118,7 @@ export class PageRun {
 const SUM_BYTES = 4;
 
 type Child = { readonly key: Uint8Array; readonly page: number };
-/** Children that wait for a branch, and the bytes that they take in one. */
+/** The pages of one level that have no parent yet, and the bytes that their nodes will take in a branch page. */
 type Level = { children: Child[]; bytes: number };
 
 /** Builds one tree. */
@@ -196,7 +196,10 @@ export class TreeFill {
     this.#push(0, { key: this.#firstKey, page });
   }
 
-  /** A branch is written once there are children for two, so that the last one has at least two children. */
+  /**
+   * Adds a child at level `at`. A branch page is written only when the pending children would fill two pages, so that
+   * enough remain to give the last branch at least two children.
+   */
   #push(at: number, child: Child): void {
     this.#levels[at] ??= { children: [], bytes: 0 };
     const level = this.#levels[at];

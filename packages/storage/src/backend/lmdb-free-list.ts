@@ -30,7 +30,7 @@ export class PageClaims {
     return true;
   }
 
-  /** Returns false, and claims nothing, unless `isUnclaimed`. */
+  /** Claims these pages. Returns false, and claims nothing, if any is out of range or already claimed. */
   claim(first: number, count: number): boolean {
     if (!this.isUnclaimed(first, count)) return false;
     for (let page = first; page < first + count; page++) this.#bits[page >>> 3]! |= 1 << (page & 7);
@@ -39,7 +39,10 @@ export class PageClaims {
   }
 }
 
-/** Claims every page that the free list names. @throws StorageError `Corrupt` */
+/**
+ * Claims every page that the free list names.
+ * @throws StorageError `Corrupt`
+ */
 export function claimFreePages(pages: LmdbPages, claims: PageClaims): void {
   const { freeTree, transaction } = pages.header;
   let records = 0;

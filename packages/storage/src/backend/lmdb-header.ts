@@ -17,7 +17,10 @@ const PAGE_SIZE_AT = FREE_TREE_AT;
 const LAST_PAGE_AT = META_AT + 120;
 const TRANSACTION_AT = LAST_PAGE_AT + 8;
 const HEADER_BYTES = TRANSACTION_AT + 8;
-/** The free tree's flags include the environment's. These change how the file is read; and one must be set. */
+/**
+ * LMDB stores the environment's flags with those of the free tree. This mask selects the flags that change how the file
+ * is read. Of these, exactly `INTEGER_KEYS` must be set.
+ */
 const LAYOUT_FLAGS = 0x207f;
 const INTEGER_KEYS = 0x08;
 const MIN_PAGE_BYTES = 512;
@@ -28,9 +31,9 @@ export const HEADER_AREA_BYTES: number = MAX_PAGE_BYTES + HEADER_BYTES;
 
 export type LmdbHeader = {
   readonly pageBytes: number;
-  /** Bytes that the file must have. */
+  /** The minimum length of the file. A shorter file is truncated. */
   readonly usedBytes: number;
-  /** The commit that it describes. */
+  /** The id of the transaction that wrote this header. */
   readonly transaction: bigint;
   /** The record of its main tree. */
   readonly mainTree: Uint8Array;
@@ -42,7 +45,7 @@ export type LmdbHeader = {
   readonly bytes: Uint8Array;
 };
 
-/** The newest header, or the problem as the end of a sentence. */
+/** Returns the newer of the two headers. If the headers are invalid, returns a phrase for an error message. */
 export function parseLmdbHeader(start: Uint8Array): LmdbHeader | string {
   const view = viewOf(start);
   const first = parseMeta(view, 0);
@@ -66,7 +69,10 @@ export function parseLmdbHeader(start: Uint8Array): LmdbHeader | string {
   };
 }
 
-/** Both header pages of a copy whose last page is its main tree's root. @param freeTree its free list's record. */
+/**
+ * Builds both header pages for a compact copy, in which the last page is the root of the main tree.
+ * @param freeTree the tree record of the copy's free list.
+ */
 export function packedHeaderPages(
   { bytes, pageBytes }: LmdbHeader,
   lastPage: number,
@@ -85,14 +91,20 @@ export function packedHeaderPages(
   return pages;
 }
 
-/** Names what two members must have in common to share a file. A change to the layout of rows needs a new name. */
+/**
+ * Returns the name of the file's format. Members can exchange LMDB files only if their names are equal, so the name
+ * must change whenever the layout of rows does.
+ */
 export function nativeFormatOf({ pageBytes }: LmdbHeader): string {
   return `lmdb${DATA_VERSION}-${pageBytes}`;
 }
 
 type Meta = { readonly pageBytes: number; readonly lastPage: number; readonly transaction: bigint };
 
-/** Commit N writes header N % 2, and LMDB looks for it there. A native image starts with the same commit in both. */
+/**
+ * Whether the two headers are consistent. Commit N writes header N % 2, so they must hold consecutive commits in that
+ * order. The exception is a freshly received native image, which has the same commit in both.
+ */
 function arePair(start: Uint8Array, first: Meta, second: Meta): boolean {
   if (first.pageBytes !== second.pageBytes) return false;
   const lead = second.transaction - first.transaction;

@@ -21,7 +21,7 @@ export const PAGE_TRANSACTION_AT = 8;
 export const PAGE_KIND_AT = 18;
 export const PLACES_END_AT = 20;
 export const NODES_START_AT = 22;
-/** In an overflow page: the length of its run. */
+/** The offset, in an overflow page, of the number of consecutive pages that the value takes. */
 export const RUN_PAGES_AT = 20;
 
 export const PageKind = { Branch: 1, Leaf: 2, Overflow: 4, Header: 8 } as const;
@@ -29,7 +29,7 @@ export const PageKind = { Branch: 1, Leaf: 2, Overflow: 4, Header: 8 } as const;
 /** Flags of a leaf's node: its value is on overflow pages, or is the record of a tree. */
 export const NodeFlag = { Overflow: 1, Tree: 2 } as const;
 
-/** Stored instead of such a value: first page, transaction, number of pages. */
+/** The size of a node's reference to overflow pages: the first page, the transaction and the number of pages. */
 export const OVERFLOW_PLACE_BYTES = 24;
 
 export const TREE_BYTES = 48;
@@ -69,12 +69,12 @@ export function maxNodeBytes(pageBytes: number): number {
   return (((pageBytes - PAGE_HEADER_BYTES) / 2) & -2) - PLACE_BYTES;
 }
 
-/** Pages that a value of so many bytes takes. */
+/** The number of overflow pages that a value of this size takes. */
 export function overflowPages(valueBytes: number, pageBytes: number): number {
   return Math.floor((PAGE_HEADER_BYTES - 1 + valueBytes) / pageBytes) + 1;
 }
 
-/** Nodes begin at even offsets. */
+/** Rounds up to an even number, because nodes begin at even offsets. */
 export function even(bytes: number): number {
   return (bytes + 1) & -2;
 }

@@ -44,7 +44,7 @@ export class PagePacker {
   /** Filled chunks, yielded after each page of a tree and each long value. */
   readonly #full: Uint8Array[] = [];
 
-  /** It changes the pages that it reads, so their source must not serve another reader afterwards. */
+  /** The packer modifies the pages that it reads in memory, so `pages` must not be read again afterwards. */
   constructor(pages: LmdbPages, check: RowCheck) {
     this.#pages = pages;
     this.#check = check;
@@ -152,7 +152,8 @@ function freeListOf({ pageBytes, transaction }: LmdbHeader): {
   const run = new PageRun({ firstPage: HEADER_PAGES, pageBytes, transaction }, (_offset, bytes) => leaf.set(bytes));
   const row = new Uint8Array(BigUint64Array.of(transaction, 1n, BigInt(FREE_PAGE)).buffer);
   const tree = new TreeFill(run);
-  // The last four bytes of the value, which are zero, take the place of a checksum.
+  // `add` appends a four-byte checksum, which this row must not have. So pass the value's last four bytes, which are
+  // zero, as the checksum.
   tree.add(row.subarray(0, 8), row.subarray(8, -4), 0);
   tree.finish(viewOf(record));
   run.flush();

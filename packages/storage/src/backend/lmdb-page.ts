@@ -13,7 +13,7 @@ export type Page = {
   readonly number: number;
   readonly offset: number;
   readonly bytes: Uint8Array;
-  /** Cached from `bytes`: reading it from an array costs as much as creating a view. */
+  /** Caches `bytes.buffer`, because that getter costs as much as creating a view. */
   readonly buffer: ArrayBufferLike;
   readonly view: DataView;
   readonly isLeaf: boolean;
@@ -32,7 +32,7 @@ export function keyOf({ buffer, bytes, view }: Page, node: number): Uint8Array {
   return new Uint8Array(buffer, bytes.byteOffset + node + NODE_HEADER_BYTES, view.getUint16(node + 6, true));
 }
 
-/** Two bytes of the number are where a leaf's node has its flags. */
+/** Returns the 48-bit page number in a branch node. Its top two bytes are where a leaf node has its flags. */
 export function childOf({ view }: Page, node: number): number {
   return view.getUint32(node, true) + view.getUint16(node + 4, true) * 2 ** 32;
 }
@@ -76,7 +76,7 @@ function nodeBytes({ view, isLeaf }: Page, node: number): number {
   const head = NODE_HEADER_BYTES + view.getUint16(node + 6, true);
   if (!isLeaf) return even(head);
   if (view.getUint16(node + 4, true) === NodeFlag.Overflow) return even(head + OVERFLOW_PLACE_BYTES);
-  // Not `even`, which would wrap a damaged length.
+  // Round up without `even`, whose 32-bit arithmetic would overflow on a damaged length.
   const size = head + view.getUint32(node, true);
   return size + (size % 2);
 }

@@ -1,6 +1,7 @@
 /**
- * Reads one commit of an LMDB file, that of the given header, and validates each page: damage is an error here, where
- * the library could crash. If the file is in use, the caller must keep that commit's pages from being reused.
+ * Reads the commit of an LMDB file that a given header describes. Each page is validated, so damage that could crash
+ * the library throws an error instead. If the file is in use, the caller must keep that commit's pages from being
+ * reused.
  */
 import { BUCKETS, type BucketName } from "@quorate/base";
 import type { ImageSource } from "../bbolt/source.ts";
@@ -52,7 +53,10 @@ export class LmdbPages {
     this.#records = this.#readRecords();
   }
 
-  /** The record of a bucket's tree. @throws StorageError where there is no such bucket */
+  /**
+   * The record of a bucket's tree.
+   * @throws StorageError where there is no such bucket
+   */
   tree(bucket: BucketName): TreeRecord {
     const place = this.#records.get(bucket);
     if (place === undefined) throw this.damaged(`it has no bucket "${bucket}"`);
@@ -85,7 +89,7 @@ export class LmdbPages {
     return new LmdbWalk(this, "bucket", this.tree(bucket).shape, from);
   }
 
-  /** A branch or leaf whose header and nodes are sound. */
+  /** Reads a branch or leaf page, and validates its header and nodes. */
   page(number: number, tree: TreeKind = "bucket"): Page {
     const cached = this.#branches.get(number);
     if (cached !== undefined) return cached;
@@ -103,7 +107,10 @@ export class LmdbPages {
     return page;
   }
 
-  /** The first `length` bytes of a value on overflow pages. @param placeAt the offset of their numbers in its node. */
+  /**
+   * Reads the first `length` bytes of a value on overflow pages.
+   * @param placeAt the offset, in the leaf page, of the reference to the overflow pages.
+   */
   longValue({ view }: Page, placeAt: number, length: number): Uint8Array {
     const { pageBytes, usedBytes } = this.header;
     const first = Number(view.getBigUint64(placeAt, true));
@@ -117,7 +124,7 @@ export class LmdbPages {
     return bytes.subarray(PAGE_HEADER_BYTES);
   }
 
-  /** @throws StorageError where the commit or the file ends before */
+  /** @throws StorageError if the range extends beyond the commit's last page, or beyond the file. */
   read(offset: number, length: number): Uint8Array {
     const isThere = offset + length <= Math.min(this.#source.size, this.header.usedBytes);
     const bytes = isThere ? this.#source.read(offset, length) : undefined;

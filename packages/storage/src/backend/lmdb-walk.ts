@@ -10,21 +10,21 @@ type PageSource = {
   damaged(problem: string): Error;
 };
 
-/** As LMDB's own cursors. */
+/** The same depth limit as LMDB's own cursors have. */
 const MAX_DEPTH = 32;
 
-/** The arrays that it returns stay valid. */
+/** The keys and values that the cursor returns stay valid after it moves. */
 export class LmdbWalk {
   /** Holds the key of the current row. */
   key: Uint8Array = EMPTY_BYTES;
   flags = 0;
   valueBytes = 0;
-  /** Where in the file the value begins, or the numbers of its overflow pages. */
+  /** The file offset of the current value or, for a long value, of the reference to its overflow pages. */
   valueAt = 0;
   readonly #pages: PageSource;
   readonly #tree: TreeKind;
   readonly #depth: number;
-  /** From the root to the leaf, and which node of each is the current one. */
+  /** The pages from the root to the current leaf. `#at` has the index of the current node in each page. */
   readonly #path: Page[] = [];
   readonly #at: number[] = [];
 
@@ -62,7 +62,7 @@ export class LmdbWalk {
     const page = this.#path[this.#path.length - 1]!;
     const start = this.valueAt - page.offset;
     if (this.flags === NodeFlag.Overflow) return this.#pages.longValue(page, start, this.valueBytes);
-    // A plain view costs a third of what `subarray` does.
+    // Creating the view directly is three times as fast as `subarray`.
     return new Uint8Array(page.buffer, page.bytes.byteOffset + start, this.valueBytes);
   }
 

@@ -5,20 +5,20 @@
 
 const MIB = 1024 * 1024;
 const GIB: number = 1024 * MIB;
-/** Covers the rows and the pages that snapshots retain. */
+/** The map is this many times the size of the data, to leave space for the pages that open snapshots retain. */
 const MAP_PER_DATA = 4;
 /** A process has at most 2^47 bytes of address space. */
 const MAX_MAP_BYTES = 2 ** 44;
 /** The most that is mapped for data that does not exist yet. A 39-bit kernel gives a process 512 GiB in all. */
 const MAX_ADVANCE_BYTES: number = 32 * GIB;
-/** The file in use, its defragmented copy and a received snapshot. */
+/** Up to three files are mapped at once: the backend, its defragmented copy and a received snapshot. */
 const OPEN_FILES = 3;
 
-/** For the threads of the log, the backend and one image. V8 aborts if it cannot reserve a thread's share. */
+/** The address space that is left for the threads of the WAL, the backend and one image. V8 aborts without it. */
 export const THREADS_ADDRESS_BYTES: number = 2 * GIB;
 
 export type MapPlan = {
-  /** What the quota asks for. */
+  /** The map size that follows from the quota. */
   readonly wantedBytes: number;
   /** The address space that the process has left; Infinity if that is unknown. */
   readonly freeAddressBytes: number;
@@ -34,13 +34,16 @@ export function minMapBytes(dataBytes: number): number {
   return 1.5 * dataBytes + 64 * MIB;
 }
 
-/** The size that a file may reach with what snapshots retain. Data above the quota counts in the quota's place. */
+/**
+ * Returns the size that a file may reach, including the pages that open snapshots retain. It follows from the quota, or
+ * from the size of the data if that is larger.
+ */
 export function mapBudget({ wantedBytes, freeAddressBytes }: MapPlan, dataBytes: number): number {
   const share = Math.max(minMapBytes(dataBytes), (freeAddressBytes - THREADS_ADDRESS_BYTES) / OPEN_FILES);
   return Math.min(share, Math.max(wantedBytes, MAP_PER_DATA * dataBytes));
 }
 
-/** What is mapped when a file is opened, in whole MiB. */
+/** Returns how many bytes to map when a file is opened, rounded up to whole MiB. */
 export function firstMapBytes(plan: MapPlan, dataBytes: number): number {
   const bytes = Math.min(mapBudget(plan, dataBytes), Math.max(MAX_ADVANCE_BYTES, minMapBytes(dataBytes)));
   return Math.ceil(bytes / MIB) * MIB;

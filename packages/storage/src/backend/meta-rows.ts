@@ -18,7 +18,7 @@ export function uint64Bytes(value: number): Uint8Array {
   return bytes;
 }
 
-/** 0 where there is no row, undefined for one that holds no safe number. */
+/** Decodes a big-endian uint64. Returns 0 if the row is missing, and undefined if it is not a safe integer. */
 function uint64Of(bytes: Uint8Array | undefined): number | undefined {
   if (bytes === undefined) return 0;
   if (bytes.length !== 8) return undefined;

@@ -5,18 +5,23 @@ import { minMapBytes, THREADS_ADDRESS_BYTES } from "./map-size.ts";
 
 const KIB = 1024;
 const MIB: number = KIB * KIB;
-/** The stack is at the top of the address space. A sandbox may report any address, so a lower one is ignored. */
+/**
+ * The stack's address shows where the address space ends. A sandbox may fake it, so an address below this is ignored.
+ */
 const MIN_STACK_ADDRESS = 2 ** 38;
-/** Field 28, after the command's name, which may hold anything. */
+/** Matches field 28 of /proc/self/stat. It counts from the last ")", because the command name may contain anything. */
 const STACK_ADDRESS = /^.*\)(?: \S+){25} (\d+)/s;
 
-/** Infinity except on Linux, which alone reports it. */
+/** Returns the address space that is left. Only Linux reports it, so elsewhere the result is Infinity. */
 export function freeAddressBytes(): number {
   const { limitBytes, usedBytes } = addressSpace();
   return limitBytes - usedBytes;
 }
 
-/** Checks that a member can open this backend, which need not exist, and start its threads. @throws StorageError */
+/**
+ * Checks that a member can open this backend, which need not exist, and start its threads.
+ * @throws StorageError
+ */
 export function checkAddressSpaceForMember(file: string): void {
   checkAddressSpace(file, minMapBytes(fileBytesOf(file)) + THREADS_ADDRESS_BYTES);
 }
@@ -33,7 +38,9 @@ export function checkAddressSpace(file: string, neededBytes: number): void {
   );
 }
 
-/** 0 for a file that is missing or unreadable; opening it reports that. */
+/**
+ * Returns the size of a file, or 0 if it is missing or unreadable. Such an error is reported when the file is opened.
+ */
 export function fileBytesOf(file: string): number {
   try {
     return statSync(file).size;

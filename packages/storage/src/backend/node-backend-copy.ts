@@ -1,7 +1,7 @@
 /**
- * Copies a backend that is being written to, on the thread that becomes the copy's writer. The scan picks up the
- * changes ahead of it, which include all new revisions. Only changes to keys that it has passed are kept, and applied
- * at the end.
+ * Copies a backend that is being written to, on the thread that becomes the copy's writer. The scan itself sees changes
+ * to keys that it has not reached yet, which include all new revisions. Changes to keys that it has already passed are
+ * collected, and applied to the copy at the end.
  */
 import { dirname } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -33,7 +33,7 @@ export class BackendCopy {
     this.#scan = new LiveScan(source.file, mapSizeBytes);
   }
 
-  /** Takes changes that the source has already committed, in order, until `run` settles. */
+  /** Must be called with each commit of the source backend, in order, until `run` settles. */
   follow(chunks: readonly Chunk[]): void {
     for (const chunk of chunks) {
       readChanges(chunk, (bucket, key, stored) => {
@@ -48,7 +48,10 @@ export class BackendCopy {
     this.#isStopped = true;
   }
 
-  /** Returns the writer of a copy with every change given to `follow`. @throws StorageError, and removes the copy */
+  /**
+   * Makes the copy, and returns its writer. The copy includes every change that was passed to `follow`.
+   * @throws StorageError, after removing the copy.
+   */
   async run(): Promise<BackendWriter> {
     let filler: BackendFiller | undefined;
     try {
@@ -60,7 +63,8 @@ export class BackendCopy {
         await this.#scan.close();
       }
       const writer = await filler.finish();
-      // Small commits, because each duplicates the pages that it changes. Nothing is awaited, so `follow` adds no more.
+      // Commit chunk by chunk, because a commit duplicates the pages that it changes. The loop is synchronous, so
+      // `follow` cannot add changes meanwhile.
       for (const chunk of this.#missed.take()) writer.commit([chunk]);
       return writer;
     } catch (error) {

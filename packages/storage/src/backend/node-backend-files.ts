@@ -20,11 +20,11 @@ import { mapSizeForQuota } from "./map-size.ts";
 import { importImage } from "./node-image-import.ts";
 import { inspectLmdbFile, lmdbFailure } from "./node-lmdb-file.ts";
 
-/** How far snapshots may let a backend without a quota grow. */
+/** The map size of a backend without a quota. It limits how far open snapshots can make the file grow. */
 const UNLIMITED_MAP_BYTES = 2 ** 40;
 const FILE_NAME = "db.lmdb";
 const NAME_DIGITS = 16;
-/** etcd keeps its backend next to its images. */
+/** The name of etcd's backend file, which etcd keeps in the snapshot directory. */
 const ETCD_BACKEND_NAME = "db";
 
 export function mapBytes(quotaBytes: number): number {
@@ -42,7 +42,7 @@ export function findBackend(dir: DataDir): string | undefined {
   return newest === undefined ? undefined : join(root, newest, FILE_NAME);
 }
 
-/** The path of a backend that begins at `index`; its directory is made. */
+/** Creates the directory for a backend that begins at `index`, and returns the path of the backend's file. */
 export function newBackendFile(dir: DataDir, index: number): string {
   const root = rootOf(dir);
   const own = join(root, index.toString(16).padStart(NAME_DIGITS, "0"));
@@ -60,7 +60,7 @@ export function removeOtherBackends(dir: DataDir, file: string): void {
   }
 }
 
-/** Removes one that is closed. */
+/** Removes a closed backend, with its directory. */
 export function removeBackend(file: string): void {
   rmSync(dirname(file), { recursive: true, force: true });
 }
@@ -92,7 +92,10 @@ export async function importSnapshot(dir: DataDir, position: ImagePosition, quot
   return file;
 }
 
-/** One rename, so a crash leaves the image or the backend. No row changes: the snapshot's metadata came from them. */
+/**
+ * Turns a native image into the backend with a single rename, so a crash leaves either the image or the backend. No row
+ * needs updating, because the snapshot's metadata was taken from these rows.
+ */
 async function installNativeImage(image: string, file: string): Promise<string> {
   try {
     inspectLmdbFile(image);
@@ -121,8 +124,8 @@ export type BackendOrigin = Pick<ImportOptions, "without" | "rows"> & {
 };
 
 /**
- * Creates a backend from any image. Position and configuration are parameters, because an image may hold others, for
- * example if it was restored from a file.
+ * Creates a backend from a bbolt image. `position` overrides the index, term and configuration in the image, which can
+ * differ, for example when a snapshot file is restored.
  */
 export async function makeBackendOf(
   image: string,

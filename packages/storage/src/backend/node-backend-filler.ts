@@ -59,8 +59,8 @@ export class BackendFiller {
   }
 
   /**
-   * The next row. The rows of a bucket follow one another in the order of their keys.
-   * @throws what writing throws.
+   * Adds a row. The rows of a bucket must be added consecutively, in key order.
+   * @throws the file system's error if a write fails.
    */
   put(bucket: BucketName, key: Uint8Array, value: Uint8Array): void {
     assert(key.length > 0 && key.length <= MAX_KEY_BYTES, "a key has a length that LMDB accepts");
@@ -69,18 +69,21 @@ export class BackendFiller {
     const number = BUCKET_NUMBER[bucket];
     open.tree.add(key, value, rowChecksum(number, key, value));
     open.digest.update(rowHash(number, key, value), 1);
-    // The caller's key is a view that may be reused.
+    // Copy the key, because the caller may reuse its memory.
     if (open.last.length === key.length) open.last.set(key);
     else open.last = key.slice();
     this.#rows++;
   }
 
-  /** So much was written that `pace` should be awaited. */
+  /** Whether enough unsynced data has been written that the caller should await `pace`. */
   get isDue(): boolean {
     return this.#unsynced >= SYNC_BYTES;
   }
 
-  /** Syncs in the background while more rows are put. @throws the error of the previous sync */
+  /**
+   * Syncs in the background while more rows are put.
+   * @throws the error of the previous sync
+   */
   async pace(): Promise<void> {
     await this.#syncing;
     this.#unsynced = 0;
@@ -124,7 +127,7 @@ export class BackendFiller {
     return this.#open;
   }
 
-  /** The records of a bucket's tree and digest are in the main tree, which stays where it is. */
+  /** Finishes the current bucket, and overwrites its tree record and its digest in place in the main tree. */
   #finishBucket(): void {
     const open = this.#open;
     if (open === undefined) return;

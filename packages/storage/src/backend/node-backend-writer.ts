@@ -26,8 +26,9 @@ import { type KeyScan, type Verified, verifyAtOpen } from "./node-verification.t
 import { KEY_BUCKET } from "./row-layout.ts";
 
 /**
- * The file is longer than its used part by this plus twice the batch, as a hole that takes no disk space. LMDB may
- * leave free pages at the end unwritten, and then an intact file would look truncated.
+ * LMDB may leave free pages at the end of the file unwritten, and an intact file would then look truncated. So the file
+ * is kept longer than its used part, by this much plus twice the batch. The extra part is sparse, and takes no disk
+ * space.
  */
 const SLACK_BYTES = 16 * 1024 * 1024;
 /**
@@ -42,16 +43,16 @@ export class BackendWriter {
   readonly #mapPlan: MapPlan;
   /** What LMDB has mapped. */
   #mappedBytes = 0;
-  /** The size at the opening, or the most that rows have taken since. */
+  /** The file's size when it was opened, or the highest size in use since then if that is more. */
   #peakBytes: number;
   readonly #lmdb: LmdbFile;
   readonly #tables: readonly LmdbTable[];
   /** The last key of each bucket: keys above it are appended, which is faster and fills pages whole. */
   readonly #lastKeys: (Uint8Array | undefined)[];
-  /** The pages of each bucket; undefined where it has changed since they were counted. */
+  /** The page count of each bucket, or undefined if the bucket has changed since it was counted. */
   readonly #pages: (number | undefined)[] = BUCKETS.map(() => undefined);
   readonly #digests: (Digest | undefined)[];
-  /** Until all of the file is verified. */
+  /** The background verification of bucket `key`. Undefined once the whole file is verified. */
   #scan: KeyScan | undefined;
   #stats: BackendStats;
   #fileBytes: number;
@@ -69,7 +70,10 @@ export class BackendWriter {
     this.#stats = this.#measure();
   }
 
-  /** Opens the file, and makes it first where there is none. @throws StorageError */
+  /**
+   * Opens the file, creating it if it does not exist.
+   * @throws StorageError
+   */
   static async open(file: string, mapSizeBytes: number, skipsSyncs = false): Promise<BackendWriter> {
     if (!inspectLmdbFile(file)) await createLmdbFile(file, mapSizeBytes, skipsSyncs);
     const verified = verifyAtOpen(file);
@@ -87,7 +91,10 @@ export class BackendWriter {
     return this.#scan === undefined;
   }
 
-  /** Continues the verification of the file until `isOver`. @throws StorageError `Corrupt` */
+  /**
+   * Continues the verification of the file until `isOver`.
+   * @throws StorageError `Corrupt`
+   */
   verify(isOver: () => boolean): void {
     const digest = this.#scan?.step(isOver);
     if (digest === undefined) return;
@@ -95,7 +102,7 @@ export class BackendWriter {
     this.#scan = undefined;
   }
 
-  /** For a file that this thread has just filled. */
+  /** Marks the file as verified. Use it only for a file that this thread has just written. */
   skipVerification(): void {
     this.#scan = undefined;
   }
@@ -103,7 +110,7 @@ export class BackendWriter {
   /** Writes all changes in one transaction; when it returns they are on the disk. */
   commit(chunks: readonly Chunk[]): void {
     const batchBytes = chunks.reduce((sum, { length }) => sum + length, 0);
-    this.#checkRoom(batchBytes);
+    this.#checkMapCanGrow(batchBytes);
     this.#keepSlack(batchBytes);
     const { root } = this.#lmdb;
     try {
@@ -135,13 +142,16 @@ export class BackendWriter {
     else if (room !== undefined) {
       this.#count(bucket, key, sealRow(bucket, key, room), 1);
       if (!table.putSync(key, room, APPEND)) throw new Error("a key above the last one was not accepted at the end");
-      // A view would keep pointing into a chunk that is reused.
+      // Copy the key, because it points into a chunk that will be reused.
       if (last !== undefined && last.length === key.length) last.set(key);
       else this.#lastKeys[bucket] = key.slice();
     }
   }
 
-  /** Overwrites, inserts or removes a row that is not above the last key. Removing that key keeps appends valid. */
+  /**
+   * Overwrites, inserts or removes a row that is not above the bucket's last key. If the last key itself is removed,
+   * `#lastKeys` needs no update, because any key above it can still be appended.
+   */
   #replace(bucket: number, key: Uint8Array, room: Uint8Array | undefined): void {
     const table = this.#tables[bucket]!;
     if (bucket === KEY_BUCKET) {
@@ -165,7 +175,7 @@ export class BackendWriter {
   }
 
   /** The library doubles a full map, and crashes if there is no address space for that. */
-  #checkRoom(batchBytes: number): void {
+  #checkMapCanGrow(batchBytes: number): void {
     const neededBytes = this.#stats.sizeInUseBytes + 2 * batchBytes + SLACK_BYTES;
     if (neededBytes > this.#mappedBytes) checkAddressSpace(this.#file, 2 * neededBytes);
   }
@@ -201,7 +211,7 @@ function pagesOf(counts: PageCounts): number {
   return counts.treeBranchPageCount + counts.treeLeafPageCount + counts.overflowPages;
 }
 
-/** An explicit open end: otherwise the library would stop before the key of one zero byte. */
+/** Returns a table's last key. Without the explicit `end: undefined`, the library would skip the key "\0". */
 function lastKeyOf(table: LmdbTable): Uint8Array | undefined {
   for (const key of table.getKeys({ reverse: true, limit: 1, end: undefined })) return new Uint8Array(key);
   return undefined;

@@ -26,14 +26,17 @@ import { WriterThread } from "./node-writer-thread.ts";
 
 /** The limit of changes kept for the copy. Beyond it commits outpace the copy, and the attempt is aborted. */
 const MAX_KEPT_BYTES = 256 * 1024 * 1024;
-/** Changes whose replay may hold commits back: 10 ms. */
+/** Commits are held back for the final replay once only this much is left, which takes about 10 ms to replay. */
 const LAST_REPLAY_BYTES = 1024 * 1024;
 
-/** What it needs of the backend. */
+/** The operations of the backend that a defragmentation uses. */
 export type DefragmentHost = {
   readonly renamesOpenFiles: boolean;
   readonly users: () => FileUsers;
-  /** Holds commits back; resolves when none is in progress. @throws StorageError if the backend has failed */
+  /**
+   * Holds commits back; resolves when none is in progress.
+   * @throws StorageError if the backend has failed
+   */
   readonly hold: () => Promise<void>;
   readonly release: () => void;
   /** Returns memory for reuse. */
@@ -44,19 +47,19 @@ export type DefragmentHost = {
   readonly fail: (error: StorageError) => void;
 };
 
-/** What replaces the backend. */
+/** The opened copy that replaces the backend's file. */
 type Copy = {
   readonly writer: WriterThread;
   readonly reader: LmdbReader;
   readonly stats: BackendStats;
   /**
-   * The old file if it is still open, to be closed last: the last close frees its disk space, which takes half a second
-   * for 400 MB, and this one runs in the thread pool.
+   * An extra handle of the old file, if that is still open. Closing the last handle frees the file's disk space, which
+   * takes half a second for 400 MB. This handle is closed last, because it closes in the thread pool.
    */
   readonly oldFile: FileHandle | undefined;
 };
 
-/** What has the backend's file open. */
+/** Everything that has the backend's file open. */
 export type FileUsers = {
   readonly writer: WriterThread;
   readonly reader: LmdbReader;
@@ -82,15 +85,15 @@ export async function retire(old: FileUsers, file: FileHandle | undefined, isRep
 }
 
 /**
- * Cuts a replaced file that nobody reads down to its headers, in the thread pool. That unmaps its pages, which would
- * otherwise block the event loop when it is closed. The rename over it must be durable. A file with another hard link
- * is left alone.
+ * Truncates a replaced file to its headers, in the thread pool. This unmaps its pages, which would otherwise block the
+ * event loop when the file is closed. The file must have no readers, and the rename that replaced it must be durable. A
+ * file that has another hard link is left alone.
  */
 async function releasePages(oldFile: FileHandle): Promise<void> {
   try {
     if ((await oldFile.stat()).nlink === 0) await oldFile.truncate(HEADER_AREA_BYTES);
   } catch {
-    // Closing the file releases them too.
+    // The failure is harmless, because closing the file also releases its pages.
   }
 }
 
@@ -99,7 +102,8 @@ function freshFile(file: string): string {
 }
 
 /**
- * Rows that the old file lost would silently be missing from the copy. No commit may be in progress.
+ * Compares the copy's digests with the original's. Otherwise rows that the original has lost to damage would be missing
+ * from the copy unnoticed. No commit may be in progress.
  * @throws StorageError `Corrupt`
  */
 function checkSameRows(file: string, fresh: string): void {
@@ -120,8 +124,8 @@ export class Defragmentation {
   readonly #kept: Chunk[] = [];
   #keptBytes = 0;
   #failure: StorageError | undefined;
-  /** It is too late to abort. */
-  #isTakingPlace = false;
+  /** Set once the copy starts to replace the backend's file. From then on the defragmentation cannot be aborted. */
+  #isReplacing = false;
   /** The copy's statistics, once it is open. */
   #stats: BackendStats | undefined;
   /** The copy's thread has changes that it has not acknowledged yet. */
@@ -162,22 +166,25 @@ export class Defragmentation {
 
   /** Aborts the attempt, leaving the backend unchanged. Does nothing once the switch has begun. */
   abort(why: string): void {
-    if (this.#isTakingPlace) return;
+    if (this.#isReplacing) return;
     this.#fail(new StorageError("Aborted", `${this.#file}: defragmentation was aborted: ${why}`, { path: this.#file }));
     void this.#thread.close();
   }
 
-  /** Resolves when the copy is the backend. @throws StorageError if the old file stays in use */
+  /**
+   * Resolves when the copy is the backend.
+   * @throws StorageError if the old file stays in use
+   */
   async run(): Promise<void> {
     try {
       this.#stats = await this.#thread.whenOpen;
-      // Images in progress may finish. Those that begin later expire when the file is closed.
+      // The file must be closed for the rename, so let running image jobs finish. Jobs that start later are aborted.
       if (!this.#host.renamesOpenFiles) await Promise.all(this.#host.users().jobs.map((job) => job.whenEnded));
       await this.#catchUp();
       await this.#host.hold();
       try {
         await this.#replay();
-        await this.#takePlace(this.#stats);
+        await this.#replaceFile(this.#stats);
       } finally {
         this.#host.release();
       }
@@ -200,7 +207,7 @@ export class Defragmentation {
     }
   }
 
-  /** Commits to the copy what was kept so far. */
+  /** Commits the changes in `#kept` to the copy. */
   async #replay(): Promise<void> {
     if (this.#failure === undefined && this.#kept.length > 0) this.#sendKept();
     await this.#whenReplayed();
@@ -227,18 +234,18 @@ export class Defragmentation {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** The copy has all commits, and none is in progress. */
-  async #takePlace(stats: BackendStats): Promise<void> {
+  /** Replaces the backend's file with the copy. The copy must have all commits, and no commit may be in progress. */
+  async #replaceFile(stats: BackendStats): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     checkSameRows(this.#file, this.#fresh);
-    this.#isTakingPlace = true;
+    this.#isReplacing = true;
     if (this.#host.renamesOpenFiles) await this.#renameOpen(stats);
     else await this.#renameClosed();
     if (this.#failure !== undefined) this.#host.fail(this.#failure);
     try {
       await syncPath(dirname(this.#file));
     } catch (error) {
-      // Which of the two a restart would find is unknown, so neither may be written to.
+      // A restart could find either the old file or the copy, so neither may be written to.
       const message = `the directory of ${this.#file} could not be synced: ${messageOf(error)}`;
       this.#host.fail(new StorageError("Poisoned", message, { path: this.#file }, error));
     }
@@ -250,7 +257,7 @@ export class Defragmentation {
     let oldFile: FileHandle | undefined;
     try {
       oldFile = await open(this.#file, "r+");
-      // The lock file first: its name is not used while the environment is open.
+      // Rename the lock file first. That is safe because LMDB does not use its name while the environment is open.
       await rename(`${this.#fresh}-lock`, `${this.#file}-lock`);
       await rename(this.#fresh, this.#file);
     } catch (error) {
@@ -264,7 +271,10 @@ export class Defragmentation {
     this.#host.switchTo({ writer, reader, stats, oldFile });
   }
 
-  /** Meanwhile reads use the copy through a handle of Node, which does not prevent renaming it. */
+  /**
+   * Closes both files in LMDB, renames the copy, and reopens it. Meanwhile reads use the copy through a Node file
+   * handle, which does not prevent the rename.
+   */
   async #renameClosed(): Promise<void> {
     await this.#thread.close();
     if (this.#failure !== undefined) throw this.#failure;

@@ -1,6 +1,6 @@
 /**
- * The bbolt image and the hash of any backend's snapshot, in slices on the caller's thread. LmdbBackend.exportImage
- * does the same on a separate thread, at a fifteenth of the cost to this one.
+ * Computes the bbolt image or the hash of any `BackendSnapshot`, in slices on the calling thread.
+ * `LmdbBackend.exportImage` uses a separate thread instead, and costs the calling thread a fifteenth as much.
  */
 import { assert, type BackendSnapshot } from "@quorate/base";
 import type { ImagePlan } from "../bbolt/plan.ts";

@@ -27,7 +27,8 @@ export function receivedFile(file: string): string {
 }
 
 /**
- * Creates a backend's file from a bbolt image, on a separate thread. @param onProgress called periodically.
+ * Creates a backend's file from a bbolt image, on a separate thread.
+ * @param onProgress called periodically.
  * @throws StorageError `Corrupt` if the image is invalid; nothing is left behind
  */
 export function importImage(
@@ -56,21 +57,24 @@ export function importImage(
     worker.on("error", (error) => {
       settle = () => reject(lmdbFailure(options.image, "importing", error));
     });
-    // Not before the thread has closed the file.
+    // Settle only when the thread has exited, and so has closed the file.
     worker.on("exit", () => settle());
   });
 }
 
 export type ReplaceOptions = {
-  /** The backend in use. It is closed: what it had buffered is older than the image. */
+  /** The backend in use. It will be closed, and its buffered changes dropped, since the image is newer. */
   readonly backend: LmdbBackend;
-  /** Its replacement, from `importImage`. */
+  /** The path of the new file, which `importImage` has created. */
   readonly by: string;
   /** The options with which the backend was opened, and is reopened. */
   readonly options: LmdbBackendOptions;
 };
 
-/** Replaces an open backend with an imported file, and opens that. @throws StorageError; the process must exit */
+/**
+ * Replaces an open backend with an imported file, and opens that.
+ * @throws StorageError; the process must exit
+ */
 export async function replaceBackend({ backend, by, options }: ReplaceOptions): Promise<LmdbBackend> {
   if (!inspectLmdbFile(by)) throw new StorageError("NotFound", `there is no ${by}`, { path: by });
   await backend.close();

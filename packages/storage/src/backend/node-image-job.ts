@@ -10,7 +10,7 @@ import type { ImageExport, ImageFormat, ImageJobInit, ImageReply, ImageRequest }
 import { lmdbFailure } from "./node-lmdb-file.ts";
 import { startLmdbThread } from "./node-lmdb-thread.ts";
 
-/** Chunks made ahead of the consumer. */
+/** How many chunks the thread may produce ahead of the consumer. */
 const WINDOW = 8;
 
 /** An image is aborted if no chunk is read for this long, because it keeps pages from being reused. */
@@ -18,7 +18,10 @@ const MAX_IDLE_MS = 120_000;
 
 type Pinned = ImageReply & { readonly kind: "pinned" };
 
-/** The bbolt image of a closed backend, which is not modified. @throws StorageError */
+/**
+ * The bbolt image of a closed backend, which is not modified.
+ * @throws StorageError
+ */
 export function exportClosedBackend(file: string): Promise<ImageExport> {
   return new ImageJob({ file, mapSizeBytes: undefined, work: "image" }).image();
 }
@@ -35,10 +38,10 @@ export class ImageJob {
   #isWhole = false;
   #failure: StorageError | undefined;
   #hasEnded = false;
-  /** Runs while it is the consumer's turn. */
+  /** Aborts the job if the consumer reads no chunk for `#maxIdleMs`. */
   #idleTimer: NodeJS.Timeout | undefined;
   readonly #maxIdleMs: number;
-  /** The waiter for the next reply. There is one at a time, apart from that for the view. */
+  /** Wakes the single caller that waits for the thread's next reply. Callers of `pinned` wait in `#wakePinned`. */
   #wake: (() => void) | undefined;
   readonly #wakePinned: (() => void)[] = [];
 
@@ -58,7 +61,7 @@ export class ImageJob {
     });
   }
 
-  /** Settles when the view is taken, or cannot be. Never rejects. */
+  /** Resolves when the thread has pinned a commit, or has failed to. Never rejects. */
   async pinned(): Promise<void> {
     if (this.#pinned !== undefined || this.#hasEnded || this.#failure !== undefined) return;
     await new Promise<void>((resolve) => {
@@ -66,13 +69,19 @@ export class ImageJob {
     });
   }
 
-  /** The position of the view. @throws StorageError */
+  /**
+   * Returns the applied position of the pinned commit.
+   * @throws StorageError
+   */
   async applied(): Promise<Pinned["applied"]> {
     await this.#until(() => this.#pinned !== undefined);
     return this.#view.applied;
   }
 
-  /** The image, once its size is known. @throws StorageError */
+  /**
+   * The image, once its size is known.
+   * @throws StorageError
+   */
   async image(format: ImageFormat = "bbolt"): Promise<ImageExport> {
     this.#ask({ kind: "start", format });
     await this.#until(() => this.#byteLength !== undefined);
@@ -87,7 +96,10 @@ export class ImageJob {
     return { applied, confState, byteLength: this.#byteLength!, chunks, close: () => this.close() };
   }
 
-  /** The hash, and the view that it is of. @throws StorageError */
+  /**
+   * Returns the hash, and the applied position of the commit that was hashed.
+   * @throws StorageError
+   */
   async hash(): Promise<{ readonly hash: number; readonly applied: Pinned["applied"] }> {
     await this.#until(() => this.#hash !== undefined);
     return { hash: this.#hash!, applied: this.#view.applied };

@@ -1,6 +1,6 @@
 /**
- * Reads a whole backend on a thread of its own: an image, or the hash. All passes see the view that was taken first. A
- * chunk is made only when it is pulled, so what is held is bounded by what was asked for.
+ * The thread that reads a whole backend to produce an image or a hash. It pins one commit at its start, and reads only
+ * that commit. It sends a chunk only when the owner pulls one, which bounds its memory.
  */
 import { getPriority, setPriority } from "node:os";
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
@@ -14,9 +14,12 @@ import type { EncodedImage } from "./node-native-image.ts";
 import { PinnedPages } from "./node-pinned-pages.ts";
 import { inSlices } from "./node-slices.ts";
 
-/** The size of one transfer to the event loop, whose cost does not depend on its size. */
+/** The size of one chunk. Chunks are large because a transfer to the main thread costs the same at any size. */
 const CHUNK_BYTES = 256 * 1024;
-/** A tenth of another thread's share: a saturated member still finishes the work, and releases its view. */
+/**
+ * This nice value gives a tenth of a normal thread's CPU share. So even on a saturated member the job finishes, and
+ * releases its pinned commit.
+ */
 const BACKGROUND_NICE = 10;
 const MAX_NICE = 19;
 
@@ -42,7 +45,7 @@ async function readOneCommit(
   const view = new PinnedPages(file, mapSizeBytes);
   try {
     reply({ kind: "pinned", applied: view.applied, confState: view.confState });
-    // Only now: commits are held back until the view is pinned.
+    // Lower the priority only after pinning, because the backend holds its commits back until then.
     if (isBackground === true) lowerThreadPriority();
     if (work === "hash") await sendHash(view.rows, requests, reply);
     else await sendImage(view, requests, reply);
@@ -57,7 +60,7 @@ function lowerThreadPriority(): void {
   try {
     setPriority(Math.min(MAX_NICE, getPriority() + BACKGROUND_NICE));
   } catch {
-    // A sandbox may forbid it. The work is then only less considerate.
+    // A sandbox may forbid this. The job then runs at normal priority.
   }
 }
 
@@ -114,7 +117,7 @@ class Requests {
     });
   }
 
-  /** Waits until a chunk is wanted; false when none will be. */
+  /** Waits until the owner pulls a chunk. Returns false if the job was stopped. */
   async next(): Promise<boolean> {
     while (this.#pulls === 0 && !this.isStopped) await this.#nextRequest();
     this.#pulls--;

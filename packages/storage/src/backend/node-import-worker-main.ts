@@ -71,7 +71,7 @@ function changesOf(rows: readonly ImportRow[]): Chunk[] {
 
 type CopyDeps = { readonly options: ImportOptions; readonly tell: (progress: ImportProgress) => void };
 
-/** Copies the rows. Returns the position that the image is applied to, and where its history ends. */
+/** Copies the rows. Returns the image's applied position, and the last key of bucket `key`. */
 async function copyRows(
   image: BboltImage,
   filler: BackendFiller,

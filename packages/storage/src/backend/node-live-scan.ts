@@ -38,7 +38,10 @@ export class LiveScan {
     return at < this.#bucket || (at === this.#bucket && compareBytes(key, this.#from) < 0);
   }
 
-  /** Visits the next rows before it returns. @throws StorageError `Corrupt` */
+  /**
+   * Visits the next batch of rows synchronously. Only the cleanup is asynchronous.
+   * @throws StorageError `Corrupt`
+   */
   async step(visit: RowVisitor): Promise<void> {
     const transaction = this.#lmdb.pin();
     let view: PinnedPages | undefined;

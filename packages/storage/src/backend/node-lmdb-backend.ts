@@ -47,15 +47,18 @@ import { overlaid, visitRows } from "./row-cursor.ts";
 
 /** The limit of concurrent images and hashes; each has its own thread. */
 const MAX_IMAGE_JOBS = 4;
-/** Beyond this share of the map snapshots expire, oldest first, because they keep free pages from being reused. */
-const SNAPSHOT_ROOM = 0.75;
-/** The verification rests this many times as long as it runs; less after a crash, when reads are slow until it ends. */
+/** Open snapshots keep free pages from being reused, so they expire once the file exceeds this fraction of its map. */
+const MAX_PINNED_SHARE = 0.75;
+/** The ratio of pauses to work in the verification. It is lower after a crash, as reads are slow until it finishes. */
 const REST_FACTOR = { afterStop: 9, afterCrash: 1 } as const;
 
-/** Opens the backend, and makes it where there is none. @throws StorageError `Locked`, `Corrupt`, `IoFailed` */
+/**
+ * Opens the backend, creating it if it does not exist.
+ * @throws StorageError `Locked`, `Corrupt`, `IoFailed`
+ */
 export async function openLmdbBackend(options: LmdbBackendOptions): Promise<LmdbBackend> {
   checkAddressSpace(options.file, minMapBytes(fileBytesOf(options.file)));
-  // Closing a backend removes its lock.
+  // A clean close removes the lock file, so a leftover lock file means a crash.
   const hasCrashed = existsSync(join(dirname(options.file), LOCK_NAME));
   const lock = await lockDataDir(dirname(options.file));
   removeUnfinishedCopy(options.file);
@@ -79,14 +82,14 @@ class LmdbBackend implements HostBackend {
   readonly #buffer = new ChangeBuffer();
   readonly #trimmer = new PoolTrimmer(this.#buffer.pool);
   readonly #snapshots: SnapshotPins;
-  /** In the order in which they began. */
+  /** The running image and hash jobs, oldest first. */
   readonly #jobs = new Set<ImageJob>();
   #reader: LmdbReader | undefined;
-  /** Files that defragmentation has replaced while snapshots still read them; settles when they are closed. */
+  /** Resolves when the files that defragmentation has replaced are closed. Snapshots may keep them open. */
   #retired: Promise<void> = Promise.resolve();
   #stats: BackendStats = { sizeBytes: 0, sizeInUseBytes: 0, mapSizeBytes: 0 };
   #committed: AppliedPosition = { index: 0, term: 0 };
-  #underWay: AppliedPosition | undefined;
+  #committing: AppliedPosition | undefined;
   /** The number of callers that are holding commits back. */
   #holds = 0;
   /** The current commit, while it is held back from the writer. */
@@ -96,7 +99,7 @@ class LmdbBackend implements HostBackend {
   /** Notified when the writer has no commit in progress. */
   #wakeIdle: (() => void)[] = [];
   #defragmentation: { readonly work: Defragmentation; readonly finished: Promise<void> } | undefined;
-  /** Set while defragmentation renames the file and its lock file, which no thread may open meanwhile: the waiters. */
+  /** The callers that wait to open the file. It is defined only while a defragmentation renames the file. */
   #afterSwitch: (() => void)[] | undefined;
   #failure: StorageError | undefined;
   #closed: Promise<void> | undefined;
@@ -119,8 +122,9 @@ class LmdbBackend implements HostBackend {
   }
 
   /**
-   * Verifies in the background what opening skipped; damage goes to `onFailure`. False if the backend fails or closes
-   * first. Reads bypass LMDB until this is called; after a crash, which damage may have caused, until it is done.
+   * Verifies in the background what opening skipped, and reports damage to `onFailure`. Reads bypass LMDB until this is
+   * called. After a crash, which damage may have caused, they bypass it until the verification has finished.
+   * @returns false if the backend fails or closes first.
    */
   async verify(): Promise<boolean> {
     const reader = this.#reader;
@@ -143,7 +147,7 @@ class LmdbBackend implements HostBackend {
     return this.#buffer.count;
   }
 
-  /** The size of the `bufferedChanges`. The host bounds it between entries: one entry may need any amount. */
+  /** The size of the buffered changes. The host limits it only between entries, since one entry may need any amount. */
   get bufferedBytes(): number {
     return this.#buffer.log.sizeBytes;
   }
@@ -165,7 +169,7 @@ class LmdbBackend implements HostBackend {
   }
 
   get finishedCommits(): number {
-    return this.#commits - (this.#underWay === undefined ? 0 : 1);
+    return this.#commits - (this.#committing === undefined ? 0 : 1);
   }
 
   /** The file's statistics after the last commit. */
@@ -206,17 +210,17 @@ class LmdbBackend implements HostBackend {
 
   startCommit(applied: AppliedPosition): boolean {
     this.#check();
-    if (this.#underWay !== undefined) return false;
+    if (this.#committing !== undefined) return false;
     assert(applied.index >= this.#committed.index, "the applied index does not go back");
     const chunks = this.#buffer.seal(applied);
-    this.#underWay = applied;
+    this.#committing = applied;
     this.#commits++;
     if (this.#holds > 0) this.#heldBack = chunks;
     else this.#writer.commit(chunks);
     return true;
   }
 
-  /** Resolves once the host's commits include every current change. @throws StorageError if the backend is gone */
+  /** Resolves once the host has committed every change made so far. Rejects if the backend fails or is closed. */
   async flushed(): Promise<void> {
     this.#check();
     if (this.#buffer.count > 0) this.requestCommit();
@@ -224,7 +228,7 @@ class LmdbBackend implements HostBackend {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** Resolves when so many commits have finished, by default all that were started, or when one has failed. */
+  /** Resolves when `count` commits have finished in total, or the backend has failed. */
   async commitsFinished(count: number = this.#commits): Promise<void> {
     while (this.#failure === undefined && this.finishedCommits < count) await this.#nextIdle();
   }
@@ -236,14 +240,14 @@ class LmdbBackend implements HostBackend {
   /** @throws StorageError `SnapshotExpired` where too many are open. */
   snapshot(): BackendSnapshot {
     const rows = this.#snapshots.open(this.#check(), () => this.#check());
-    // From the transaction itself: it may be newer than the last commit that was reported.
+    // Read the position from the rows, because they may be from a commit that the writer has not reported yet.
     return { ...rows, applied: this.#positionIn(rows) };
   }
 
   /**
-   * The bbolt image, read by a separate thread. If no commit is in progress it holds exactly `committed`, because new
-   * commits are held back until the view is taken (50 ms). Otherwise it may hold that commit; `applied` says which.
-   * @throws StorageError `SnapshotExpired` if too many are in progress, and later, like a snapshot.
+   * Exports a bbolt image from a separate thread. New commits are held back until that thread has pinned a commit
+   * (about 50 ms). So the image holds `committed`, or the commit that was already running; `applied` says which.
+   * @throws StorageError `SnapshotExpired` if too many jobs are running. The image can also expire later.
    */
   async exportImage({ isBackground = false }: Pick<ImageJobInit, "isBackground"> = {}): Promise<ImageExport> {
     const job = await this.#startJob("image", isBackground);
@@ -308,7 +312,7 @@ class LmdbBackend implements HostBackend {
     const before = this.#stats;
     const work = new Defragmentation(this.#options.file, before, this.#defragmentHost());
     const run = work.run();
-    // For `close`, which waits for it but leaves the result to its caller.
+    // `close` waits for this promise. Errors go only to the caller of `defragment`.
     const finished = run.catch(() => {});
     this.#defragmentation = { work, finished };
     try {
@@ -336,7 +340,7 @@ class LmdbBackend implements HostBackend {
     await Promise.all(Array.from(this.#jobs, (job) => job.close()));
     await this.#defragmentation?.finished;
     this.#sendHeldBack();
-    // The writer first: the last close destroys the environment, and must be on the thread that read through it.
+    // Close the writer first. The last close destroys LMDB's environment, and must happen on the reader's thread.
     await this.#writer.close();
     this.#failure ??= this.#error("Poisoned", "the backend is closed");
     for (const wake of this.#wakeIdle.splice(0)) wake();
@@ -346,9 +350,9 @@ class LmdbBackend implements HostBackend {
   }
 
   #finish({ chunks, stats, seconds }: Committed): void {
-    const position = this.#underWay;
+    const position = this.#committing;
     assert(position !== undefined, "a finished commit was started");
-    // Reads must see the commit before the sealed changes, which are the same, are dropped.
+    // Let reads see the new commit before its changes are dropped from the overlay.
     this.#reader?.renew();
     this.#buffer.overlay.dropSealed();
     if (this.#defragmentation === undefined) this.#buffer.log.recycle(chunks);
@@ -357,9 +361,9 @@ class LmdbBackend implements HostBackend {
     this.#stats = stats;
     this.#options.observer?.committed(seconds);
     this.#committed = position;
-    this.#underWay = undefined;
+    this.#committing = undefined;
     for (const wake of this.#wakeIdle.splice(0)) wake();
-    if (stats.sizeBytes > SNAPSHOT_ROOM * stats.mapSizeBytes) this.#makeRoom();
+    if (stats.sizeBytes > MAX_PINNED_SHARE * stats.mapSizeBytes) this.#expireReaders();
     this.#options.onCommitted?.(position);
   }
 
@@ -385,10 +389,10 @@ class LmdbBackend implements HostBackend {
     return new Promise((resolve) => void this.#afterSwitch?.push(resolve));
   }
 
-  /** Holds commits back until `#release`; resolves when the writer is idle. @throws StorageError without a backend */
+  /** Holds commits back until `#release`. Resolves when the writer is idle, and rejects if the backend has failed. */
   async #hold(): Promise<void> {
     this.#holds++;
-    while (this.#failure === undefined && this.#underWay !== undefined && this.#heldBack === undefined)
+    while (this.#failure === undefined && this.#committing !== undefined && this.#heldBack === undefined)
       await this.#nextIdle();
     if (this.#failure === undefined) return;
     this.#release();
@@ -412,8 +416,8 @@ class LmdbBackend implements HostBackend {
     return position;
   }
 
-  /** Views keep pages from being reused; the oldest expires first. */
-  #makeRoom(): void {
+  /** Expires the oldest snapshot and stops all image jobs, because they keep free pages from being reused. */
+  #expireReaders(): void {
     this.#snapshots.expireOldest();
     for (const job of this.#jobs) job.stop(this.#error("SnapshotExpired", "the image kept too much of the file alive"));
   }
@@ -444,7 +448,7 @@ class LmdbBackend implements HostBackend {
         this.#stats = stats;
         // A file that was reopened is verified like any other.
         if (oldFile === undefined) void writer.verify(REST_FACTOR.afterStop);
-        // The defragmentation ends when the rename is durable, or has failed the backend.
+        // Retire the old file only after the defragmentation has made the rename durable, or has failed the backend.
         const before = Promise.all([this.#retired, this.#defragmentation?.finished]);
         this.#retired = before.then(() => retire(old, oldFile, () => this.#failure === undefined));
       },

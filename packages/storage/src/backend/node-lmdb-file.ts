@@ -1,6 +1,6 @@
 /**
- * Opens and creates the LMDB file with the settings that make it reliable, and words its errors. A new file gets its
- * name only when it is complete, so an incomplete file under that name is damaged.
+ * Opens and creates the LMDB file with safe settings, and turns LMDB's errors into messages for an operator. A new file
+ * gets its name only when it is complete, so an incomplete file under that name is damaged.
  */
 import { chmodSync, closeSync, existsSync, openSync, readSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname } from "node:path";
@@ -16,7 +16,7 @@ import { freeAddressBytes } from "./node-address-space.ts";
 import { asBinary, type LmdbRoot, type LmdbTable, openLmdb } from "./node-lmdb.ts";
 import { attempt, checkCanOpen } from "./node-lmdb-preflight.ts";
 
-/** LMDB's limit on keys for pages of 4 KiB. User keys never are LMDB keys. */
+/** LMDB's key size limit for 4 KiB pages. It does not limit clients' keys, which are stored inside values. */
 export const MAX_KEY_BYTES = 1978;
 const FILE_MODE = 0o600;
 const MAX_DBS = 16;
@@ -25,12 +25,14 @@ const DIGEST_KEYS = BUCKETS.map(digestKey);
 const DAMAGED = /MDB_(CORRUPTED|INVALID|PAGE_NOTFOUND|VERSION_MISMATCH|INCOMPATIBLE)/;
 
 export type LmdbFile = { readonly root: LmdbRoot; readonly tables: Readonly<Record<BucketName, LmdbTable>> };
-/** How stored bytes are read. The library calls both with memory that it reuses; in a range, the key first. */
+/**
+ * Decodes stored keys and values. The library reuses the memory that it passes. In a range it decodes each key first.
+ */
 export type RowReader = {
   readonly key: (memory: Uint8Array, start: number, end: number) => Uint8Array;
   readonly value: (bucket: BucketName, stored: Uint8Array) => Uint8Array;
 };
-/** For the writer. A value comes with its checksum, and is valid until the next read. */
+/** The writer's `RowReader`. A value includes its checksum, and is only valid until the next read. */
 export const storedRows: RowReader = {
   // A Buffer's own `slice` would share the memory.
   key: (memory, start, end) => new Uint8Array(memory.subarray(start, end)),
@@ -46,7 +48,10 @@ export type OpenOptions = {
   readonly skipsSyncs?: boolean;
 };
 
-/** Opens a file that exists. @throws StorageError where it is not ours. */
+/**
+ * Opens an existing file.
+ * @throws StorageError if the file is not a Quorate backend.
+ */
 export function openLmdbFile(options: OpenOptions): LmdbFile {
   return openTables(options, false);
 }
@@ -61,14 +66,14 @@ export function createLmdbFile(file: string, mapSizeBytes: number, skipsSyncs = 
   return root.close().then(() => putInPlace(fresh, file, skipsSyncs ? () => {} : syncPathNow));
 }
 
-/** Stores the digests that are known, by bucket number, with the transaction that is running. */
+/** Stores the digests in the running write transaction. They are indexed by bucket number, and undefined if unknown. */
 export function putDigests(root: LmdbRoot, digests: readonly (Digest | undefined)[]): void {
   const transaction = BigInt(root.getWriteTxnId());
   for (const [bucket, digest] of digests.entries())
     if (digest !== undefined) root.putSync(DIGEST_KEYS[bucket]!, asBinary(encodeDigest(digest, transaction)));
 }
 
-/** Durably renames a complete, closed file over `file`. After a crash it is the old or the new one. */
+/** Durably renames a complete, closed file over `file`. After a crash, `file` has either its old or its new content. */
 export function putInPlace(fresh: string, file: string, sync: (path: string) => void = syncPathNow): void {
   rmSync(`${fresh}-lock`, { force: true });
   sync(fresh);
@@ -82,7 +87,10 @@ export function removeLmdbFile(file: string): void {
   rmSync(`${file}-lock`, { force: true });
 }
 
-/** Inspects an existing file without LMDB. @throws StorageError if LMDB must not open it. */
+/**
+ * Checks a file's header and length without LMDB, and restricts its mode. Returns false if it does not exist.
+ * @throws StorageError if LMDB must not open the file.
+ */
 export function inspectLmdbFile(file: string): boolean {
   if (!existsSync(file)) return false;
   const { size } = statSync(file);
@@ -91,16 +99,19 @@ export function inspectLmdbFile(file: string): boolean {
   try {
     chmodSync(file, FILE_MODE);
   } catch (error) {
-    // Only the owner may. With Kubernetes' fsGroup the member has access through the file's group.
+    // Only the owner can change the mode. With Kubernetes' fsGroup, the member has access through the group instead.
     if (!hasCode(error, "EPERM")) throw error;
   }
   return true;
 }
 
-/** The newest commit of a file that may be in use. @throws StorageError where it is not ours */
+/**
+ * Reads the newest header of a file that may be in use.
+ * @throws StorageError if the headers are invalid.
+ */
 export function readHeader(file: string): LmdbHeader {
   let start = readStart(file);
-  // One that is being written may be seen in part.
+  // A concurrent commit may have written only part of a header, so read until two reads agree.
   for (let again = readStart(file); Buffer.compare(start, again) !== 0; again = readStart(file)) start = again;
   const header = parseLmdbHeader(start);
   if (typeof header === "string") throw unusable(file, header);
@@ -121,7 +132,7 @@ export function readRecords(file: string): LmdbPages {
 export function lmdbFailure(file: string, doing: string, error: unknown): StorageError {
   if (error instanceof StorageError) return error;
   if (DAMAGED.test(messageOf(error))) return unusable(file, messageOf(error));
-  // A full disk is a short write for LMDB, which it reports as an input/output error.
+  // LMDB reports the short write on a full disk as an I/O error, so the message names both causes.
   return new StorageError(
     "IoFailed",
     `${doing} ${file} failed: ${messageOf(error)}; is the disk full or failing?`,
@@ -130,7 +141,7 @@ export function lmdbFailure(file: string, doing: string, error: unknown): Storag
   );
 }
 
-/** The file cannot be trusted. */
+/** Returns the error for a backend file that cannot be trusted. */
 export function unusable(file: string, problem: string): StorageError {
   return new StorageError(
     "Corrupt",
@@ -153,15 +164,15 @@ function openTables(options: OpenOptions, create: boolean): LmdbFile {
     maxDbs: MAX_DBS,
     maxReaders: MAX_READERS,
     permissionsMode: FILE_MODE,
-    // A commit is visible only when it is on the disk; after a failed sync nothing of it is.
+    // A commit becomes visible only once it is on disk, so readers never see a commit whose sync has failed.
     overlappingSync: false,
     safeRestore: true,
     noSync: skipsSyncs,
     noMetaSync: false,
     mapAsync: false,
-    // A stray pointer or a full disk must not reach the file through the map.
+    // Keep the map read-only, so that neither a stray pointer nor a full disk can corrupt the file through it.
     useWritemap: false,
-    // Unused bytes of pages are zero, not what the heap held.
+    // Zero the unused bytes of pages, so that heap contents do not leak into the file.
     noMemInit: false,
     noReadAhead: false,
     remapChunks: false,
@@ -200,7 +211,7 @@ function writeKey(key: Uint8Array, target: Uint8Array, at: number): number {
   return at + key.length;
 }
 
-/** Both header pages, or what there is of them. */
+/** Reads the start of the file, which has both headers. The result is shorter if the file is. */
 function readStart(file: string): Uint8Array {
   const bytes = new Uint8Array(HEADER_AREA_BYTES);
   const fd = attempt(file, () => openSync(file, "r"));

@@ -8,7 +8,7 @@ import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 type Restore = () => void;
 
 const require = createRequire(import.meta.url);
-/** Names the path of this installation's addon, which a thread inherits from the thread that starts it. */
+/** The key under which the path of LMDB's addon is stored in the environment data, which new threads inherit. */
 const ADDON_PATH = `quorate:lmdb-addon:${new URL(".", import.meta.url)}`;
 
 export function requireLmdb(): unknown {
@@ -32,7 +32,9 @@ function hideDocument(): Restore | undefined {
   return () => void Object.defineProperty(globalThis, "document", descriptor);
 }
 
-/** Half of the loading time goes to the default encoder, which we never use. Its stand-in loads it on first use. */
+/**
+ * Replaces msgpackr with a stub that loads it on first use. It takes half of lmdb's loading time, and we never use it.
+ */
 function deferMsgpackr(fromLmdb: NodeJS.Require): Restore | undefined {
   function Encoder(options: unknown): unknown {
     return new (fromLmdb("msgpackr").Encoder)(options);

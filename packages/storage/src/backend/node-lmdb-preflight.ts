@@ -5,9 +5,12 @@ import { StorageError } from "../errors.ts";
 import { checkAddressSpace } from "./node-address-space.ts";
 
 const KIB = 1024;
-/** The lock file, and the data file twice. */
+/** LMDB needs one descriptor for the lock file, and two for the data file. */
 const DESCRIPTORS = 3;
-/** LMDB maps its lock file, which is SIGBUS on a full disk unless the blocks exist. This size fits 125 readers. */
+/**
+ * The lock file is written in advance, because LMDB maps it, and touching an unallocated block on a full disk raises
+ * SIGBUS. This size fits 125 readers.
+ */
 const LOCK_BYTES = 8 * KIB;
 
 /** @throws StorageError `IoFailed` */
@@ -15,7 +18,7 @@ export function checkCanOpen(file: string, mapSizeBytes: number, mode: number): 
   checkAddressSpace(file, mapSizeBytes);
   const lock = `${file}-lock`;
   attempt(lock, () => {
-    // Closing a descriptor of an existing one would drop this process's locks on it.
+    // Do not open an existing lock file, because closing it would drop this process's locks on it.
     if (existsSync(lock)) accessSync(lock, constants.R_OK | constants.W_OK);
     else writeFileSync(lock, new Uint8Array(LOCK_BYTES), { mode });
   });
@@ -28,7 +31,10 @@ export function checkCanOpen(file: string, mapSizeBytes: number, mode: number): 
   }
 }
 
-/** Runs a file operation, and adds the remedy to its error. @throws StorageError `IoFailed` */
+/**
+ * Runs a file operation, and adds the remedy to its error.
+ * @throws StorageError `IoFailed`
+ */
 export function attempt<T>(path: string, operation: () => T): T {
   try {
     return operation();

@@ -11,7 +11,7 @@ import { PageReader, type PageView } from "./node-page-reader.ts";
 import { checkedValue } from "./node-row-scan.ts";
 import { type Row, type RowCursor, visitRows } from "./row-cursor.ts";
 
-/** Rows that are read together are freed together; one that is kept retains this much. */
+/** Rows are copied into shared blocks of this size, so a row that a caller keeps retains this much memory. */
 const SLAB_BYTES = 32 * 1024;
 const FIRST_KEY = Uint8Array.of(0);
 
@@ -19,11 +19,12 @@ export class LmdbReader {
   #file: string;
   readonly #lmdb: LmdbFile;
   readonly #slab = new Slab(SLAB_BYTES);
-  /** The key whose value is read next: the library hands keys and values out one after the other. */
+  /** The key of the row being read. Its checksum needs the key, but the library decodes key and value separately. */
   #key: Uint8Array = FIRST_KEY;
   /**
-   * The view of the last reported commit, whose pages the writer cannot reuse anyway. Without it the library begins a
-   * transaction in each turn, and wakes the event loop with a timer to end it.
+   * A read transaction on the last reported commit. Keeping it open is free, because the writer cannot reuse those
+   * pages anyway. Without it the library would begin a transaction in each turn of the event loop, and set a timer to
+   * end it.
    */
   #current: { readonly transaction: Transaction } | undefined;
   #pins = 0;
@@ -32,7 +33,7 @@ export class LmdbReader {
   #view: PageView | undefined;
   #isDetached = false;
 
-  /** The writer has opened the file before. */
+  /** The writer must already have opened the file. */
   constructor(file: string, mapSizeBytes: number) {
     this.#file = file;
     const rows = {
@@ -42,7 +43,10 @@ export class LmdbReader {
     this.#lmdb = openLmdbFile({ file, mapSizeBytes, readOnly: true, rows });
   }
 
-  /** Reads checked pages until `useLibrary`, so that damage cannot crash the process. No commit may be running. */
+  /**
+   * Until `useLibrary`, reads use our own validating page reader instead of LMDB, so that damage cannot crash the
+   * process. No commit may be running during this call.
+   */
   bypassLibrary(): void {
     this.#pageReader ??= new PageReader(this.#file);
     this.#view = this.#pageReader.view();
@@ -62,7 +66,10 @@ export class LmdbReader {
     return closed;
   }
 
-  /** The committed value of a key. @throws StorageError `Corrupt` where the row is damaged. */
+  /**
+   * The committed value of a key.
+   * @throws StorageError `Corrupt` where the row is damaged.
+   */
   get(bucket: BucketName, key: Uint8Array, transaction?: Transaction): Uint8Array | undefined {
     if (this.#view !== undefined) return this.#view.get(bucket, key);
     this.#key = key;
@@ -125,13 +132,13 @@ export class LmdbReader {
     const { root } = this.#lmdb;
     this.#endLatest();
     const transaction = root.useReadTransaction();
-    // Reads outside the snapshot take another one from now on.
+    // Make other reads use a new transaction instead of the pinned transaction.
     root.resetReadTxn();
     this.#pins++;
     return transaction;
   }
 
-  /** Commits that are pinned. */
+  /** The number of transactions that are pinned. */
   get pins(): number {
     return this.#pins;
   }
@@ -143,7 +150,7 @@ export class LmdbReader {
 
   /** Reads through a pinned commit. */
   at(transaction: Transaction): BackendReader {
-    // It may be one commit older than the transaction, which keeps the pages of that one too.
+    // The page view may be one commit older than the transaction, but the transaction protects its pages too.
     const view = this.#view;
     return {
       get: (bucket, key) => (view === undefined ? this.get(bucket, key, transaction) : view.get(bucket, key)),

@@ -8,7 +8,7 @@
 import { type Worker, workerData } from "node:worker_threads";
 import { startThread } from "../node-start-thread.ts";
 
-/** A thread that has crashed, or that is verifying a whole file, must not hold up the exit for longer. */
+/** The exit waits at most this long, because a thread may have crashed, or may be verifying a whole file. */
 const MAX_WAIT_MS = 5_000;
 /** A thread that has finished counts as parked. */
 const State = { running: 0, parkRequested: 1, parked: 2 } as const;
@@ -22,7 +22,7 @@ const states = new Set<Int32Array>();
 export function startLmdbThread(main: URL, init: object): Worker {
   const exitState = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   const worker = startThread(main, { workerData: { ...init, exitState } satisfies Shared });
-  // It comes before the listeners that remove unfinished files, which a running thread could create again.
+  // Park the threads before other exit listeners remove unfinished files, which a running thread could create again.
   if (states.size === 0) process.prependListener("exit", parkAll);
   states.add(exitState);
   worker.once("exit", () => {
@@ -50,7 +50,7 @@ export function parkOnExit(): void {
   };
   const park = (): void => {
     reportParked();
-    // The owner's notification may still be on its way.
+    // Wait in a loop, because a late `Atomics.notify` from `parkAll` can wake this thread.
     for (;;) Atomics.wait(exitState, 0, State.parked);
   };
   process.once("exit", reportParked);

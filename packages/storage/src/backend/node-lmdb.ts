@@ -5,9 +5,9 @@
  */
 import { requireLmdb } from "./node-lmdb-package.ts";
 
-/** A read transaction that is kept. */
+/** A read transaction that stays open until `done`. */
 export type Transaction = {
-  /** Gives it up. */
+  /** Releases the transaction. */
   readonly done: () => void;
 };
 
@@ -15,7 +15,7 @@ export type LmdbTable = {
   readonly get: (key: Uint8Array, options?: { readonly transaction: Transaction }) => Uint8Array | undefined;
   readonly getRange: (options: RangeOptions) => Iterable<{ readonly key: Uint8Array; readonly value: Uint8Array }>;
   readonly getKeys: (options: RangeOptions) => Iterable<Uint8Array>;
-  /** Inside of `transactionSync`. False where a condition did not hold. */
+  /** Call it inside `transactionSync`. Returns false if `append` is set and the key is not above the last key. */
   readonly putSync: (key: Uint8Array, value: Uint8Array, options?: { readonly append: boolean }) => boolean;
   readonly doesExist: (key: Uint8Array) => boolean;
   /** False if there was no such row. */
@@ -25,7 +25,7 @@ export type LmdbTable = {
 
 type RangeOptions = {
   readonly start?: Uint8Array;
-  /** Present but undefined: no end. */
+  /** An explicit undefined means that the range has no end. */
   readonly end?: Uint8Array | undefined;
   readonly reverse?: boolean;
   readonly limit?: number;
@@ -33,9 +33,9 @@ type RangeOptions = {
 };
 
 export type LmdbRoot = LmdbTable & {
-  /** Undefined where there is no such table and it is not to be made. */
+  /** Returns undefined if the table does not exist and `create` is false. */
   readonly openDB: (options: TableOptions) => LmdbTable | undefined;
-  /** One transaction around `action`, on the disk when it returns; throws where any part fails. */
+  /** Runs `action` in one transaction, which is durable when the call returns. Throws if any part fails. */
   readonly transactionSync: (action: () => void) => void;
   /** The number of the transaction that `transactionSync` is running. */
   readonly getWriteTxnId: () => number;
@@ -109,7 +109,9 @@ export const openLmdb: LmdbModule["open"] = lmdb.open;
  */
 export const asBinary: LmdbModule["asBinary"] = lmdb.asBinary;
 
-/** The system's loader names only the first symbol version that it misses, so the error gets the real requirement. */
+/**
+ * Loads `lmdb`. On an old system the loader names only one missing symbol version, so this adds the full requirement.
+ */
 function loadLmdb(): LmdbModule {
   try {
     return requireLmdb() as LmdbModule;

@@ -1,7 +1,7 @@
 /**
- * Reads rows from checked pages instead of through LMDB, for a file that is not verified yet. It is slower, but damage
- * is an error that names the file, never a crash. It holds no read transaction: LMDB reuses no page of a commit before
- * the second one after it begins.
+ * Reads rows from a file that is not verified yet, by parsing and validating its pages without LMDB. This is slower,
+ * but damage throws an error that names the file, instead of crashing the process. It needs no read transaction,
+ * because LMDB reuses no page of commit N before commit N + 2 begins.
  */
 import { closeSync, openSync, readSync } from "node:fs";
 import { type BucketName, compareBytes, equalBytes } from "@quorate/base";
@@ -24,7 +24,7 @@ export class PageReader {
     this.#fd = openSync(file, "r");
   }
 
-  /** The newest commit. No commit may be under way. */
+  /** Returns a view of the newest commit. No commit may be in progress. */
   view(): PageView {
     return new PageView(this.#file, this.#source, this.#read(0, HEADER_AREA_BYTES));
   }
@@ -39,7 +39,7 @@ export class PageReader {
   }
 }
 
-/** One commit. Its methods throw StorageError `Corrupt`. */
+/** Reads the rows of one commit. Its methods throw StorageError `Corrupt`. */
 export class PageView {
   readonly #open: () => LmdbPages;
   #pages: LmdbPages | undefined;
@@ -55,7 +55,7 @@ export class PageView {
   get(bucket: BucketName, key: Uint8Array): Uint8Array | undefined {
     const row = this.rows(bucket, key, undefined).next();
     if (row !== undefined && equalBytes(row.key, key)) return row.value;
-    // A damaged separator leads to the wrong leaf.
+    // Before reporting the key as missing, check that no damaged branch key has led to the wrong leaf.
     this.#pages?.walk(bucket, key).checkNeighbours();
     return undefined;
   }
@@ -68,7 +68,7 @@ export class PageView {
       next: () => {
         if (!walk.next()) return undefined;
         const { key } = walk;
-        // Before the comparison, because a damaged key could end the range early.
+        // Verify the checksum before comparing the key, because a damaged key could end the range early.
         const value = checkedValue(file, bucket, key, walk.value());
         return to !== undefined && compareBytes(key, to) >= 0 ? undefined : { key, value };
       },

@@ -22,18 +22,23 @@ export class PinnedPages {
   readonly rowCount: (bucket: BucketName) => number;
   /** The commit as a native image. Nothing else may be read from this view afterwards. */
   readonly nativeImage: () => EncodedImage;
-  /** How far the rows are applied, and the row `confState` of that moment. */
+  /** The applied position of the commit, and its `confState` row. */
   readonly applied: AppliedPosition;
   readonly confState: Uint8Array | undefined;
   readonly #pin: Pin | undefined;
   readonly #source: FileSource | undefined;
 
-  /** The newest commit. @param mapSizeBytes undefined if the file has no writer, or is pinned. @throws StorageError */
+  /**
+   * Opens the newest commit.
+   * @param mapSizeBytes undefined if no read transaction is needed, because the file has no writer or the caller
+   *   already holds a transaction.
+   * @throws StorageError
+   */
   constructor(file: string, mapSizeBytes: number | undefined) {
-    // While this transaction is open, no page of it or of a later commit is reused. So the header is read after it.
+    // A read transaction protects the pages of its commit and of later commits, so open it before reading the header.
     this.#pin = mapSizeBytes === undefined ? undefined : pinNewest(file, mapSizeBytes);
     try {
-      // The header first: the source remembers the length of the file, which a later commit may exceed.
+      // Read the header first. The source caches the file's length, and a later header could point beyond that length.
       const header = readHeader(file);
       this.#source = openFileSource(file);
       const pages = new LmdbPages(file, this.#source, header);

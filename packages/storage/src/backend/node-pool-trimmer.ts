@@ -12,7 +12,7 @@ export class PoolTrimmer {
     this.#pool = pool;
   }
 
-  /** Call it after blocks were given back to the pool. It continues until none is left. */
+  /** Trims the pool periodically until it has no spare blocks. Call it after returning blocks to the pool. */
   trimLater(): void {
     if (this.#timer !== undefined || !this.#pool.hasSpare) return;
     this.#timer = setTimeout(() => {

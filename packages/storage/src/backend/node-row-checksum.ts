@@ -5,13 +5,13 @@
  *
  *     stored = value | CRC-32 (as in gzip) of the value, seeded with the CRC-32C of the key, little-endian (4 bytes)
  *
- * Every read waits for it. Values are long, so they use Node's native checksum; for a key the call would cost too much.
+ * Every read verifies the checksum. Values are long, so they use native code. For a short key that call costs too much.
  */
 import { crc32c } from "@quorate/base";
 import { crc32 } from "../node-crc32.ts";
 import { CHECKSUM_BYTES, KEY_BUCKET } from "./row-layout.ts";
 
-/** Bucket and key length seed the key's checksum in turn, so that no byte can move between key and value. */
+/** Returns the key's checksum. It also covers the bucket and the key's length, which fixes where the value begins. */
 function seedOf(bucket: number, key: Uint8Array): number {
   return crc32c(key, ((bucket << 16) | key.length) >>> 0);
 }
@@ -21,9 +21,9 @@ export function rowChecksum(bucket: number, key: Uint8Array, value: Uint8Array):
 }
 
 /**
- * What a row adds to its bucket's digest. A revision's value never changes, so in bucket `key` the key identifies the
- * row, and the writer need not read what it removes. Elsewhere an older value of the same key must be told from the
- * newest.
+ * Returns the hash that a row adds to its bucket's digest. In bucket `key` a row's value never changes, so only the key
+ * is hashed, and the writer can remove a row without reading it. In other buckets the value is hashed too, so that an
+ * outdated value is detected.
  */
 export function rowHash(bucket: number, key: Uint8Array, value: Uint8Array): number {
   return bucket === KEY_BUCKET ? seedOf(bucket, key) : rowChecksum(bucket, key, value);
@@ -45,14 +45,14 @@ export function writeChecksum(target: Uint8Array, at: number, sum: number): void
   target[at + 3] = sum >>> 24;
 }
 
-/** The value of a row as it is stored, a view on the same memory; undefined where it is not what was written. */
+/** Returns a view of a stored value without its checksum, or undefined if the checksum does not match. */
 export function intactValue(bucket: number, key: Uint8Array, stored: Uint8Array): Uint8Array | undefined {
   const end = stored.length - CHECKSUM_BYTES;
   if (end < 0) return undefined;
-  // A plain view: `subarray` of the library's buffer costs three times as much.
+  // Creating the view directly is three times as fast as `subarray`.
   const value = new Uint8Array(stored.buffer, stored.byteOffset, end);
   const sum = (stored[end]! | (stored[end + 1]! << 8) | (stored[end + 2]! << 16) | (stored[end + 3]! << 24)) >>> 0;
   const seed = seedOf(bucket, key);
-  // Rows from before 2026-12-18 have a CRC-32C throughout.
+  // Rows that were written before 2026-12-18 use CRC-32C for the value too.
   return crc32(value, seed) === sum || crc32c(value, seed) === sum ? value : undefined;
 }

@@ -6,7 +6,10 @@ import type { LmdbPages } from "./lmdb-pages.ts";
 import { intactValue, rowHash } from "./node-row-checksum.ts";
 import { BUCKET_NUMBER } from "./row-layout.ts";
 
-/** The value of a stored row. @throws StorageError `Corrupt` */
+/**
+ * The value of a stored row.
+ * @throws StorageError `Corrupt`
+ */
 export function checkedValue(file: string, bucket: BucketName, key: Uint8Array, stored: Uint8Array): Uint8Array {
   const value = intactValue(BUCKET_NUMBER[bucket], key, stored);
   if (value === undefined) throw damagedRow(file, bucket, key);

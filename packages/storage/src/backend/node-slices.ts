@@ -4,11 +4,11 @@ import { setImmediate } from "node:timers/promises";
 /** A slice ends after this long. The caller decides how often the clock is checked. */
 const SLICE_MS = 2;
 
-/** Counts the time since the loop had its turn. */
+/** Measures the time since the work last yielded to the event loop. */
 export class Slices {
   #start = performance.now();
 
-  /** True when it is the loop's turn: then await `pause`. */
+  /** Whether the slice has used up its time. If so, await `pause`. */
   get isOver(): boolean {
     return performance.now() - this.#start >= SLICE_MS;
   }
@@ -19,7 +19,7 @@ export class Slices {
   }
 }
 
-/** Runs work to completion in slices. Returns undefined if `isStopped` is true after one. */
+/** Runs `work` to completion in slices. Returns undefined if `isStopped` returns true between two slices. */
 export function inSlices<T>(work: Generator<void, T, void>): Promise<T>;
 export function inSlices<T>(work: Generator<void, T, void>, isStopped?: () => boolean): Promise<T | undefined>;
 export async function inSlices<T>(work: Generator<void, T, void>, isStopped?: () => boolean): Promise<T | undefined> {

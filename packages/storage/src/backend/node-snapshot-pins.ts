@@ -4,7 +4,7 @@ import { StorageError } from "../errors.ts";
 import type { Transaction } from "./node-lmdb.ts";
 import type { LmdbReader } from "./node-lmdb-reader.ts";
 
-/** A lagging follower or an operator takes one each. */
+/** The limit of open snapshots. Each transfer to a follower and each download by an operator needs one. */
 const MAX_SNAPSHOTS = 8;
 
 type Pin = {
@@ -23,8 +23,9 @@ export class SnapshotPins {
   }
 
   /**
-   * Pins the newest commit. @param checkBackend runs before each read. @throws StorageError `SnapshotExpired` at the
-   * limit
+   * Pins the newest commit.
+   * @param checkBackend runs before each read.
+   * @throws StorageError `SnapshotExpired` at the limit
    */
   open(reader: LmdbReader, checkBackend: () => void): Omit<BackendSnapshot, "applied"> {
     for (const pin of this.#pins.drain()) if (pin.state === "open") this.#pins.push(pin);

@@ -1,7 +1,7 @@
 /**
- * Verifies a backend's file on the writer's thread. Before LMDB opens it: the free list, the small buckets, and the end
- * of bucket `key`. The rest of that bucket is scanned in steps between commits. The writer reports its changes, so the
- * scan needs no snapshot, which would keep free pages from being reused for as long as it takes.
+ * Verifies a backend's file on the writer's thread. The free list, the small buckets and the end of bucket `key` are
+ * checked before LMDB opens the file. The rest of bucket `key` is scanned in steps between commits. A snapshot would
+ * keep free pages from being reused during the whole scan, so the writer reports its changes to the scan instead.
  */
 import { existsSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { BUCKETS, type BucketName, compareBytes, EMPTY_BYTES } from "@quorate/base";
@@ -22,9 +22,11 @@ const STEP_ROWS = 8;
 const ABOVE_ALL_KEYS = new Uint8Array(MAX_KEY_BYTES + 1).fill(0xff);
 
 export type Verified = {
-  /** By bucket number. If the last commit stored none, that of `key` is undefined until `rest` has computed it. */
+  /**
+   * The digests by bucket number. If the file has no digest for bucket `key`, it is undefined until `rest` finishes.
+   */
   readonly digests: (Digest | undefined)[];
-  /** Undefined if everything is verified. */
+  /** The scan that verifies the rest of bucket `key`, or undefined if everything is verified. */
   readonly rest: KeyScan | undefined;
 };
 
@@ -41,7 +43,10 @@ function suspectMarker(file: string): string {
   return `${file}.suspect`;
 }
 
-/** Verifies a file that nobody writes to. @throws StorageError `Corrupt` */
+/**
+ * Verifies a file that nobody writes to.
+ * @throws StorageError `Corrupt`
+ */
 export function verifyAtOpen(file: string): Verified {
   const header = readHeader(file);
   const source = openFileSource(file);
@@ -58,7 +63,8 @@ export function verifyAtOpen(file: string): Verified {
       rmSync(suspectMarker(file), { force: true });
       return { digests, rest: undefined };
     }
-    // The main tree is claimed already. A page written after this commit came from the free list, as it should.
+    // The scan must not reach a claimed page, with two exceptions. The main tree was claimed above, and is read again.
+    // And a later commit may have reused a page that was claimed as free.
     const rest = new KeyScan(
       file,
       (first, count, transaction, tree) =>
@@ -93,7 +99,7 @@ export class KeyScan {
     this.#inode = inodeOf(file);
     this.#options = { mayUse, cachedBranches: CACHED_BRANCHES };
     try {
-      // New revisions are appended here.
+      // Check the end of the bucket now, because new revisions are appended there.
       this.beforeChange(ABOVE_ALL_KEYS);
     } finally {
       this.release();
@@ -140,7 +146,7 @@ export class KeyScan {
     return compareBytes(key, this.#last) <= 0;
   }
 
-  /** Undefined once defragmentation has put another file in its place. */
+  /** Returns the pages of the newest commit, or undefined if a defragmentation has replaced the file. */
   #pages(): LmdbPages | undefined {
     if (this.#view !== undefined) return this.#view.pages;
     const source = openFileSource(this.#file);

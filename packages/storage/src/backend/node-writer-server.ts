@@ -17,7 +17,7 @@ import { markSuspect } from "./node-verification.ts";
 const MS = 1_000;
 /** How often a commit is retried on a full disk. */
 const SPACE_POLL_MS = 100;
-/** What a commit may need beyond twice its changes, and leave free. */
+/** A commit starts only if the disk has this much free space in addition to twice the size of its changes. */
 const SPARE_BYTES = 4 * 1024 * 1024;
 /** How long a step of the verification may delay a commit. */
 const VERIFY_STEP_MS = 5;
@@ -90,7 +90,7 @@ class WriterServer {
 
   #commit(writer: BackendWriter, chunks: Chunk[]): void {
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
-    // A failed commit is fatal, so it waits for space. A close may abandon it without loss: the log has its changes.
+    // A failed commit is fatal, so wait for disk space. Closing abandons the commit, but its changes are in the WAL.
     if (!isRoomFor(2 * bytes, dirname(this.#file), SPARE_BYTES)) {
       setTimeout(() => this.#isClosing || this.#commit(writer, chunks), SPACE_POLL_MS);
       return;
@@ -131,7 +131,7 @@ class WriterServer {
     const { code, message } = lmdbFailure(this.#file, doing, error);
     clearTimeout(this.#verifyTimer);
     if (code === "Corrupt" && this.#writer?.isVerified === false) markSuspect(this.#file);
-    // The library closes a thread's files when the thread exits, which the owner's thread does not.
+    // LMDB closes a thread's files when the thread exits. A disposable writer has no thread of its own, so close here.
     if (this.#init.isDisposable) this.#writer?.close().catch(() => {});
     this.#reply({ kind: "failed", code, message });
     this.#port.close();

@@ -1,4 +1,4 @@
-/** The owner's side of a writer thread. It fails at most once, and then it has ended. */
+/** The owner's side of a backend's writer thread. At most one failure is reported, after which the thread exits. */
 
 import { unreachable } from "@quorate/base";
 import { StorageError } from "../errors.ts";
@@ -14,13 +14,13 @@ export type Committed = BackendReply & { readonly kind: "committed" };
 /** The listener of an open writer. */
 export type WriterEvents = {
   readonly onCommitted: (reply: Committed) => void;
-  /** Instead of `onCommitted`, from a copy that is not open yet. */
+  /** Called instead of `onCommitted` while the writer is still copying another backend. */
   readonly onFollowed?: (chunks: Chunk[]) => void;
   readonly onFailure: (error: StorageError) => void;
 };
 
 export class WriterThread {
-  /** The listener. Another one may take the writer over. */
+  /** The listener. The backend replaces it when it takes over the writer of a defragmented copy. */
   events: WriterEvents;
   /** The file's statistics once it is open. Rejects if it cannot be opened. */
   readonly whenOpen: Promise<BackendStats>;

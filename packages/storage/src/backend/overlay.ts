@@ -1,7 +1,7 @@
 /**
- * Changes that the file does not hold yet, in key order: the open buffer over the sealed one, which is being written.
- * Reads check here first. The sealed changes stay until their commit is visible to reads; meanwhile both agree, so it
- * does not matter which side of the commit a read sees.
+ * Lets reads see the changes that are not in the file yet. New changes go to the open layer, which takes precedence
+ * over the sealed layer, whose commit is in progress. Reads check both layers before the file. The sealed layer stays
+ * until its commit is visible to reads, so a read gets the same result just before and just after the commit.
  */
 import { type BucketName, compareBytes, EMPTY_BYTES, latin1FromBytes, OrderedMap } from "@quorate/base";
 import { BlockPool } from "./block-pool.ts";
@@ -9,9 +9,12 @@ import { ChangeRun } from "./change-run.ts";
 
 /** A buffered row; without a value it is a removal. */
 export type Change = { readonly key: Uint8Array; readonly value: Uint8Array | undefined };
-/** Ascending puts; over them ascending removals, as from a compaction; over both, the out-of-order changes. */
+/**
+ * One bucket's changes. `puts` and `removals` hold those that arrived in ascending key order, as new revisions and the
+ * removals of a compaction do. `others` holds the rest. `others` overrides `removals`, which overrides `puts`.
+ */
 type Rows = { readonly puts: ChangeRun; readonly removals: ChangeRun; readonly others: OrderedMap<Change> };
-/** Only the buckets that have changes. */
+/** The changes of one commit, by bucket. A bucket without changes has no entry. */
 type Layer = Map<BucketName, Rows>;
 
 /** Changes fetched from a layer at a time. */
@@ -39,13 +42,13 @@ export class Overlay {
     return changeIn(this.#open.get(bucket), key) ?? changeIn(this.#sealed?.get(bucket), key);
   }
 
-  /** Starts a new open layer. The sealed one before must be gone. */
+  /** Seals the open layer for a commit, and starts a new layer. The previous sealed layer must have been dropped. */
   seal(): void {
     this.#sealed = this.#open;
     this.#open = new Map();
   }
 
-  /** The sealed changes are in the file, and reads see them there. */
+  /** Drops the sealed layer. Call it once reads can see its changes in the file. */
   dropSealed(): void {
     for (const { puts, removals } of this.#sealed?.values() ?? []) {
       puts.free();
@@ -81,7 +84,7 @@ export class Overlay {
   }
 }
 
-/** Changes one after the other. */
+/** Iterates over changes in key order. */
 export interface ChangeCursor {
   /** Undefined at the end. */
   readonly current: Change | undefined;
@@ -101,13 +104,13 @@ function changeOverPuts({ removals, others }: Rows, key: Uint8Array): Change | u
   return other ?? (removals.find(key) < 0 ? undefined : { key, value: undefined });
 }
 
-/** What a cursor shows over older changes. */
+/** Merges two cursors, so that the changes of `upper` override the older changes of `lower`. */
 function over(upper: ChangeCursor, lower: ChangeCursor | undefined): ChangeCursor | undefined {
   if (upper.current === undefined) return lower;
   return lower === undefined ? upper : new MergedCursor(upper, lower);
 }
 
-/** The rows of a run in an interval. */
+/** A cursor over the rows of a `ChangeRun` in [from, to). */
 class RunCursor implements ChangeCursor {
   current: Change | undefined;
   readonly #run: ChangeRun;
@@ -136,7 +139,7 @@ class RunCursor implements ChangeCursor {
   }
 }
 
-/** Changes out of order. It fetches a few at a time, because a map is scanned by callback. */
+/** A cursor over the changes that arrived out of order. It fetches them in batches, as a map's scan cannot pause. */
 class MapCursor implements ChangeCursor {
   current: Change | undefined;
   readonly #map: OrderedMap<Change>;

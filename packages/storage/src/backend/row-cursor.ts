@@ -6,7 +6,7 @@ export type Row = { readonly key: Uint8Array; readonly value: Uint8Array };
 /** `next` returns undefined after the last row. `end` releases the cursor. */
 export type RowCursor = { readonly next: () => Row | undefined; readonly end: () => void };
 
-/** Committed rows with newer changes over them. */
+/** Returns a cursor over the committed `rows` with the uncommitted `changes` applied. */
 export function overlaid(rows: RowCursor, changes: ChangeCursor): RowCursor {
   let row = rows.next();
   const next = (): Row | undefined => {
@@ -26,7 +26,7 @@ export function overlaid(rows: RowCursor, changes: ChangeCursor): RowCursor {
   return { next, end: rows.end };
 }
 
-/** Visits until `visit` says stop or the rows end; the cursor is ended either way. */
+/** Visits rows until `visit` returns false or no row is left. Always releases the cursor. */
 export function visitRows(rows: RowCursor, visit: (key: Uint8Array, value: Uint8Array) => boolean): void {
   try {
     for (let row = rows.next(); row !== undefined; row = rows.next()) if (!visit(row.key, row.value)) return;

@@ -1,7 +1,7 @@
 /** The parts of the stored row format besides key and value: the bucket's number, and the checksum's size. */
 import { BUCKETS, type BucketName } from "@quorate/base";
 
-/** Behind each value. */
+/** The size of the checksum that follows each stored value. */
 export const CHECKSUM_BYTES = 4;
 
 /** Position of each bucket in BUCKETS. */

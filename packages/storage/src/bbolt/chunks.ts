@@ -2,7 +2,9 @@
 import { viewOf } from "@quorate/base";
 import { MAX_PAGE_BYTES } from "./format.ts";
 
-/** Bytes of a chunk, unless one run of pages takes more. A multiple of every page size. */
+/**
+ * The default size of a chunk, which is a multiple of every page size. A page with overflow may need a larger chunk.
+ */
 export const CHUNK_BYTES: number = MAX_PAGE_BYTES;
 
 export class Chunks {
@@ -11,7 +13,9 @@ export class Chunks {
   bytes: Uint8Array = new Uint8Array(0);
   view: DataView = viewOf(this.bytes);
   #used = 0;
-  /** Full chunks that nobody took yet: as many as one element can complete, a page per level. */
+  /**
+   * The full chunks that have not been taken yet. They are few: one element completes at most a page per tree level.
+   */
   #full: Uint8Array[] = [];
 
   constructor(chunkBytes: number) {
@@ -30,7 +34,7 @@ export class Chunks {
     return at;
   }
 
-  /** Hands out what is written so far. */
+  /** Ends the current chunk, so that `take` returns it. */
   flush(): void {
     if (this.#used > 0) this.#full.push(this.bytes.subarray(0, this.#used));
     this.bytes = this.bytes.subarray(this.#used);

@@ -12,19 +12,19 @@ export type BboltErrorCode =
   | "BadChecksum"
   /** A meta page has a valid checksum, but impossible values. */
   | "BadMeta"
-  /** A page id outside the image, or a run of pages that leaves it. */
+  /** A page, or one of its overflow pages, is outside the image. */
   | "PageOutOfRange"
   /** Two references to one page: a cycle, or two owners. */
   | "PageReused"
-  /** A page that says it is another one, or of another kind. */
+  /** A page's header has the wrong page id or the wrong type. */
   | "WrongPage"
   /** An element is outside its page, or has impossible sizes. */
   | "BadElement"
-  /** A value longer than the reader takes. */
+  /** A value is longer than `maxValueBytes`. */
   | "ValueTooLarge"
-  /** Keys that do not ascend, or do not belong below their branch. */
+  /** Keys do not ascend, or are outside the range that their parent branch gives them. */
   | "UnsortedKeys"
-  /** More levels than any image has. */
+  /** A tree is deeper than any valid image can be. */
   | "TooDeep"
   /** Valid for bbolt, but nothing that etcd writes: a bucket inside a bucket, a pair outside any bucket. */
   | "Unsupported"
@@ -33,7 +33,7 @@ export type BboltErrorCode =
   /** There is no SHA-256 after the image. */
   | "NoDigest";
 
-/** An image that cannot be read. `page` is where, if it is about one page. */
+/** An image cannot be read. `page` is the id of the faulty page, if the error concerns one page. */
 export class BboltError extends CodedError<{ readonly code: BboltErrorCode; readonly page: number | undefined }> {
   override readonly name = "BboltError";
 

@@ -11,17 +11,17 @@ export const ELEMENT_BYTES = 16;
 /** What a bucket's value starts with: u64 root page, u64 sequence. */
 export const BUCKET_HEADER_BYTES = 16;
 
-/** What a page is. bbolt knows no combinations. */
+/** The page types. bbolt never combines these flags. */
 export const PageFlag = { Branch: 1, Leaf: 2, Meta: 4, Freelist: 0x10 } as const;
 /** Flag of a leaf element whose value is a bucket. */
 export const BUCKET_ELEMENT = 1;
 
-/** Meta pages: 0 and 1. */
+/** Pages 0 and 1 are the meta pages, so trees start at page 2. */
 export const FIRST_TREE_PAGE = 2;
 
-/** etcd's page size wherever the system's is 4096. */
+/** etcd uses the operating system's page size, which is usually 4096. */
 export const DEFAULT_PAGE_BYTES = 4096;
-/** bbolt looks for the second meta page from here on, by powers of two. */
+/** The smallest page size that bbolt tries when it searches for the second meta page. */
 export const MIN_PAGE_BYTES = 1024;
 /** The largest page of any system that etcd runs on. */
 export const MAX_PAGE_BYTES = 65_536;
@@ -34,7 +34,7 @@ export function isPageSize(bytes: number): boolean {
   return bytes >= MIN_PAGE_BYTES && bytes <= MAX_PAGE_BYTES && (bytes & (bytes - 1)) === 0;
 }
 
-/** A bucket whose one leaf takes no more than this is inlined in its value instead of in a page. bbolt's rule. */
+/** As in bbolt, a bucket whose only leaf is at most this large is stored inside its parent's value, not in a page. */
 export function inlineLimit(pageSize: number): number {
   return pageSize / 4;
 }
@@ -47,7 +47,7 @@ export function putU64(view: DataView, at: number, value: number): void {
   view.setUint32(at + 4, Math.floor(value / TWO_32), true);
 }
 
-/** The u64 at `at`, or undefined if it is not a safe integer, which every id, count and sequence of a real image is. */
+/** Reads the u64 at `at`. Returns undefined if it is not a safe integer, which never happens in a valid image. */
 export function getU64(view: DataView, at: number): number | undefined {
   return safeFromHalves(view.getUint32(at + 4, true), view.getUint32(at, true));
 }

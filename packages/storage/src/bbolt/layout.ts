@@ -27,7 +27,7 @@ export class PageIds {
     this.pageSize = pageSize;
   }
 
-  /** The first of the pages that `bytes` take. */
+  /** Allocates enough consecutive pages for `bytes`, and returns the id of the first page. */
   allocate(bytes: number): number {
     const id = this.#next;
     this.#next += Math.ceil(bytes / this.pageSize);
@@ -40,20 +40,28 @@ export class PageIds {
   }
 }
 
-/** Called for each page: it consists of the first `count` elements at `level` (0: leaf), in `bytes` with the header. */
+/**
+ * Called for each finished page. The page takes the first `count` pending elements of `level`, where level 0 is the
+ * leaves. `bytes` is its size, including the header.
+ */
 export type PageSink = (level: number, id: number, count: number, bytes: number) => void;
 
-/** The pending elements of one level. `bytes` is the header and all of them; 0 <= cut < count, or both are 0. */
+/**
+ * The elements of one tree level that are not in a page yet. `bytes` is their size plus a page header. Invariant: 0 <=
+ * cut < count, or both are 0.
+ */
 class Level {
-  /** Fewest elements of a page. */
+  /** The minimum number of elements in a page. */
   readonly min: number;
   count = 0;
   bytes: number = PAGE_HEADER_BYTES;
-  /** Length of the first key: the page's key one level up. */
+  /** The length of the first key, which also becomes the page's key in its parent. */
   firstKey = 0;
   lastKey = 0;
   lastBytes = 0;
-  /** Elements that fill a page, which waits for `min` more after it; 0 while it is not full. */
+  /**
+   * How many elements fill the next page, or 0 if it is not full yet. It is written once `min` more elements follow.
+   */
   cut = 0;
   cutBytes = 0;
   /** Length of the first key after the cut. */
@@ -81,18 +89,21 @@ export class TreeLayout {
     this.#sink = sink;
   }
 
-  /** The next element of the leaves. May write pages; then its own bytes must wait with the others already. */
+  /** Adds a leaf element. This may call the sink, so the caller must already have buffered the element's bytes. */
   add(keyBytes: number, valueBytes: number): void {
     this.#push(0, keyBytes, ELEMENT_BYTES + keyBytes + valueBytes);
   }
 
-  /** The size of the only leaf if it can be inlined, else undefined. Call it before, and instead of, `finish`. */
+  /**
+   * Returns the size of the only leaf if the tree can be inlined, and otherwise undefined. Call `finish` only
+   * afterwards, and only if the result is undefined.
+   */
   inlineBytes(): number | undefined {
     const leaves = this.#levels[0]!;
     return !leaves.written && leaves.bytes <= inlineLimit(this.#ids.pageSize) ? leaves.bytes : undefined;
   }
 
-  /** Writes what waits. Returns the root page. */
+  /** Writes the pending elements, and returns the id of the root page. */
   finish(): number {
     for (let at = 0; ; at++) {
       const level = this.#levels[at]!;
@@ -125,14 +136,17 @@ export class TreeLayout {
     return level;
   }
 
-  /** One child is left after a full page: the last child of that page joins it. */
+  /** Writes a full branch without its last child. That child joins the one left over, because a branch needs two. */
   #giveSibling(at: number, level: Level): void {
     assert(level.count - level.cut === 1, "a full page waits only until the next one has its fewest elements");
     level.cutKey = level.beforeKey;
     this.#write(at, level, level.cut - 1, level.cutBytes - level.beforeBytes);
   }
 
-  /** The first `count` elements of a level, `bytes` with the header, become a page, and that a child one level up. */
+  /**
+   * Makes a page of the first `count` elements of a level, and adds it as a child to the level above. `bytes` is the
+   * size of the page, including its header.
+   */
   #write(at: number, level: Level, count: number, bytes: number): void {
     const id = this.#ids.allocate(bytes);
     const key = level.firstKey;

@@ -13,15 +13,15 @@ const FREELIST_NONE = 0xffff_ffff;
 const META_BYTES = 64;
 const CHECKED_BYTES = META_BYTES - 8;
 
-/** Bytes of a meta page that mean something. */
+/** The size of the used part of a meta page. */
 export const META_PAGE_BYTES: number = PAGE_HEADER_BYTES + META_BYTES;
 
-/** What a meta page says. */
+/** The fields of a meta page. */
 export type Meta = {
   readonly pageSize: number;
   /** Page of the root bucket's tree. */
   readonly root: number;
-  /** Page of the freelist; undefined where none is stored, as in etcd: then what no tree reaches is free. */
+  /** The freelist's page, or undefined if it is not stored, as in etcd. Then every page outside the trees is free. */
   readonly freelist: number | undefined;
   /** Pages of the image, the two metas included. bbolt's high-water mark. */
   readonly pageCount: number;
@@ -89,7 +89,7 @@ function bad(code: BboltErrorCode, problem: string): MetaRead {
 const FNV_OFFSET = 0xcbf2_9ce4_8422_2325n;
 const FNV_PRIME = 0x100_0000_01b3n;
 
-/** FNV-1a with 64 bits. Over 56 bytes, twice an image: bigints are fast enough. */
+/** 64-bit FNV-1a. It hashes only 56 bytes, twice per image, so bigints are fast enough. */
 function fnv1a64(bytes: Uint8Array): bigint {
   let hash = FNV_OFFSET;
   for (const byte of bytes) hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * FNV_PRIME);

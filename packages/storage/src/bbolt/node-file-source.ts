@@ -1,9 +1,11 @@
-/** An image in a file, read without holding it. For a thread that may block. */
+/** Reads an image from a file on demand. The reads are synchronous, so use it on a thread that may block. */
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { open } from "node:fs/promises";
 import type { ImageSource } from "./source.ts";
 
-/** The read-ahead for sequential reads. It grows to this size, so that short runs in a scattered file cost little. */
+/**
+ * The largest read-ahead. It starts small and grows while reads are sequential, so that scattered reads cost little.
+ */
 const READ_AHEAD_BYTES = 256 * 1024;
 
 const PREFETCH_BYTES = 4 * 1024 * 1024;
@@ -42,9 +44,9 @@ export async function prefetch(path: string, length: number): Promise<void> {
   }
 }
 
-/** As many of these bytes as there are. */
+/** Reads `length` bytes at `offset`, or fewer if the file ends first. */
 function readAt(fd: number, offset: number, length: number): Uint8Array<ArrayBuffer> {
-  // Not filled with zeros first: all of it is read, or cut off.
+  // Uninitialized memory is safe here, because only the part that was read is returned.
   const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
   let done = 0;
   while (done < length) {

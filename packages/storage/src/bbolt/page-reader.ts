@@ -25,31 +25,34 @@ function readPageHeader(view: DataView): PageHeader {
   };
 }
 
-/** The image as its trees are read. */
+/** The state that the readers of one image's trees share. */
 export type PageSpace = {
   readonly source: ImageSource;
   readonly pageSize: number;
-  /** The longest value of a run that is read: the one thing held whose size the image decides. */
+  /** The limit for a value on overflow pages. Without it, an image could make the reader allocate any amount. */
   readonly maxValueBytes: number;
   /** Pages reached so far. */
   readonly pages: PageSet;
 };
 
-/** A page with overflow: too long to be read at once. */
+/** A page together with its overflow pages. It may be large, so it is read element by element. */
 type Run = {
   readonly source: ImageSource;
   readonly offset: number;
-  /** Its last element ends in its last page; some versions of bbolt add a page when one is just full. */
+  /**
+   * The last element must end at or after this offset, the start of the last page. It may end exactly there, because
+   * some versions of bbolt add a page when the data exactly fills its pages.
+   */
   readonly endMin: number;
   readonly maxValueBytes: number;
 };
 
-/** The elements of one page. `next` steps to the first, and on. */
+/** A cursor over the elements of one page. It starts before the first element, so call `next` first. */
 export class PageReader {
   readonly id: number;
   readonly isBranch: boolean;
   readonly count: number;
-  /** The current element. */
+  /** The key of the current element. */
   key: Uint8Array = EMPTY_BYTES;
   /** Only an element of a leaf page has a value. */
   value: Uint8Array = EMPTY_BYTES;
@@ -57,11 +60,11 @@ export class PageReader {
   isBucket = false;
   /** A branch's element points to this page. The number has not been checked yet. */
   child = 0;
-  /** Header and table, or the whole page where it is one page. */
+  /** The page's header and element table. For a page without overflow, it is the whole page. */
   readonly #head: Uint8Array;
   readonly #view: DataView;
   readonly #runBytes: number;
-  /** Reads what follows #head; undefined if that is everything. */
+  /** Where to read the keys and values of a page with overflow. Undefined if `#head` is the whole page. */
   readonly #run: Run | undefined;
   #index = -1;
   /** Where the data of the next element must start. */
@@ -78,7 +81,7 @@ export class PageReader {
     this.#dataAt = PAGE_HEADER_BYTES + header.count * ELEMENT_BYTES;
   }
 
-  /** Opens page `id` of an image, and takes its run of pages from those not reached yet. */
+  /** Opens page `id` of an image, and marks it and its overflow pages as visited. */
   static open(space: PageSpace, id: number): PageReader {
     const { source, pageSize, pages } = space;
     pages.check(id);
@@ -90,7 +93,7 @@ export class PageReader {
     const runBytes = (header.overflow + 1) * pageSize;
     const tableEnd = checkTable(header, id, runBytes);
     if (header.overflow === 0) return new PageReader(header, id, first, runBytes, undefined);
-    // A run may be as long as its one value: read the table, then element by element.
+    // A page with overflow may be very large, so read only the element table now, and each element on demand.
     const head = tableEnd <= pageSize ? first : readExactly(source, offset, tableEnd);
     const endMin = runBytes - pageSize;
     return new PageReader(header, id, head, runBytes, { source, offset, endMin, maxValueBytes: space.maxValueBytes });
@@ -167,7 +170,7 @@ function checkTable({ count }: PageHeader, id: number, bytes: number): number {
   return end;
 }
 
-/** Takes the pages of the freelist, if one is stored, so that no tree may have them. */
+/** Marks the freelist's pages as visited, so that a tree that refers to them is rejected. */
 export function takeFreelist(space: PageSpace, id: number): void {
   space.pages.check(id);
   const {

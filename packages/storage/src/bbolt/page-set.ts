@@ -11,13 +11,13 @@ export class PageSet {
     this.#bits = new Uint8Array(Math.ceil(pageCount / 8));
   }
 
-  /** @throws BboltError `PageOutOfRange` for a meta page and for one that the image does not have. */
+  /** @throws BboltError `PageOutOfRange` if `id` is a meta page, or is beyond the image. */
   check(id: number): void {
     if (id < FIRST_TREE_PAGE || id >= this.#pageCount)
       throw new BboltError("PageOutOfRange", `is not one of the ${this.#pageCount} pages of the image`, id);
   }
 
-  /** Takes page `id` and the `overflow` pages after it. */
+  /** Marks page `id` and the `overflow` pages after it as visited. Throws if any of them was visited before. */
   take(id: number, overflow: number): void {
     this.check(id);
     if (overflow >= this.#pageCount - id)

@@ -1,10 +1,9 @@
 /**
- * First pass of writing an image: sizes in, a plan out. The image starts with its meta pages, and they name the root
- * and the number of pages; so all sizes must be known before the first byte. The second pass (writer.ts) must bring the
- * same content.
+ * The first pass of writing an image, which computes a plan from the sizes of the keys and values. An image starts with
+ * its meta pages, which hold the root page and the page count. So all sizes must be known before the first byte is
+ * written. The second pass (writer.ts) must be given the same content.
  *
- * An image whose length is known before it is made is also what a sender wants: etcd's Snapshot stream tells the bytes
- * that remain.
+ * The sender also needs the length in advance, because etcd's Snapshot stream reports the remaining bytes.
  */
 import { assert } from "@quorate/base";
 import {
@@ -24,7 +23,7 @@ export type PairSizes = { readonly keyBytes: number; readonly valueBytes: number
 /** A bucket for the plan: pairs in the order of their keys. */
 export type BucketSizes = { readonly name: Uint8Array; readonly pairs: Iterable<PairSizes> };
 
-/** What the meta pages say, and so how long the image is. */
+/** The values for the meta pages, and the resulting length of the image. */
 export type ImagePlan = {
   readonly pageSize: number;
   readonly pageCount: number;

@@ -1,7 +1,7 @@
 /**
- * Reads a bbolt image: buckets in the order of their names, pairs in the order of their keys, each page once. Holds the
- * pages from the root to where it is, one bit per page, and one value. Damage throws a BboltError, whatever it is; what
- * has no checksum (keys and values themselves) is covered by the SHA-256 of a snapshot file (snapshot-save.ts) alone.
+ * Reads a bbolt image: buckets in name order, and pairs in key order. Each page is read once. Memory holds only the
+ * pages from the root to the current leaf, one bit per page, and one value. Any structural damage throws a BboltError.
+ * Keys and values have no checksum in bbolt, so only the SHA-256 of a snapshot file protects them (snapshot-save.ts).
  */
 import { assert, compareBytes, viewOf } from "@quorate/base";
 import { BboltError } from "./errors.ts";
@@ -13,15 +13,15 @@ import { type ImageSource, readExactly } from "./source.ts";
 import { TreeWalk } from "./tree-walk.ts";
 import { type Pair, WRITTEN_TXID } from "./writer.ts";
 
-/** The default limit of a value: what etcd's peers accept as one raft message, so no request was longer. */
+/** The default size limit of a value. It is etcd's limit for a raft message, so no request can have been longer. */
 const DEFAULT_MAX_VALUE_BYTES = 512 * 1024 * 1024;
 
 export type ReadOptions = {
-  /** Longest value in bytes that is read, hence held. What fits a page is always read. */
+  /** The size limit of a value, which bounds the reader's memory. A value that fits in one page is always accepted. */
   readonly maxValueBytes?: number;
 };
 
-/** An image whose meta pages are good. Nothing else of it is read yet. */
+/** An opened image. The constructor validates the meta pages; other pages are read on demand. */
 export class BboltImage {
   readonly pageSize: number;
   /** Pages in use or free; the file may be longer. */
@@ -31,7 +31,7 @@ export class BboltImage {
   readonly #meta: Meta;
   readonly #maxValueBytes: number;
 
-  /** @throws BboltError for bytes that are no bbolt image, or not all of one. */
+  /** @throws BboltError if the source is not a bbolt image, or is truncated. */
   constructor(source: ImageSource, options: ReadOptions = {}) {
     const meta = readMeta(source);
     this.pageSize = meta.pageSize;
@@ -75,7 +75,7 @@ export class BucketReader {
   readonly sequence: number;
   #open: (() => TreeWalk) | undefined;
 
-  /** @param open starts the walk over the bucket's pages, which can be reached once. */
+  /** @param open starts the walk over the bucket's pages. It can be called only once. */
   constructor(name: Uint8Array, sequence: number, open: () => TreeWalk) {
     this.name = name;
     this.sequence = sequence;
@@ -91,7 +91,7 @@ export class BucketReader {
     }
   }
 
-  /** The greatest key, without reading the others. Instead of `pairs`. */
+  /** Returns the greatest key without scanning the bucket. Call either this or `pairs`, but not both. */
   lastKey(): Uint8Array | undefined {
     return this.#walk().lastKey();
   }
@@ -131,7 +131,7 @@ function readMeta(source: ImageSource): Meta {
   return meta;
 }
 
-/** Meta page 1, where pages are this large. */
+/** Reads meta page 1, assuming the given page size. */
 function metaAt(source: ImageSource, pageSize: number): MetaRead {
   if (pageSize + META_PAGE_BYTES > source.size)
     return { kind: "bad", code: "Truncated", problem: "there is no second meta page" };
@@ -141,7 +141,9 @@ function metaAt(source: ImageSource, pageSize: number): MetaRead {
   return read;
 }
 
-/** Meta page 1 without meta page 0, which would tell the page size: as bbolt does, try them all. */
+/**
+ * Finds meta page 1 when meta page 0 is damaged. The page size is then unknown, so it tries every size, as bbolt does.
+ */
 function searchMeta(source: ImageSource): MetaRead {
   let found: MetaRead = metaAt(source, MIN_PAGE_BYTES);
   for (let size = 2 * MIN_PAGE_BYTES; size <= MAX_PAGE_BYTES && found.kind === "bad"; size *= 2)

@@ -17,9 +17,9 @@ export interface Sha256 {
 }
 
 export const DIGEST_BYTES = 32;
-/** Pages are a multiple of this: what is left of a file's size tells whether a digest follows. etcd's rule. */
+/** An image's size is a multiple of this. So, as in etcd, a remainder of 32 bytes shows that a digest follows. */
 const SECTOR_BYTES = 512;
-/** Read at once while the digest is checked. */
+/** The size of each read while the digest is verified. */
 const BLOCK_BYTES = 65_536;
 
 /** The chunks of an image, and the digest after them. */
@@ -36,13 +36,19 @@ export function hasDigest(size: number): boolean {
   return size % SECTOR_BYTES === DIGEST_BYTES;
 }
 
-/** The image of a file without its digest, for callers that have verified it. @throws BboltError `NoDigest`. */
+/**
+ * The image of a file without its digest, for callers that have verified it.
+ * @throws BboltError `NoDigest`.
+ */
 export function withoutDigest(file: ImageSource): ImageSource {
   if (!hasDigest(file.size)) throw new BboltError("NoDigest", `no SHA-256 at the end of ${file.size} bytes`);
   return { size: file.size - DIGEST_BYTES, read: (offset, length) => file.read(offset, length) };
 }
 
-/** Opens a saved snapshot after verifying it. @throws BboltError `NoDigest`, `BadDigest`, or that of the image. */
+/**
+ * Opens a saved snapshot after verifying it.
+ * @throws BboltError `NoDigest`, `BadDigest`, or that of the image.
+ */
 export function openSnapshot(file: ImageSource, hash: Sha256, options: ReadOptions = {}): BboltImage {
   const image = withoutDigest(file);
   for (let at = 0; at < image.size; at += BLOCK_BYTES)

@@ -1,4 +1,4 @@
-/** The port through which an image is read: random access, so that no one needs to hold the whole of it. */
+/** The interface through which an image is read. It has random access, so the image need not fit in memory. */
 import { BboltError } from "./errors.ts";
 
 /** A file, or part of one, of known size. */
@@ -13,7 +13,10 @@ export function bytesSource(bytes: Uint8Array): ImageSource {
   return { size: bytes.length, read: (offset, length) => bytes.subarray(offset, offset + length) };
 }
 
-/** Reads exactly these bytes. @throws BboltError `Truncated` where the source does not have them. */
+/**
+ * Reads exactly these bytes.
+ * @throws BboltError `Truncated` where the source does not have them.
+ */
 export function readExactly(source: ImageSource, offset: number, length: number): Uint8Array {
   if (offset + length > source.size)
     throw new BboltError("Truncated", `the image ends at ${source.size}, before ${offset} + ${length}`);

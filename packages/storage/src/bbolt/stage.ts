@@ -1,6 +1,6 @@
 /**
- * The elements that wait at one level of a tree until the layout says which of them make a page. Bytes are copied in at
- * once, so that a caller may reuse its own, in their final layout: one move writes them all.
+ * Buffers the elements of one tree level until `TreeLayout` decides which of them form a page. Keys and values are
+ * copied at once, so the caller may reuse its arrays. They are stored as in a page, so one copy writes them all.
  */
 import { assert, compareBytes } from "@quorate/base";
 import { BUCKET_ELEMENT, ELEMENT_BYTES, PAGE_HEADER_BYTES, PageFlag, putPageHeader, putU64 } from "./format.ts";
@@ -15,7 +15,7 @@ export class Stage {
   #data: Uint8Array;
   #used = 0;
   readonly #keyBytes: number[] = [];
-  /** Bytes of the value in a leaf, child page in a branch. */
+  /** For each element, the length of its value (in a leaf) or the id of its child page (in a branch). */
   readonly #values: number[] = [];
   #count = 0;
   /** Where the last key starts. */
@@ -27,7 +27,7 @@ export class Stage {
     this.#data = new Uint8Array(2 * pageSize);
   }
 
-  /** For leaves of pairs, or of buckets. */
+  /** Creates a stage for leaves, whose elements are either key-value pairs or buckets. */
   static leaf(kind: "pairs" | "buckets", pageSize: number): Stage {
     return new Stage(PageFlag.Leaf, kind === "buckets" ? BUCKET_ELEMENT : 0, pageSize);
   }
@@ -53,12 +53,12 @@ export class Stage {
     this.#add(key, id);
   }
 
-  /** Elements that wait. */
+  /** The number of buffered elements. */
   get count(): number {
     return this.#count;
   }
 
-  /** The first waiting key: a view that holds until the next change. */
+  /** Returns the first buffered key, as a view that is valid until the stage changes. */
   firstKey(): Uint8Array {
     return this.#data.subarray(0, this.#keyBytes[0]!);
   }

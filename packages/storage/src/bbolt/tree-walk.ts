@@ -6,17 +6,17 @@ import { compareBytes } from "@quorate/base";
 import { BboltError } from "./errors.ts";
 import { PageReader, type PageSpace } from "./page-reader.ts";
 
-/** With two children a branch, a tree as deep as this has more pages than a disk. */
+/** No valid tree is deeper. Even with only two children per branch, it would have more pages than fit on a disk. */
 const MAX_DEPTH = 64;
 
 export class TreeWalk {
-  /** Undefined for a page inside a bucket's value: there is nothing below it. */
+  /** Undefined for an inline bucket, which refers to no other pages. */
   readonly #space: PageSpace | undefined;
   readonly #branches: PageReader[] = [];
   #leaf: PageReader | undefined;
-  /** Key of the element before. */
+  /** The key of the previous element. */
   #last: Uint8Array | undefined;
-  /** What the first key of a leaf must reach: its key in the branch above. */
+  /** The lower bound for the first key of the next page: the key that its parent branch has for it. */
   #floor: Uint8Array | undefined;
 
   private constructor(space: PageSpace | undefined) {
@@ -37,7 +37,7 @@ export class TreeWalk {
     return walk;
   }
 
-  /** The leaf whose current element is the next one of the tree, or undefined after the last. */
+  /** Advances to the next element. Returns the leaf's reader, positioned on that element, or undefined at the end. */
   next(): PageReader | undefined {
     for (;;) {
       const leaf = this.#leaf;

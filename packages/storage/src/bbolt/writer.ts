@@ -13,7 +13,7 @@ import { putMetaPage } from "./meta.ts";
 import { assertKeySize, assertValueSize, type ImagePlan } from "./plan.ts";
 import { Stage } from "./stage.ts";
 
-/** A key and its value. Copied before the next one is asked for. */
+/** A key and its value. The writer copies them before it asks for the next pair, so the arrays may be reused. */
 export type Pair = { readonly key: Uint8Array; readonly value: Uint8Array };
 
 /** A bucket to write: pairs in the order of their keys. */
@@ -24,14 +24,15 @@ export type BucketPairs = {
   readonly pairs: Iterable<Pair>;
 };
 
-/** The txid of meta page 0. Even, as bbolt's on page 0; page 1 has one less, so the next transaction overwrites it. */
+/**
+ * The txid of meta page 0, where bbolt keeps even txids. Page 1 gets one less, so bbolt's next commit overwrites it.
+ */
 export const WRITTEN_TXID = 2;
 
 /**
- * The image of these buckets, which come in the order of their names. Each chunk is a multiple of the page size and
- * belongs to the caller. Content other than what was planned, or out of order, is a bug of the caller and stops with an
- * InvariantViolation.
- * @param chunkBytes of a chunk, unless one value takes more: a multiple of the page size
+ * Encodes the buckets, which must come in name order. Each chunk is a multiple of the page size, and belongs to the
+ * caller. Content that differs from the plan, or is out of order, throws an InvariantViolation.
+ * @param chunkBytes the size of a chunk, a multiple of the page size. A long value may need a larger chunk.
  */
 export function* encodeImage(
   plan: ImagePlan,
@@ -71,7 +72,7 @@ function putMetas({ chunks, plan }: Output): void {
   }
 }
 
-/** The value of a bucket: its root page and sequence, and the page itself where it is small. */
+/** Encodes a bucket for the root tree: its root page and sequence, followed by its only leaf if that can be inlined. */
 function bucketValue(bucket: TreeWriter, sequence: number): Uint8Array {
   const inline = bucket.takeInline();
   const value = new Uint8Array(BUCKET_HEADER_BYTES + (inline?.length ?? 0));
@@ -86,7 +87,7 @@ function bucketValue(bucket: TreeWriter, sequence: number): Uint8Array {
 class TreeWriter {
   readonly #out: Output;
   readonly #layout: TreeLayout;
-  /** What waits per level; leaves first. */
+  /** The buffered elements of each level, starting with the leaves. */
   readonly #stages: Stage[];
 
   constructor(out: Output, kind: "pairs" | "buckets") {
@@ -100,7 +101,7 @@ class TreeWriter {
     this.#layout.add(key.length, value.length);
   }
 
-  /** The page of a bucket that is small enough to be inlined. Its id is 0. Nothing may follow. */
+  /** Returns the bucket as an inline page with id 0, or undefined if it is too large. An inlined tree is finished. */
   takeInline(): Uint8Array | undefined {
     const length = this.#layout.inlineBytes();
     if (length === undefined) return undefined;
@@ -110,7 +111,7 @@ class TreeWriter {
     return bytes;
   }
 
-  /** Writes what waits. Returns the root page. */
+  /** Writes the pending elements, and returns the id of the root page. */
   finish(): number {
     return this.#layout.finish();
   }

@@ -15,7 +15,7 @@ import { StorageError } from "../errors.ts";
 import { crc32 } from "../node-crc32.ts";
 import { nativeImageName, parseReceivedCheckpointName, parseSnapDbName, snapDbName } from "./snap-file.ts";
 
-/** etcd's prefix for unfinished images: either one's next start removes the other's. */
+/** The prefix of unfinished images. etcd uses it too, so each program removes the other's leftovers at startup. */
 const TEMPORARY = "tmp";
 const FILE_MODE = 0o600;
 /** The limits of one write, in bytes and in chunks. */
@@ -26,14 +26,15 @@ const UNSYNCED_BYTES = 16 * 1024 * 1024;
 
 /** Receives the bytes of one image: the sink that rafthttp needs. */
 export type SnapDbSink = {
-  /** One at a time: the next after this one has settled. The chunk is kept for a while, and must not change. */
+  /** Await each call before making the next. The sink keeps the chunk for a while, so do not modify it. */
   readonly write: (chunk: Uint8Array) => Promise<void>;
   /**
-   * Makes the file durable under its name. @param modified its modification time; by default the real one.
+   * Makes the file durable under its name.
+   * @param modified its modification time; by default the real one.
    * @throws StorageError `Corrupt` if the image is incomplete; the file is then removed
    */
   readonly commit: (modified?: Date) => Promise<void>;
-  /** Removes what was written. Harmless after anything else. */
+  /** Removes the temporary file. It is safe to call at any time, even after `commit`. */
   readonly abort: () => Promise<void>;
 };
 
@@ -42,7 +43,7 @@ export function snapDbSink(dir: string): { readonly openSink: (index: number) =>
   return { openSink: (index) => openImageSink(dir, snapDbName(index)) };
 }
 
-/** For tests and members that share a process. */
+/** Counts the sinks, so that temporary names are unique even if several members share a process. */
 let opened = 0;
 
 /** A sink for the image that will be `dir/name`. It has a temporary name of its own. */
@@ -88,10 +89,10 @@ class Sink implements SnapDbSink {
   #file: FileHandle | undefined;
   #written = 0;
   #unsynced = 0;
-  /** What the next write takes. */
+  /** The chunks that are buffered for the next write. */
   #batch: Uint8Array[] = [];
   #batchBytes = 0;
-  /** The write and the sync in progress. The next of each kind waits for it, and gets its error. */
+  /** The write and the sync in progress. The next write or sync awaits its predecessor, and so receives its error. */
   #writing: Promise<void> = Promise.resolve();
   #syncing: Promise<void> = Promise.resolve();
 
@@ -107,7 +108,7 @@ class Sink implements SnapDbSink {
     this.#file = file;
   }
 
-  /** Waits only while the disk is a batch behind. */
+  /** Buffers a chunk. It waits only if a batch is full while the previous batch is still being written. */
   async write(chunk: Uint8Array): Promise<void> {
     const file = this.#open();
     this.#batch.push(chunk);
@@ -199,7 +200,7 @@ async function checkImage(path: string, check: ImageCheck): Promise<void> {
   }
 }
 
-/** Finds an image that was cut short. Reads two pages. */
+/** Throws if a bbolt image is truncated. It reads only the two meta pages. */
 function checkBbolt(path: string): void {
   const source = openFileSource(path);
   try {
@@ -218,9 +219,12 @@ async function checkNative(path: string, crc: number, index: number): Promise<vo
 }
 
 export type CleanOptions = {
-  /** Images of snapshots before this one go. */
+  /** The images of snapshots below this index are removed. */
   readonly belowIndex: number;
-  /** The name of the backend's file. If given, all temporary files are removed, including images': for a start only. */
+  /**
+   * The name of the backend's file. If it is given, all temporary files are removed too, including images that are
+   * still being received. So pass it only at startup.
+   */
   readonly backendName?: string;
 };
 

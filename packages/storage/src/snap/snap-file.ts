@@ -21,7 +21,9 @@ export function snapDbName(index: number): string {
   return `${hex16(index)}.snap.db`;
 }
 
-/** `<index>.snap.lmdb`: the same as a native image. It has its own name so that no other program takes it for bbolt. */
+/**
+ * `<index>.snap.lmdb`: a snapshot's backend as an LMDB file. The suffix keeps other programs from reading it as bbolt.
+ */
 export function nativeImageName(index: number): string {
   return `${hex16(index)}.snap.lmdb`;
 }

@@ -6,9 +6,9 @@ import { concatBytes, crc32c, type Disk, type DiskFile } from "@quorate/base";
 import { encodeSnapshot, type Snapshot, sizeNumber, Writer } from "@quorate/proto";
 import { snapFileName } from "./snap-file.ts";
 
-/** Bytes checksummed or written in one step: a millisecond. */
+/** How many bytes one step checksums or writes. That takes about a millisecond. */
 const PIECE_BYTES = 1024 * 1024;
-/** The bytes between two syncs: each sync of a growing file has a fixed cost, but a single one would take long. */
+/** The bytes between two syncs. Each sync has a fixed cost, but a single sync at the end would block for too long. */
 const UNSYNCED_BYTES = 8 * PIECE_BYTES;
 /** Tags of raftpb.Snapshot.data, and of the wrapper's crc and data: field number * 8 + wire type. */
 const TAG_SNAPSHOT_DATA = 10;
@@ -38,7 +38,7 @@ export class SnapshotWriter {
     this.#parts = data === undefined ? [rest] : [dataHead(data.length), data, rest];
   }
 
-  /** Does the next piece; true while there is more to do. Throws what the disk throws. */
+  /** Checksums or writes the next piece. Returns true while there is more to do. Disk errors are thrown. */
   step(): boolean {
     if (this.#file === undefined) {
       const piece = this.#next();
@@ -74,14 +74,14 @@ export class SnapshotWriter {
     return piece;
   }
 
-  /** The checksum is known: starts the file with it, and over with the parts. */
+  /** Called once the checksum is known. Creates the file, and restarts at the first part, this time to write. */
   #create(): void {
     const temporary = `${this.#path}.tmp`;
     if (this.#disk.exists(temporary)) this.#disk.remove(temporary);
     this.#file = this.#disk.open(temporary, "create");
     const length = this.#parts.reduce((sum, part) => sum + part.length, 0);
     const parts = [fileHead(this.#crc, length), ...this.#parts];
-    // A small one leaves in one write.
+    // Join the parts of a small snapshot, so that it takes a single write.
     this.#parts = length < PIECE_BYTES ? [concatBytes(parts)] : parts;
     this.#part = 0;
   }

@@ -7,10 +7,10 @@ import type { Snapshot, WalSnapshot } from "@quorate/proto";
 import { decodeSnapshotFile, parseSnapFileName } from "./snap-file.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
 
-/** Snapshot files that `purge` leaves. etcd's --max-snapshots. */
+/** How many snapshot files `purge` keeps by default (etcd: --max-snapshots). */
 const DEFAULT_KEEP_SNAPSHOTS = 5;
 
-type PassOver = (name: string, error: unknown) => void;
+type OnBadFile = (name: string, error: unknown) => void;
 
 export class Snapshotter {
   readonly #disk: Disk;
@@ -45,12 +45,12 @@ export class Snapshotter {
     });
   }
 
-  /** Returns the newest valid snapshot that the log records, and reports each bad file to `passOver`. */
-  findNewestAvailable(recorded: readonly WalSnapshot[], passOver: PassOver): Snapshot | undefined {
+  /** Returns the newest valid snapshot that the log records, and reports each bad file to `onBadFile`. */
+  findNewestAvailable(recorded: readonly WalSnapshot[], onBadFile: OnBadFile): Snapshot | undefined {
     for (const name of this.#newestFirst()) {
       const named = parseSnapFileName(name);
       if (!recorded.some(({ term, index }) => term === named?.term && index === named?.index)) continue;
-      const snapshot = this.#load(name, passOver);
+      const snapshot = this.#load(name, onBadFile);
       if (snapshot !== undefined) return snapshot;
     }
     return undefined;
@@ -70,9 +70,9 @@ export class Snapshotter {
     if (old.length > 0) this.#disk.syncDir(this.#dir);
   }
 
-  #load(name: string, passOver: PassOver): Snapshot | undefined {
+  #load(name: string, onBadFile: OnBadFile): Snapshot | undefined {
     const path = `${this.#dir}/${name}`;
-    // A file that may not be opened is not damaged: the start fails instead.
+    // A failure to open the file does not mean that it is damaged, so let that error fail the startup.
     const file = this.#disk.open(path, "read");
     try {
       const bytes = new Uint8Array(file.size());
@@ -80,7 +80,7 @@ export class Snapshotter {
       return decodeSnapshotFile(path, bytes);
     } catch (error) {
       if (!hasCode(error, "Corrupt") && !hasCode(error, "IoFailed")) throw error;
-      passOver(name, error);
+      onBadFile(name, error);
       return undefined;
     } finally {
       file.close();

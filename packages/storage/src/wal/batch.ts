@@ -11,19 +11,24 @@ const slab = new Slab(32 * 1024);
 
 /** What one `save` appends. */
 export type WalBatch = {
-  /** The storage thread frees them when they are written. */
+  /** The encoded entries and HardState. The storage thread frees this memory after writing it. */
   readonly bytes: Uint8Array;
-  /** Something in it must be durable before the save is done. */
+  /** Whether the batch must be synced before the save completes. */
   readonly mustSync: boolean;
   /** Indexes of the first and the last entry, if there are any. */
   readonly firstIndex: number | undefined;
   readonly lastIndex: number | undefined;
-  /** The HardState in it, if there is one: every later segment repeats the newest. */
+  /**
+   * The batch's encoded HardState, if any. The WAL keeps the newest HardState to write at the start of each segment.
+   */
   readonly state: Uint8Array | undefined;
   readonly entryCount: number;
 };
 
-/** Entries, then the HardState, as etcd orders them. @param mustSync as `Ready.mustSync`. */
+/**
+ * Entries, then the HardState, as etcd orders them.
+ * @param mustSync as `Ready.mustSync`.
+ */
 export function encodeBatch(hardState: HardState | undefined, entries: readonly Entry[], mustSync: boolean): WalBatch {
   const state = hardState === undefined ? undefined : encodeHardState(hardState);
   const batches = entryBatches(entries);

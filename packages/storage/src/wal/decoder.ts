@@ -1,10 +1,9 @@
 /**
- * Reads one segment from its first frame to where its data ends, checks the CRC chain, and tells a torn tail from
- * damage.
+ * Decodes one WAL segment, checks its CRC chain, and distinguishes a torn write from damage.
  *
- * A crash tears only what was never synced, hence never acknowledged: the end of the last segment. There a write shows
- * as cut short, as sectors of zeros, or as nothing at all. Any other invalid data is damage to what may have been
- * acknowledged, and is refused.
+ * A crash can tear only data that was never synced, and so never acknowledged. That data is at the end of the last
+ * segment, where a torn write is truncated, has sectors of zeros, or is missing entirely. Any other invalid data may
+ * have been acknowledged, so it is reported as damage.
  */
 import { crc32c } from "@quorate/base";
 import { decodeHardState, ProtoError, type Record } from "@quorate/proto";
@@ -18,7 +17,7 @@ const WORD_BYTES = 4;
 export type DecodeOptions = {
   readonly path: string;
   readonly bytes: Uint8Array;
-  /** From here on `bytes` is known to hold zeros only; its length if that was not looked at. */
+  /** The offset from which `bytes` is known to hold only zeros. It defaults to the length of `bytes`. */
   readonly zerosFrom?: number;
   /** The CRC chain after the previous segment; undefined for the first one read. */
   readonly previousCrc: number | undefined;
@@ -58,10 +57,10 @@ export function decodeSegment(options: DecodeOptions): Decoded {
 function damageOf(bytes: Uint8Array, at: number, frame: FrameResult, crc: number | undefined): string | undefined {
   switch (frame.kind) {
     case "end":
-      // The sector was not written: then nothing of it from here on was.
+      // If the length word is zero because its sector was never written, the rest of that sector is zero too.
       return isZero(bytes, at, Math.min(sectorEnd(at), bytes.length)) ? undefined : "the length word is gone";
     case "short": {
-      // A word is written atomically. One that contradicts a valid record was changed later.
+      // A length word is written atomically. So if it contradicts the valid record after it, it was damaged later.
       const behind = recordAfter(bytes, at);
       if (behind === undefined || frame.length === undefined || behind.length === frame.length) return undefined;
       return chainProblem(behind.record, crc) === undefined ? "the length word is damaged" : undefined;
@@ -74,7 +73,9 @@ function damageOf(bytes: Uint8Array, at: number, frame: FrameResult, crc: number
   }
 }
 
-/** True if a valid record is in a frame that does not end where the record does. */
+/**
+ * Whether the frame at `at` holds a valid record that ends well before `end`, which means that its length is damaged.
+ */
 function wholeRecordAfter(bytes: Uint8Array, at: number, end: number, crc: number | undefined): boolean {
   const behind = recordAfter(bytes, at);
   if (behind === undefined || chainProblem(behind.record, crc) !== undefined) return false;
@@ -95,10 +96,13 @@ function chainProblem(record: Record, crc: number | undefined): string | undefin
 }
 
 /**
- * The highest commit index named by records that are still readable after `from`, where the valid data ends. If it is
- * beyond the last valid entry, cutting here would drop committed entries: this is no torn tail, whatever it looks like.
- * A frame counts only if a neighbour continues its checksum or if nothing at all follows: what merely looks like one
- * may be part of an entry. After `zerosFrom` there are only zeros.
+ * Returns the highest commit index in the HardState records that are still readable after `from`, where the valid data
+ * ends. If that index is beyond the last valid entry, the damage is not a torn write, and truncating would drop
+ * committed entries.
+ *
+ * An entry's data can look like a frame. So a frame counts only if its checksum chains with the previous or the next
+ * frame, or if only zeros follow it.
+ * @param zerosFrom the offset from which `bytes` holds only zeros.
  */
 export function committedAfter(bytes: Uint8Array, from: number, zerosFrom: number = bytes.length): number {
   let commit = 0;
@@ -119,7 +123,7 @@ function isPrecededBy(bytes: Uint8Array, from: number, at: number, record: Recor
   for (let before = at - LENGTH_WORD_BYTES; before >= from; before -= LENGTH_WORD_BYTES) {
     const frame = readFrame(bytes, before);
     if (frame.kind === "record" && frame.end === at) return chainProblem(record, frame.record.crc) === undefined;
-    // Frames are short beside a segment; do not search far.
+    // Limit the search, because most frames are much shorter than a segment.
     if (at - before > 64 * 1024) return false;
   }
   return false;
@@ -134,7 +138,7 @@ function commitOf(record: Record): number {
   }
 }
 
-/** True if a whole sector's share of [start, end) is zeros: it was never written. */
+/** Whether the part of [start, end) in some sector is all zeros, which suggests that the sector was never written. */
 function hasZeroSector(bytes: Uint8Array, start: number, end: number): boolean {
   for (let at = start; at < end; ) {
     const next = Math.min(end, sectorEnd(at));

@@ -6,7 +6,7 @@ import { frameSizeMax, RecordType, writeFrame, writeFrameWithCrc } from "./recor
 const INITIAL_BYTES = 64 * 1024;
 /** A buffer that has grown beyond this size is released after its batch. */
 const KEEP_BYTES = 4 * 1024 * 1024;
-/** Space for the framing of a batch that is large because its records are. */
+/** Extra capacity for frame headers. It is enough for a batch of a few large records. */
 const FRAMES_BYTES = 4 * 1024;
 
 export class WalEncoder {

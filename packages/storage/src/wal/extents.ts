@@ -7,7 +7,7 @@ import { decodeEntry, type EntryBatch, joinEncodedEntries } from "@quorate/proto
 import { corrupt } from "../errors.ts";
 import { RecordType, readFrame } from "./record.ts";
 
-/** An extent is read at once, between two appends. Only a single larger append makes a larger one. */
+/** The size limit of an extent, because appends wait while an extent is read. Only a single large append exceeds it. */
 const EXTENT_BYTES = 512 * 1024;
 
 export type Extent = {
@@ -24,7 +24,9 @@ export class Extents {
   /** By ascending index, without overlaps. */
   #extents: Extent[] = [];
 
-  /** Takes over the extent of newly written entries. They replace all entries from their first index on. */
+  /**
+   * Adds the extent of newly written entries, and takes ownership of it. They replace all entries from `firstIndex` on.
+   */
   add(added: Extent): void {
     const extents = this.#extents;
     while ((extents.at(-1)?.firstIndex ?? 0) >= added.firstIndex && extents.length > 0) extents.pop();
@@ -49,7 +51,10 @@ export class Extents {
 
 type ReadExtent = { readonly path: string; readonly extent: Extent; readonly bytes: Uint8Array };
 
-/** The entries of [lo, hi) that are in the extent, which holds `lo`. @throws StorageError `Corrupt`; ProtoError. */
+/**
+ * The entries of [lo, hi) that are in the extent, which holds `lo`.
+ * @throws StorageError `Corrupt`; ProtoError.
+ */
 export function decodeExtent({ path, extent, bytes }: ReadExtent, lo: number, hi: number): EntryBatch {
   const { start, firstIndex, lastIndex } = extent;
   const encoded: Uint8Array[] = [];

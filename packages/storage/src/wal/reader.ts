@@ -1,5 +1,5 @@
 /**
- * Reads a whole log from the segment that a snapshot points into: what `Wal.open` and the offline checks share. It
+ * Reads a WAL, starting at the segment that covers a given snapshot. `Wal.open` and the offline checks both use it. It
  * changes nothing on disk.
  */
 import { type Disk, equalBytes, freeBytes, Slab } from "@quorate/base";
@@ -24,7 +24,7 @@ import { isGapless, listSegments, type SegmentName, searchIndex } from "./segmen
 /** A segment is read in pieces of this size: they stay in the processor's cache. */
 const PIECE_BYTES = 256 * 1024;
 
-/** What a log says. */
+/** The state that a WAL holds. */
 export type WalContent = {
   readonly metadata: Uint8Array;
   readonly hardState: HardState;
@@ -32,7 +32,7 @@ export type WalContent = {
   readonly entries: Entry[];
 };
 
-/** A log read to its end, and where that is. */
+/** The content of a WAL, with what `Wal.open` needs to continue writing at its end. */
 export type WalRead = WalContent & {
   /** All segments, including older ones that were not read: releasing begins with the oldest. */
   readonly segments: readonly SegmentName[];
@@ -47,7 +47,7 @@ export type WalRead = WalContent & {
 };
 
 /**
- * Reads from the snapshot at `start` on; undefined reads everything and asks for no snapshot.
+ * Reads the WAL from the snapshot `start` on. If `start` is undefined, it reads all segments.
  * @throws StorageError `NotFound`, `SnapshotNotFound`, `Corrupt`.
  */
 export function readWal(disk: Disk, dir: string, start: WalSnapshot | undefined): WalRead {
@@ -78,14 +78,15 @@ export function readWal(disk: Disk, dir: string, start: WalSnapshot | undefined)
       crcBefore = record.crc;
     };
     const decoded = decodeSegment({ path, bytes, zerosFrom, previousCrc: crc, isLast, visit });
-    // A segment gets its name once its head is durable: no crash tears that.
+    // A segment is renamed into place only after its first records are durable, so a crash cannot explain their loss.
     if (!hasHead) throw corrupt(path, decoded.end, "the head of the segment is gone");
     if (decoded.torn) state.checkTorn(path, decoded.end, committedAfter(bytes, decoded.end, zerosFrom));
     ({ crc, torn } = decoded);
     if (isLast) lastBytes = bytes.subarray(0, decoded.end);
     else freeBytes(bytes);
-    // Reading for a snapshot starts at a segment found by index. It may come after the record, if the snapshot did not
-    // count when it was recorded and entries below it were still to come.
+    // Keep only the snapshots at which the WAL can be opened. Opening selects the first segment by index, and would
+    // miss a record in an earlier segment. That happens if a snapshot was recorded but never took effect, and entries
+    // below its index were appended afterwards.
     const isFound = ({ index }: WalSnapshot): boolean => (all[searchIndex(all, index)]?.sequence ?? 0) <= sequence;
     snapshots.push(...state.snapshots.slice(known).filter(isFound));
   });
@@ -109,7 +110,7 @@ class ReadState {
     this.#start = start;
   }
 
-  /** Returns the index of a record that is an entry. */
+  /** Processes one record. Returns the entry's index if the record is an entry. */
   take(record: Record, path: string, offset: number): number | undefined {
     try {
       const data = record.data ?? new Uint8Array(0);
@@ -126,7 +127,7 @@ class ReadState {
     }
   }
 
-  /** A torn tail may be cut only if nothing after it says that more was committed. */
+  /** Throws if truncating a torn tail would lose entries that some HardState reports as committed. */
   checkTorn(path: string, end: number, committedAfterIt: number): void {
     const last = this.#lastIndex();
     const commit = Math.max(committedAfterIt, this.#hardState.commit);
@@ -152,7 +153,7 @@ class ReadState {
         if (this.#metadata !== undefined && !equalBytes(this.#metadata, data)) {
           throw corrupt(path, offset, "the segment belongs to another member or cluster");
         }
-        // A copy: the log repeats it in each segment, and its reader may give this one away.
+        // Copy the metadata. The WAL writes it into each new segment, but this segment's buffer may be freed.
         this.#metadata = data.slice();
         return;
       case RecordType.Snapshot:
@@ -162,7 +163,10 @@ class ReadState {
     }
   }
 
-  /** The checksum does not cover a record's type, so an invalid record may have had another type. */
+  /**
+   * Checks that term and commit index never decrease. The checksum does not cover a record's type, so a damaged record
+   * of another type could appear here as a HardState.
+   */
   #takeState(state: HardState, path: string, offset: number): void {
     const { term, commit } = this.#hardState;
     if (state.term < term) throw corrupt(path, offset, `the term goes back from ${term} to ${state.term}`);
@@ -171,20 +175,23 @@ class ReadState {
     this.#hardState = state;
   }
 
-  /** A lower index than the last replaces that entry and all after it: a new leader overwrote uncommitted entries. */
+  /**
+   * Adds an entry. If its index exists, it replaces the log from there on: a new leader overwrote uncommitted entries.
+   */
   #takeEntry(entry: Entry, path: string, offset: number): void {
     const base = this.#start?.index ?? (this.#entries[0]?.index ?? entry.index) - 1;
     const at = entry.index - base - 1;
     if (entry.type > EntryType.EntryConfChangeV2) throw corrupt(path, offset, `unknown entry type ${entry.type}`);
     if (at < 0) {
-      // It also replaces what follows it. Otherwise a stale entry would follow the snapshot with an older term.
+      // The snapshot covers this entry, but it still replaces all later entries. Otherwise stale entries of an older
+      // term would follow the snapshot.
       this.#entries = [];
       this.#termAtStart = at === -1 ? entry.term : undefined;
       return;
     }
     if (entry.data !== undefined && entry.data.length > 0) entry.data = this.#payloads.copy(entry.data);
     if (at > this.#entries.length) {
-      if (!this.#isBehindSnapshot(entry))
+      if (!this.#followsSnapshot(entry))
         throw corrupt(path, offset, `entry ${entry.index} follows entry ${base + this.#entries.length}`);
       this.#entries = [entry];
       return;
@@ -199,8 +206,11 @@ class ReadState {
     this.#entries.push(entry);
   }
 
-  /** When everything is read, entries may continue after a snapshot that was received from the leader. */
-  #isBehindSnapshot({ index }: Entry): boolean {
+  /**
+   * Whether this entry directly follows a recorded snapshot. When the whole WAL is read, a snapshot from the leader
+   * explains a gap before the entry.
+   */
+  #followsSnapshot({ index }: Entry): boolean {
     return this.#start === undefined && this.snapshots.some((snapshot) => snapshot.index === index - 1);
   }
 
@@ -214,7 +224,7 @@ class ReadState {
         `the snapshot at ${snapshot.index} has term ${snapshot.term}, its file ${this.#start.term}`,
       );
     }
-    // Entries that followed another one at this index were replaced by the snapshot.
+    // If the log had an entry of another term at the snapshot's index, the entries after it are stale.
     if (!this.#matched && (this.#termAtStart ?? snapshot.term) !== snapshot.term) this.#entries = [];
     this.#matched = true;
   }
@@ -225,7 +235,10 @@ class ReadState {
   }
 }
 
-/** The snapshots that a restart may use: recorded, and not beyond the known commit index. @throws StorageError. */
+/**
+ * The snapshots that a restart may use: recorded, and not beyond the known commit index.
+ * @throws StorageError.
+ */
 export function validSnapshots(disk: Disk, dir: string): WalSnapshot[] {
   return validOf(readWal(disk, dir, undefined));
 }
@@ -235,7 +248,7 @@ export function validOf({ snapshots, hardState }: WalRead): WalSnapshot[] {
   return snapshots.filter(({ index }) => index <= hardState.commit);
 }
 
-/** Whether a log that was read for no snapshot would be the same, read from the start of all logs. */
+/** Whether a WAL that was read without a starting snapshot goes back to index 0, and so needs no snapshot file. */
 export function isFromStart({ snapshots, entries }: WalRead): boolean {
   return snapshots.some(({ index, term }) => index === 0 && term === 0) && (entries[0]?.index ?? 1) === 1;
 }

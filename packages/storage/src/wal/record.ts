@@ -12,14 +12,14 @@
 import { crc32c } from "@quorate/base";
 import { decodeRecord, newRecord, ProtoError, Reader, type Record, sizeNumber, Writer } from "@quorate/proto";
 
-/** What a record holds. etcd's numbers. */
+/** The record types, numbered as in etcd. */
 export const RecordType = { Metadata: 1, Entry: 2, State: 3, Crc: 4, Snapshot: 5 } as const;
 export type RecordType = (typeof RecordType)[keyof typeof RecordType];
 
 /** Bytes of the length word. */
 export const LENGTH_WORD_BYTES = 8;
 const ALIGNMENT = 8;
-/** Tag, type, tag, CRC (five bytes at most), tag. */
+/** The most bytes before the data's length: a tag, the type, a tag, a CRC of up to five bytes, and the data's tag. */
 const RECORD_HEADER_MAX = 1 + 1 + 1 + 5 + 1;
 const PADDED = 0x80;
 const TWO_32 = 2 ** 32;
@@ -57,7 +57,7 @@ export function writeFrameWithCrc(
   data: Uint8Array | undefined,
   sum: number,
 ): number {
-  // Field by field, as writeRecord would: the fields are few and always present, so they need no sizing pass.
+  // This produces the same bytes as `writeRecord`, but needs no separate pass to compute the size.
   const start = at + LENGTH_WORD_BYTES;
   const w = new Writer(out, start);
   w.number(TAG_TYPE);
@@ -87,7 +87,7 @@ function writeLengthWord(out: Uint8Array, at: number, length: number, padding: n
   out[at + 7] = topByte(padding);
 }
 
-/** Only the low bits of the length count. */
+/** Returns the padding up to the next multiple of 8. It depends only on the low bits of `length`. */
 function paddingOf(length: number): number {
   return (ALIGNMENT - (length % ALIGNMENT)) % ALIGNMENT;
 }
@@ -101,7 +101,7 @@ export type FrameResult =
   | { readonly kind: "record"; readonly record: Record; readonly end: number }
   /** A zero length word, or the exact end of the file: nothing was written here. */
   | { readonly kind: "end" }
-  /** The frame runs past the end of the file; `length` is that of the record, if its word is there whole. */
+  /** The frame runs past the end of the file. `length` is the record's length, if the length word is complete. */
   | { readonly kind: "short"; readonly length: number | undefined }
   /** The bytes are not a record. `end` is where the frame would end, or the end of an invalid length word. */
   | { readonly kind: "bad"; readonly problem: string; readonly end: number };
@@ -133,7 +133,9 @@ export function readFrame(bytes: Uint8Array, at: number): FrameResult {
 /** A record and the bytes that it takes. */
 export type Measured = { readonly record: Record; readonly length: number };
 
-/** The record after the length word at `at`, ignoring that word: its fields say where it ends. Undefined if invalid. */
+/**
+ * Decodes the record in the frame at `at` without trusting the frame's length word. Returns undefined if it is invalid.
+ */
 export function recordAfter(bytes: Uint8Array, at: number): Measured | undefined {
   const start = at + LENGTH_WORD_BYTES;
   if (start > bytes.length) return undefined;

@@ -1,4 +1,7 @@
-/** Segment file names: `<sequence>-<index>.wal`, sixteen hex digits each. The index is its first possible entry's. */
+/**
+ * Names of segment files: `<sequence>-<index>.wal`, with sixteen hex digits each. `index` is the log's next index at
+ * the time when the segment was created.
+ */
 
 /** A segment file in a log directory. */
 export type SegmentName = { readonly sequence: number; readonly index: number; readonly name: string };

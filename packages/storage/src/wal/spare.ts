@@ -1,11 +1,12 @@
 /**
- * A preallocated segment of zeros. Appending to it changes only data, so a sync need not write metadata (25 times
- * slower on a shared disk). It is written and synced in pieces between appends, so no append waits for more than one.
+ * Preallocates the next WAL segment by filling it with zeros. An append then changes no file metadata, whose sync is 25
+ * times slower on a shared disk. The zeros are written and synced in pieces between appends, so an append waits for at
+ * most one piece.
  */
 import { type Disk, type DiskFile, hasCode } from "@quorate/base";
 import type { SegmentName } from "./segment.ts";
 
-/** Zeros written and synced in one step: as many as are missing, within these bounds. An append may wait for them. */
+/** The bounds on how many zeros one step writes and syncs. An append may have to wait for such a step. */
 const MIN_PIECE_BYTES = 256 * 1024;
 const MAX_PIECE_BYTES = 1024 * 1024;
 const SPARE_NAME = "0.tmp";
@@ -27,19 +28,19 @@ export class SpareSegment {
     this.#zeros = new ZeroWriter(size);
   }
 
-  /** Removes what an earlier run left. */
+  /** Removes the temporary files that an earlier run left. */
   clean(): void {
     for (const name of this.#disk.list(this.#dir)) {
       if (name.endsWith(".tmp")) this.#disk.remove(`${this.#dir}/${name}`);
     }
   }
 
-  /** Whether there are `goal` bytes of zeros, or a whole segment of them. */
+  /** Whether `goal` bytes, or the whole segment, are already preallocated. */
   has(goal: number): boolean {
     return this.#written >= Math.min(goal, this.#size);
   }
 
-  /** Writes the next piece of zeros unless there are `goal` bytes of them; true while there is more to write. */
+  /** Preallocates one more piece, unless `goal` bytes are ready. Returns true while there is more to write. */
   prepare(goal: number): boolean {
     if (this.has(goal)) return false;
     this.#file ??= this.#disk.open(this.#path, "create");
@@ -84,7 +85,10 @@ export class ZeroWriter {
     this.#piece = new Uint8Array(Math.min(size, MAX_PIECE_BYTES));
   }
 
-  /** Writes and syncs the piece at `from`, after which nothing is written yet. @returns where the next one starts. */
+  /**
+   * Writes and syncs a piece of zeros at `from`. The file must have no data from there on.
+   * @returns the offset of the next piece.
+   */
   write(file: DiskFile, from: number, goal: number): number {
     const wanted = Math.max(1, Math.ceil((goal - from) / MIN_PIECE_BYTES)) * MIN_PIECE_BYTES;
     const length = Math.min(wanted, this.#piece.length, this.#size - from);

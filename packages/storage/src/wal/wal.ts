@@ -28,19 +28,22 @@ import { SEGMENT_SIZE_BYTES, type SegmentName, segmentName } from "./segment.ts"
 import { SpareSegment, ZeroWriter } from "./spare.ts";
 
 export type WalOptions = {
-  /** A segment is cut once it is at least this long. */
+  /** A new segment is started once the current segment reaches this size. */
   readonly segmentSizeBytes?: number;
-  /** Segments that `release` leaves in place, needed or not. etcd's --max-wals. */
+  /** How many segments `release` keeps even if they are no longer needed (etcd: --max-wals). */
   readonly keepSegments?: number;
 };
 
-/** Counters for metrics; plain numbers, read at will. */
+/** Counters for metrics. */
 export type WalStats = { fsyncs: number; bytes: number; entries: number; saves: number };
 
 const DEFAULT_KEEP_SEGMENTS = 5;
-/** Space preallocated ahead of the data: seconds of full load, yet little to write for a member that just started. */
+/** How far to preallocate ahead of the data. It lasts for seconds of full load, but is quick to write at startup. */
 const PREALLOCATED_BYTES = 8 * 1024 * 1024;
-/** For a write of this size the sync's metadata costs little, and preallocating would double the disk's work. */
+/**
+ * Preallocation pauses after a write of this size. Syncing metadata adds little to such a write, while preallocating
+ * would double the disk's work.
+ */
 const LONG_WRITE_BYTES = 512 * 1024;
 
 export class Wal {
@@ -62,13 +65,14 @@ export class Wal {
   #preparedTo: number;
   #lastIndex: number;
   /**
-   * Entries up to here are durable. A HardState on disk never claims a higher commit index: so what a torn tail takes
-   * away was committed only if a HardState says so, and a torn tail that takes less is safe to cut.
+   * The last entry that is synced. The WAL never writes a commit index above it, so a torn write cannot remove an entry
+   * that a stored HardState reports as committed. At startup, a missing committed entry therefore means damage, and any
+   * other torn tail is safe to truncate.
    */
   #durableIndex: number;
   /** The newest HardState, for the head of the next segment. */
   #state: Uint8Array | undefined;
-  /** The newest HardState on disk claims less than `#state`. */
+  /** Whether the last HardState was written with a lower commit index than `#state` has. */
   #isCommitHeldBack = false;
   #poison: StorageError | undefined;
   #closed = false;
@@ -107,8 +111,8 @@ export class Wal {
   }
 
   /**
-   * Starts the log of a new member: metadata, and a snapshot record at index 0. The log exists once this returns, or
-   * not at all.
+   * Creates the WAL of a new member, with its metadata and a snapshot record at index 0. The creation is atomic, and is
+   * durable once this returns.
    * @throws StorageError `Exists`.
    */
   static create(disk: Disk, dir: string, metadata: Uint8Array, options: WalOptions = {}): Wal {
@@ -144,7 +148,7 @@ export class Wal {
 
   /**
    * Opens a log after the snapshot `start` ({index: 0, term: 0} for none), repairing a torn tail.
-   * @param read what `readWal` says for it, where that is known.
+   * @param read the result of `readWal` for `start`, if the caller already has it.
    * @throws StorageError `NotFound`, `SnapshotNotFound`, `Corrupt`.
    */
   static open(
@@ -160,7 +164,7 @@ export class Wal {
     if (read.torn) keepBroken(disk, dir, path);
     const file = disk.open(path, "readwrite");
     rewrite(file, read.lastBytes);
-    // Names too: the crash may have come before the directory was synced.
+    // Sync the directory too, because the previous process may have crashed before it did.
     disk.syncDir(dir);
     const state = encodeBatch(read.hardState, [], false).state;
     const wal = new Wal({
@@ -193,7 +197,7 @@ export class Wal {
       const { firstIndex, lastIndex } = batch;
       const start = this.#offset;
       const { crc } = this.#encoder;
-      // Entries that are replaced are no longer on disk for sure.
+      // If this batch overwrites entries, those indexes are not durable until the next sync.
       if (firstIndex !== undefined) this.#durableIndex = Math.min(this.#durableIndex, firstIndex - 1);
       this.#encoder.addEntries(batch.bytes.subarray(0, batch.bytes.length - (batch.state?.length ?? 0)));
       if (batch.state !== undefined) this.#encoder.add(RecordType.State, this.#holdBackCommit(batch.state));
@@ -211,8 +215,9 @@ export class Wal {
   }
 
   /**
-   * Reads entries again, from `lo` on and before `hi`: about half a megabyte, and at least one. Undefined if their
-   * segment was released. A failure does not poison the log. @throws StorageError `Corrupt`, `IoFailed`; ProtoError.
+   * Reads a prefix of the entries in [lo, hi): up to about half a megabyte, and at least one entry. Returns undefined
+   * if their segment was released. A failure does not poison the log.
+   * @throws StorageError `Corrupt`, `IoFailed`; ProtoError.
    */
   read(lo: number, hi: number): EntryBatch | undefined {
     const extent = this.#extents.find(lo);
@@ -246,7 +251,7 @@ export class Wal {
     this.#guard(() => this.#datasync());
   }
 
-  /** Deletes segments that hold nothing after `index`, beyond those that are kept anyway. */
+  /** Deletes the segments that hold nothing after `index`, but always keeps the newest `keepSegments`. */
   release(index: number): void {
     this.#guard(() => {
       const needed = this.#segments.findLastIndex((segment) => segment.index <= index);
@@ -256,14 +261,14 @@ export class Wal {
         assert(oldest !== undefined, "segments that are needed stay");
         this.#extents.remove(oldest.name);
         this.#disk.remove(`${this.#dir}/${oldest.name}`);
-        // One by one: a later removal that survives a crash without an earlier one would leave a gap.
+        // Sync each removal. Otherwise a crash could undo only an earlier removal, and leave a gap between segments.
         this.#disk.syncDir(this.#dir);
       }
     });
   }
 
   /** Whether preallocated space is missing, and worth preparing. */
-  get wantsRoom(): boolean {
+  get needsPreallocation(): boolean {
     if (this.#wasLastWriteLong) return false;
     const goal = this.#offset + PREALLOCATED_BYTES;
     return this.#preparedTo < Math.min(goal, this.#segmentSize) || !this.#spare.has(goal - this.#segmentSize);
@@ -315,14 +320,14 @@ export class Wal {
     this.#durableIndex = this.#lastIndex;
   }
 
-  /** The HardState as it may be written now. */
+  /** Returns the encoded HardState with its commit index capped at `#durableIndex`. */
   #holdBackCommit(data: Uint8Array): Uint8Array {
     const { term, vote, commit } = decodeHardState(data);
     this.#isCommitHeldBack = commit > this.#durableIndex;
     return this.#isCommitHeldBack ? encodeHardState(newHardState({ term, vote, commit: this.#durableIndex })) : data;
   }
 
-  /** Adds the HardState that was held back, now that its entries are durable. */
+  /** If the commit index was capped, syncs the entries and then adds the HardState with its real commit index. */
   #catchUpCommit(): void {
     if (!this.#isCommitHeldBack) return;
     this.#datasync();
@@ -344,7 +349,7 @@ export class Wal {
     if (this.#state !== undefined) this.#encoder.add(RecordType.State, this.#state);
     const head = this.#encoder.take();
     ({ file: this.#file, preparedTo: this.#preparedTo } = this.#spare.install(next, head));
-    // Not before: one segment that can be found is locked at any time.
+    // Close the old segment only now, so that other processes always find a locked segment.
     full.close();
     this.#offset = head.length;
     this.#segments.push(next);
@@ -384,8 +389,8 @@ function keepBroken(disk: Disk, dir: string, path: string): void {
 }
 
 /**
- * Writes the valid bytes again and truncates after them. Bytes read back after a crash may come from a page whose sync
- * had failed: clean in memory, absent on disk. Written again and synced, what was read is what is there.
+ * Writes the valid bytes again, truncates the file after them, and syncs. After a failed sync, the page cache can hold
+ * data that is marked clean but is not on disk. Rewriting makes sure that everything that was read is durable.
  */
 function rewrite(file: DiskFile, bytes: Uint8Array): void {
   file.write(bytes, 0);
