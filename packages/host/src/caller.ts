@@ -5,7 +5,7 @@ export type Caller = {
   readonly user: string;
   /** The auth revision under which the request was admitted. */
   readonly authRevision: number;
-  /** The member acts on its own. This is not stored. */
+  /** Set if the member itself makes the request, and not a client. This field is not stored in the entry. */
   readonly isMember?: true;
 };
 

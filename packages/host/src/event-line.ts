@@ -8,7 +8,7 @@ import type { Waiter } from "./ports.ts";
 
 /** The limit of the queue. Peer messages beyond it are dropped; clients are refused long before. */
 const MAX_QUEUED_EVENTS = 262_144;
-/** A timer is not replaced by one that is earlier by less than this. */
+/** The running timer is replaced only if the new deadline is at least this much earlier. */
 const TIMER_SLACK_MS = 0.5;
 
 export type EventLineDeps = {
@@ -25,8 +25,8 @@ export class EventLine {
   #events: MemberEvent<Waiter>[] = [];
   #isScheduled = false;
   /** When the next timer fires. */
-  #alarmMs = Number.POSITIVE_INFINITY;
-  #cancelAlarm: Cancel | undefined = undefined;
+  #timerDueMs = Number.POSITIVE_INFINITY;
+  #cancelTimer: Cancel | undefined = undefined;
   #isClosed = false;
   readonly #turn = (): void => this.#run();
 
@@ -42,42 +42,47 @@ export class EventLine {
     return true;
   }
 
-  /** Queues the reply to an effect even if the queue is full. The member has one such effect in progress at a time. */
+  /**
+   * Queues the result of an effect, even if the queue is full. This is bounded, as only one such effect runs at a time.
+   */
   pushReply(event: MemberEvent<Waiter>): void {
     if (this.#isClosed) return;
     this.#events.push(event);
     this.wake();
   }
 
-  /** Asks for a step in the next turn, with no events if there are none. */
+  /** Schedules a step for the next turn of the event loop, even if no event is queued. */
   wake(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     this.#deps.schedule(this.#turn);
   }
 
-  /** Keeps the earliest timer: a step that runs too early schedules another. */
+  /** Schedules a step in `ms`, unless an earlier timer is set. In that case the earlier step asks for a timer again. */
   wakeAfter(ms: number): void {
     // Node truncates a delay to whole milliseconds, which would wake the member too early.
     const wholeMs = Math.ceil(ms);
     const atMs = this.#deps.now() + ms;
-    if (atMs > this.#alarmMs - TIMER_SLACK_MS) return;
-    this.#cancelAlarm?.();
-    this.#alarmMs = atMs;
-    this.#cancelAlarm = this.#deps.timers.after(wholeMs, () => {
+    if (atMs > this.#timerDueMs - TIMER_SLACK_MS) return;
+    this.#cancelTimer?.();
+    this.#timerDueMs = atMs;
+    this.#cancelTimer = this.#deps.timers.after(wholeMs, () => {
       this.sleep();
       this.wake();
     });
   }
 
-  /** Nothing is due: no step before the next event. */
+  /** Cancels the timer, so that only the next event triggers a step. */
   sleep(): void {
-    this.#cancelAlarm?.();
-    this.#cancelAlarm = undefined;
-    this.#alarmMs = Number.POSITIVE_INFINITY;
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+    this.#timerDueMs = Number.POSITIVE_INFINITY;
   }
 
-  /** Stops stepping. @returns the events that no step will take. */
+  /**
+   * Stops stepping.
+   * @returns the events that no step will take.
+   */
   close(): readonly MemberEvent<Waiter>[] {
     this.#isClosed = true;
     return this.#events.splice(0);

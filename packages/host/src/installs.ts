@@ -30,7 +30,7 @@ export class Installs<B> {
     else done();
   }
 
-  /** The install in progress will never finish. */
+  /** Gives up on the running install after a fatal error, so that `stop` does not wait for it. */
   fail(): void {
     this.#isOpening = false;
     for (const done of this.#whenDone.splice(0)) done();

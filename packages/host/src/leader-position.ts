@@ -1,6 +1,6 @@
 /**
- * How far the leader has told a follower that the cluster is. Raft's own commit index does not show this, because it
- * never exceeds the follower's log.
+ * Tracks the leader's commit index as a follower learns it from messages. The follower's own commit index does not show
+ * how far it lags, because it never exceeds the follower's log.
  */
 import { type Message, MessageType } from "@quorate/proto";
 
@@ -10,7 +10,7 @@ export class LeaderPosition {
   /** The index of the last snapshot that has begun to arrive. */
   snapshotIndex = 0;
 
-  /** Our heartbeats have the leader's commit index in `index`, where those of etcd and of 0.2 have 0. */
+  /** Takes a peer's message. Our heartbeats carry the leader's commit index in `index`; etcd and Quorate 0.2 send 0. */
   note({ type, commit, index, snapshot }: Message): void {
     if (type === MessageType.MsgApp) this.commitIndex = Math.max(this.commitIndex, commit);
     else if (type === MessageType.MsgHeartbeat || type === MessageType.MsgReadIndexResp)
@@ -18,7 +18,7 @@ export class LeaderPosition {
     else if (type === MessageType.MsgSnap) this.expectSnapshot(snapshot?.metadata.index ?? 0);
   }
 
-  /** A snapshot's message is delivered only after its data, so the transport reports when the data begins. */
+  /** Called when a snapshot's data begins to arrive. Its MsgSnap is delivered only after all of the data. */
   expectSnapshot(index: number): void {
     this.snapshotIndex = index;
   }

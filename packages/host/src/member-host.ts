@@ -1,7 +1,10 @@
 /**
- * Drives a member: one step per turn, then its effects in the required order. Appends and messages start at once, since
- * a leader's own write is an acknowledgement like any other; an append's responses are sent once it is durable. Owns
- * the current state, which a received snapshot replaces. Whatever members must agree on is decided by the member.
+ * Drives a member: runs one step per turn of the event loop, and performs the step's effects in the required order.
+ * Messages are sent without waiting for the WAL, because the leader's own write counts like a follower's
+ * acknowledgement. Only the responses to an append wait until the append is durable.
+ *
+ * The host owns the current backend and state machine, which a received snapshot replaces. Every decision on which
+ * members must agree is made in `Member`, not here.
  */
 import { type HostBackend, idToHex, messageOf } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
@@ -27,7 +30,7 @@ import type { HostEvents, HostPorts, Opened, Waiter } from "./ports.ts";
 import { snapshotMessage } from "./snapshot-out.ts";
 import { ReplicaTransfers } from "./transfer-guard.ts";
 
-/** No notifications are sent before the start. */
+/** Ignores all notifications until `start` sets the real listener. */
 const SILENT: HostEvents = {
   afterStep() {},
   leadChanged() {},
@@ -40,13 +43,13 @@ const STOPPED: Settled = { kind: "failed", code: "Stopped", revision: 0 };
 export class MemberHost<B extends HostBackend, I> {
   readonly id: bigint;
   readonly member: Member<Waiter>;
-  /** Watches; they survive a received snapshot. */
+  /** The store's watches. They continue when a received snapshot replaces the store. */
   readonly watchable: WatchableStore;
   readonly leaderPosition: LeaderPosition = new LeaderPosition();
-  /** Set by the audit log. Returns a waiter for the result of a proposal that has no client. */
+  /** Lets the audit log observe the member's own proposals. The returned waiter receives the proposal's result. */
   ownWaiter: ((proposal: OwnProposal) => Waiter | undefined) | undefined = undefined;
   readonly #ports: HostPorts<B, I>;
-  #around: HostEvents = SILENT;
+  #listener: HostEvents = SILENT;
   readonly #maxLearners: number;
   readonly #tickMs: number;
   readonly #transfers: ReplicaTransfers;
@@ -55,10 +58,10 @@ export class MemberHost<B extends HostBackend, I> {
   readonly #installs: Installs<B>;
   #state: Opened<B>;
   /** Replaced backends. The member stops using them with its next step. */
-  #left: { readonly backend: B; readonly by: SnapshotMetadata }[] = [];
+  #replaced: { readonly backend: B; readonly by: SnapshotMetadata }[] = [];
   #isStopped = false;
   #hasFailed = false;
-  #whenOver: (() => void)[] = [];
+  #whenStopped: (() => void)[] = [];
 
   /** @throws RaftError `InvalidConfig`. */
   constructor(options: MemberOptions, start: MemberStart & { readonly backend: B }, ports: HostPorts<B, I>) {
@@ -89,11 +92,11 @@ export class MemberHost<B extends HostBackend, I> {
       now,
       timers,
       schedule,
-      mayWait: (event) => this.member.mayWait(event) && this.#around.isTiming?.() !== true,
+      mayWait: (event) => this.member.mayWait(event) && this.#listener.isTiming?.() !== true,
       step: (events) => this.#step(events),
     });
     this.#appends = new AppendLine(log, (append) => {
-      this.#around.appended?.(append);
+      this.#listener.appended?.(append);
       this.push({ kind: "appended", append });
     });
     this.#installs = new Installs(backends, (opened, snapshot) => this.#swap(opened, snapshot));
@@ -125,9 +128,9 @@ export class MemberHost<B extends HostBackend, I> {
     return this.#events.push(event);
   }
 
-  /** Starts stepping, beginning with the work that the restored log leaves. */
-  start(around: HostEvents): void {
-    this.#around = around;
+  /** Starts stepping. The first step needs no event, because the restored log may have entries to apply. */
+  start(listener: HostEvents): void {
+    this.#listener = listener;
     this.#events.wake();
   }
 
@@ -137,17 +140,23 @@ export class MemberHost<B extends HostBackend, I> {
     this.#isStopped = true;
     for (const event of this.#events.close()) if ("waiter" in event) event.waiter(STOPPED);
     this.#answer(this.member.stop());
-    // A failed log completes no more appends.
-    this.#whenOver.push(done);
-    this.#appends.whenDurable(() => this.#installs.stop(() => this.#over()));
+    // Register `done` so that `#abort` can call it too, because a log that fails never completes its appends.
+    this.#whenStopped.push(done);
+    this.#appends.whenDurable(() => this.#installs.stop(() => this.#finishStop()));
   }
 
-  /** Call it after `stop`, with no commit in progress. After a failure the state may be partial, and is skipped. */
+  /**
+   * Starts the last backend commit. Call it after `stop`, when no commit is running. It does nothing after a failure,
+   * because the state may be inconsistent.
+   */
   commitApplied(): void {
     if (!this.#hasFailed) this.member.commitApplied();
   }
 
-  /** Call it once the commit of `commitApplied` has finished. Closing the log waits for the snapshot. */
+  /**
+   * Saves a snapshot if one is still required. Call it once the commit of `commitApplied` has finished. Closing the log
+   * waits until the snapshot is saved.
+   */
   saveLastSnapshot(): void {
     const snapshot = this.#hasFailed ? undefined : this.member.lastSnapshot();
     if (snapshot !== undefined) this.#ports.log.saveSnapshot(snapshot, () => {});
@@ -162,68 +171,69 @@ export class MemberHost<B extends HostBackend, I> {
 
   /** A fatal error: the log or the backend has failed. */
   fail(error: unknown): void {
-    if (this.#isStopped || !isDamage(error) || this.#around.damaged?.(error, true) !== true) return this.#abort(error);
+    if (this.#isStopped || !isDamage(error) || this.#listener.damaged?.(error, true) !== true)
+      return this.#abort(error);
     this.#hasFailed = true;
     this.#installs.fail();
     this.member.freeze();
   }
 
-  /** Work that the member can do without has failed. Only damage is reported. */
+  /** Takes an error of work that is not essential. It is passed to the owner only if it shows that data is damaged. */
   noteFailure(error: unknown): void {
-    if (!this.#isStopped && isDamage(error)) this.#around.damaged?.(error, false);
+    if (!this.#isStopped && isDamage(error)) this.#listener.damaged?.(error, false);
   }
 
   #abort(error: unknown): void {
     this.#hasFailed = true;
     this.#installs.fail();
-    this.#over();
+    this.#finishStop();
     if (this.#isStopped) return;
     this.halt();
     this.#ports.logger.error(`the member cannot go on: ${messageOf(error)}`);
-    this.#around.failed(error);
+    this.#listener.failed(error);
   }
 
-  #over(): void {
-    this.#leave();
-    for (const done of this.#whenOver.splice(0)) done();
+  #finishStop(): void {
+    this.#releaseReplaced();
+    for (const done of this.#whenStopped.splice(0)) done();
   }
 
   #step(events: readonly MemberEvent<Waiter>[]): void {
     try {
-      this.#around.stepping?.(events);
+      this.#listener.stepping?.(events);
       const effects = this.member.step(this.#ports.now(), events);
-      this.#leave();
+      this.#releaseReplaced();
       this.#perform(effects);
       if (effects.more) this.#events.wake();
       else if (effects.stepAgainMs !== undefined) this.#events.wakeAfter(effects.stepAgainMs);
       else this.#events.sleep();
     } catch (error) {
-      // Some of raft's effects may be lost.
+      // The member cannot continue, because some of raft's effects may have been lost.
       this.#abort(error);
     }
   }
 
   #perform(effects: Effects<Waiter>): void {
     const { peers } = this.#ports;
-    const around = this.#around;
+    const listener = this.#listener;
     if (effects.damage !== undefined) this.fail(effects.damage);
     if (this.#isStopped) return;
-    around.stepped?.(effects);
+    listener.stepped?.(effects);
     for (const change of effects.membership) this.#follow(change);
-    // Messages go first, because the followers' disks are further away.
+    // Send messages before writing the WAL, because the followers' writes also need a network round trip.
     if (effects.messages.length > 0) peers.send(effects.messages);
     for (const append of effects.appends) this.#appends.add(append);
-    // The log may fail, which stops the member.
+    // An append may have failed and stopped the member.
     if (this.#isStopped) return;
     for (const m of effects.snapshots) this.#prepareSnapshot(m);
     this.#answer(effects);
-    if (effects.leadChanged) around.leadChanged();
+    if (effects.leadChanged) listener.leadChanged();
     if (effects.saveSnapshot !== undefined) this.#saveSnapshot(effects.saveSnapshot);
     if (effects.readLog !== undefined) this.#readLog(effects.readLog);
     if (effects.install !== undefined) this.#install(effects.install);
-    if (effects.askVersions) around.askVersions();
-    if (effects.removed) around.removed();
-    around.afterStep();
+    if (effects.askVersions) listener.askVersions();
+    if (effects.removed) listener.removed();
+    listener.afterStep();
   }
 
   #answer({ waiters, settled }: Effects<Waiter>): void {
@@ -237,7 +247,8 @@ export class MemberHost<B extends HostBackend, I> {
     else if (change === "update") peers.updatePeer(id, peerUrls);
     else if (change !== "remove") return;
     else if (isLearner || this.member.confState.voters.length > 1) peers.removePeer(id);
-    // A leader that has handed over for its removal learns of the commit from this step, and its caller waits.
+    // The removed peer may be the former leader, whose client waits for the removal. Keep the connection for one more
+    // tick, so that this step's messages tell the peer that the removal is committed.
     else timers.after(this.#tickMs, () => peers.removePeer(id));
   }
 
@@ -258,7 +269,7 @@ export class MemberHost<B extends HostBackend, I> {
     );
   }
 
-  /** Sends a MsgSnap with the state of the last commit. */
+  /** Sends a MsgSnap with an image of the backend as of its last commit. */
   sendSnapshot(m: Message): void {
     const { backends, peers, logger } = this.#ports;
     if (!this.#transfers.mayStart(m.to)) return void this.push({ kind: "snapshotSent", id: m.to, outcome: "failure" });
@@ -276,7 +287,10 @@ export class MemberHost<B extends HostBackend, I> {
     );
   }
 
-  /** The checkpoint comes before the image, because a receiver can add newer rows to an index but cannot remove any. */
+  /**
+   * Updates the checkpoint of the key index, and then sends the snapshot. The checkpoint must not be newer than the
+   * image, because the receiver can add missing rows to the index but cannot remove rows.
+   */
   #prepareSnapshot(m: Message): void {
     const { backends } = this.#ports;
     if (backends.prepareImage === undefined || !this.#transfers.mayStart(m.to)) return this.sendSnapshot(m);
@@ -291,20 +305,22 @@ export class MemberHost<B extends HostBackend, I> {
     this.#installs.add(snapshot);
   }
 
-  /** Readers, watchers and peers switch to the new state; the member does with its next step. */
+  /**
+   * Switches readers, watchers and the transport to a received snapshot's state. `Member` switches in its next step.
+   */
   #swap(opened: Opened<B>, metadata: SnapshotMetadata): void {
     const { peers, logger } = this.#ports;
     const { machine } = opened;
-    this.#left.push({ backend: this.backend, by: metadata });
+    this.#replaced.push({ backend: this.backend, by: metadata });
     this.#state = opened;
     this.watchable.replaceStore(machine.parts.store);
     peers.removeAllPeers();
     for (const { id, peerUrls } of machine.parts.cluster.list()) if (id !== this.id) peers.addPeer(id, peerUrls);
     logger.info(`applied snapshot at index ${metadata.index}`);
-    if (!this.push({ kind: "installed", metadata, ...opened })) this.#leave();
+    if (!this.push({ kind: "installed", metadata, ...opened })) this.#releaseReplaced();
   }
 
-  #leave(): void {
-    for (const { backend, by } of this.#left.splice(0)) this.#ports.backends.replaced(backend, by);
+  #releaseReplaced(): void {
+    for (const { backend, by } of this.#replaced.splice(0)) this.#ports.backends.replaced(backend, by);
   }
 }

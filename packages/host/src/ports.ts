@@ -14,7 +14,7 @@ export type Waiter = (settled: Settled) => void;
 
 /** The log on disk. A failed call never completes: the log's owner reports it with `MemberHost.fail`. */
 export type HostLog = DurableLog & {
-  /** Reads some durable entries of [lo, hi), from `lo` on; undefined if they cannot be read. */
+  /** Reads a prefix of the durable entries in [lo, hi). Calls `use` with undefined if they cannot be read. */
   readonly read: (lo: number, hi: number, use: (batch: EntryBatch | undefined) => void) => void;
   /** A durable snapshot covers everything up to `index`: older segments and snapshots may be removed. */
   readonly release: (index: number) => void;
@@ -33,10 +33,10 @@ export type Peers<I> = {
   readonly activeSince: (id: bigint) => number | undefined;
 };
 
-/** The rows and the machine after an install. */
+/** The backend and the state machine that were opened from a received snapshot. */
 export type Opened<B> = { readonly backend: B; readonly machine: Machine };
 
-/** The backend's rows at its last commit, and an image of the same to be sent. */
+/** The backend at its last commit, both as rows to read and as an image to send to a peer. */
 export type Image<I> = {
   readonly rows: BackendReader;
   readonly applied: { readonly index: number; readonly term: number };
@@ -46,15 +46,18 @@ export type Image<I> = {
 export type Backends<B, I> = {
   /** Brings the index checkpoint up to date for the next image. It calls `done` even if that fails. */
   readonly prepareImage?: (done: () => void) => void;
-  /** @param use must not use the rows after it returns; it owns the image. */
+  /**
+   * Takes an image of the backend at its last commit.
+   * @param use takes ownership of the image, but must not read the rows after it returns.
+   */
   readonly takeImage: (use: (image: Image<I>) => void, failed: (error: unknown) => void) => void;
   /** Opens the received image as a second backend. If that fails, the member must stop (`MemberHost.fail`). */
   readonly open: (snapshot: SnapshotMetadata, opened: (opened: Opened<B>) => void) => void;
   /** The new backend has replaced `old`, which no step uses any more. */
   readonly replaced: (old: B, snapshot: SnapshotMetadata) => void;
-  /** Bytes as they count against the quota. */
+  /** Returns the size of the backend that is compared with the quota. */
   readonly sizeBytes: () => number;
-  /** The part of them that is not in free pages. */
+  /** Returns the size of the backend without its free pages. */
   readonly sizeInUseBytes: () => number;
 };
 
@@ -62,7 +65,7 @@ export type Backends<B, I> = {
 export type HostEvents = {
   /** An append is durable; its responses come with the next step. */
   readonly appended?: (append: Append) => void;
-  /** True while `stepping` records when events arrive. Then each causes a step at once. */
+  /** Returns true while `stepping` is used to time events. Every event then triggers a step at once. */
   readonly isTiming?: () => boolean;
   /** Before a step, with its events. */
   readonly stepping?: (events: readonly MemberEvent<Waiter>[]) => void;
@@ -73,11 +76,14 @@ export type HostEvents = {
   readonly leadChanged: () => void;
   /** Requests the versions of all members. The result comes back as the event `versions`. */
   readonly askVersions: () => void;
-  /** This member was removed from the cluster. It runs for a moment, so that the others learn of it, and stops. */
+  /**
+   * This member was removed from the cluster. It should run a moment longer, so that the other members learn that the
+   * removal is committed, and then stop.
+   */
   readonly removed: () => void;
   /**
-   * The backend is damaged. Returns true if the owner will stop the member, and raft should run until then. Otherwise
-   * fatal damage goes to `failed`.
+   * Called when the backend is found damaged. Return true to keep raft running until you stop the member. Otherwise
+   * fatal damage stops the member at once, and is reported to `failed`.
    */
   readonly damaged?: (error: unknown, isFatal: boolean) => boolean;
   /** A fatal error: a disk failed, or an invariant broke. Called once. */
@@ -91,7 +97,7 @@ export type HostPorts<B extends HostBackend, I> = {
   /** Monotonic milliseconds. */
   readonly now: () => number;
   readonly timers: Pick<Timers, "after">;
-  /** Calls `turn` once, after the reads of the present turn of the event loop. */
+  /** Calls `turn` once, after the event loop has handled the I/O of its current turn. */
   readonly schedule: (turn: () => void) => void;
   readonly logger: Logger;
   readonly figures?: MemberFigures;

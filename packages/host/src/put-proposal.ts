@@ -11,7 +11,7 @@ const HEADER_TAG_BYTES = 2;
 
 type Allocator = { allocate(length: number): Uint8Array };
 
-/** What `encodeInternalRaftRequest` returns for a put with this id. */
+/** Wraps an encoded put in a proposal. The bytes are the same as `encodeInternalRaftRequest` would produce. */
 export function encodePutProposal(id: bigint, put: Uint8Array, memory: Allocator, caller: Caller = NOBODY): Uint8Array {
   return encodeProposal(PUT, id, put, memory, caller);
 }

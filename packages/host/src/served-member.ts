@@ -20,7 +20,9 @@ import type { MemberHost } from "./member-host.ts";
 import type { Waiter } from "./ports.ts";
 import { encodePutProposal, encodeTxnProposal } from "./put-proposal.ts";
 
-/** The size of the blocks that encoded proposals are allocated from: neighbours leave the log together. */
+/**
+ * Encoded proposals share blocks of this size. That wastes little, since consecutive entries are compacted together.
+ */
 const PROPOSAL_BLOCK_BYTES = 256 * 1024;
 
 export class ServedMember<B extends HostBackend, I> {
@@ -56,7 +58,7 @@ export class ServedMember<B extends HostBackend, I> {
     return this.raft.nextId();
   }
 
-  /** The id of a proposal. */
+  /** Returns the id for a new proposal. A subclass can override it to see the caller of each proposal. */
   protected newProposalId(_caller: Caller): bigint {
     return this.nextId();
   }
@@ -79,12 +81,12 @@ export class ServedMember<B extends HostBackend, I> {
     };
   }
 
-  /** The waiter of a proposal, for a server that measures how long it waits. */
+  /** A subclass can override this to wrap the waiter, and measure how long the proposal takes. */
   protected timed(_kind: InternalRaftRequestBody["kind"], settle: Waiter): Waiter {
     return settle;
   }
 
-  /** A request that is admitted even if too many others wait. */
+  /** Whether a request is admitted despite a backlog at which other requests are refused. */
   protected isUrgent(_body: InternalRaftRequestBody): boolean {
     return false;
   }
@@ -96,7 +98,7 @@ export class ServedMember<B extends HostBackend, I> {
     this.#push({ kind: "propose", id, data, waiter: this.timed("put", settle) });
   }
 
-  /** `proposePut` for a transaction. */
+  /** Like `proposePut`, but for an encoded transaction. */
   proposeTxn(caller: Caller, request: Uint8Array, settle: Waiter): void {
     const id = this.newProposalId(caller);
     const data = encodeTxnProposal(id, request, this.#slab, caller);
@@ -140,7 +142,7 @@ export class ServedMember<B extends HostBackend, I> {
     this.host.noteFailure(error);
   }
 
-  /** After each step of the member. */
+  /** Completes the waits of `whenApplied`. Call it after each step of the member. */
   afterStep(): void {
     this.#waits.settle(this.raft.appliedIndex, this.now());
   }

@@ -6,7 +6,7 @@ import { type Message, newSnapshot } from "@quorate/proto";
 import type { Image } from "./ports.ts";
 import { readOnly } from "./read-only-rows.ts";
 
-/** The message with the state of `rows` instead of raft's placeholder: the state has advanced since raft asked. */
+/** Returns the MsgSnap with the image's index, term and membership. The image may be newer than raft's snapshot. */
 export function snapshotMessage<I>(m: Message, { rows, applied }: Image<I>, maxLearners: number): Message {
   const cluster = new Cluster(readOnly(rows), maxLearners);
   const confState = cluster.loadConfState();

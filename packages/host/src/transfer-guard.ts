@@ -1,22 +1,24 @@
 /**
- * Decides when a snapshot for a read replica may start, and when to abort it. While an image is being sent, the backend
- * cannot reuse the pages that it frees, and other replicas wait. So a slow transfer could grow a voter's file up to its
- * quota.
+ * Decides when a snapshot transfer to a read replica may start, and when to abort it. While an image is being sent, the
+ * backend cannot reuse the pages that it frees, and other replicas wait. So a slow transfer could grow the sender's
+ * file up to its quota.
  *
- * A limit for each transfer would not be enough, because a retry starts with the file that the last attempt has grown.
- * So all transfers share one ceiling, which follows the data and not the file. Above it, they can only use the pages
- * that are free. Since growth is noticed only afterwards, each abort still adds a little, and retries end halfway
- * between the ceiling and the quota. They resume when the file has been defragmented, or nothing is written.
+ * Limiting the growth of each transfer would not be enough, because a retry starts with the file that the last attempt
+ * has grown. So all transfers share one ceiling for the file's size, which rises with the data in use but not with the
+ * growth that transfers cause. Above the ceiling, any growth aborts a transfer.
+ *
+ * Growth is noticed only afterwards, so each aborted transfer still adds a little. Retries therefore stop when the file
+ * is halfway between the ceiling and the quota. They resume after a defragmentation, or when writes pause.
  */
 
 /** How often to call a `TransferGuard`. */
 export const GUARD_POLL_MS = 100;
 /** A transfer ends once the replica has shown no sign of life for this long. */
 const MAX_SILENCE_MS = 15_000;
-/** The file may grow to this share of the quota, or else by `HEADROOM_SHARE` of what is left. */
+/** The file may grow to this fraction of the quota, or by `HEADROOM_SHARE` of the unused quota if that is more. */
 const QUOTA_SHARE = 0.8;
 const HEADROOM_SHARE = 0.25;
-/** The pause after an abort for growth doubles each time. */
+/** The pause before retrying a transfer that was aborted because the file grew. It doubles with each abort. */
 const FIRST_PAUSE_MS = 5_000;
 const MAX_PAUSE_MS = 600_000;
 
@@ -31,8 +33,8 @@ export type TransferView = {
 };
 
 /**
- * Returns the reason to abort, or undefined. Call it no more after a reason.
- * @param progress changes whenever the transfer has advanced, or the replica has responded to anything.
+ * Returns the reason to abort the transfer, or undefined. Do not call it again once it has returned a reason.
+ * @param progress a number that changes whenever the transfer advances, or the replica responds to anything.
  */
 export type TransferGuard = (progress: number) => string | undefined;
 
@@ -42,11 +44,11 @@ export class ReplicaTransfers {
   readonly #view: TransferView;
   /** The size of the file before transfers have grown it. */
   #baseBytes = 0;
-  /** The size that was seen last. A smaller file has been defragmented. */
+  /** The file's size at the last check. If the file is now smaller, it has been defragmented. */
   #seenBytes = Number.POSITIVE_INFINITY;
   /** The replicas whose last transfer was aborted for growth. */
   readonly #pauses = new Map<bigint, Pause>();
-  /** The last revision that was seen, and since when. */
+  /** The latest revision, and when it was first seen. This shows for how long nothing has been written. */
   #written = { revision: 0, atMs: 0 };
 
   constructor(view: TransferView) {

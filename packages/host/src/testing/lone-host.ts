@@ -104,7 +104,7 @@ export class LoneHost {
     return this;
   }
 
-  /** It leads a cluster of one, and has applied its initial entries. */
+  /** Starts the host, makes it the leader of a cluster of one, and applies its initial entries. */
   lead(): this {
     this.start().host.push({ kind: "campaign" });
     return this.settle();
