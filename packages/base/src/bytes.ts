@@ -1,6 +1,6 @@
 /** Byte arrays: comparing, joining, hex, freeing. `subarray` shares memory, `slice` copies. */
 
-/** The one empty byte array; never written to because it has no bytes. */
+/** A shared empty array. Sharing is safe because it has no bytes to modify. */
 export const EMPTY_BYTES: Uint8Array = new Uint8Array(0);
 
 /** Unlike `instanceof`, this also accepts an array of another realm, such as a test runner's sandbox. */
@@ -8,7 +8,7 @@ export function isBytes(value: unknown): value is Uint8Array {
   return ArrayBuffer.isView(value) && (value as Uint8Array)[Symbol.toStringTag] === "Uint8Array";
 }
 
-/** Order of two byte strings as unsigned bytes, a prefix before its extensions: negative, zero or positive. */
+/** Compares two byte strings lexicographically. The result is negative if `a` sorts first, and 0 if they are equal. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const n = Math.min(a.length, b.length);
   for (let i = 0; i < n; i++) {
@@ -57,7 +57,7 @@ export function freeBytes(bytes: Uint8Array): void {
 }
 
 type Detachable = { readonly transfer?: (length: number) => unknown };
-/** Below this size the call costs more than it saves. */
+/** Smaller buffers are left to the garbage collector, because freeing them costs more than it saves. */
 const LEAST_FREED_BYTES = 16 * 1024;
 
 const HEX: readonly string[] = /* @__PURE__ */ Array.from({ length: 256 }, (_, byte) =>

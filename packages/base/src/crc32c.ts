@@ -7,7 +7,7 @@ const POLYNOMIAL_REFLECTED = 0x82f63b78;
 /** Sixteen consecutive tables of 256 numbers: table k advances a byte through k more zero bytes. */
 const TABLES: Int32Array = buildTables();
 
-/** From this length on, reading whole words pays for creating a view. */
+/** Inputs of at least this length are read in 32-bit words. For shorter inputs, creating a DataView costs too much. */
 const LONG_BYTES = 1024;
 
 export type Crc32c = (bytes: Uint8Array, previous: number) => number;
@@ -52,7 +52,7 @@ function ofWords(words: DataView, previous: number, start: number, end: number):
   return ~crc >>> 0;
 }
 
-/** @param at the table of the word's last byte. */
+/** @param at the offset in `TABLES` of the table for the word's last byte. */
 function ofWord(word: number, at: number): number {
   const t = TABLES;
   return (
@@ -97,7 +97,7 @@ function buildTables(): Int32Array {
   return tables;
 }
 
-/** Scrambles a checksum for a sum. CRCs are linear, so those of similar rows could cancel each other. */
+/** Scrambles a CRC before it is added to other CRCs. CRCs are linear, so those of similar rows could cancel out. */
 export function mixHash(hash: number): number {
   const first = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
   const second = Math.imul(first ^ (first >>> 13), 0xc2b2ae35);

@@ -1,6 +1,9 @@
-/** Reads a socket directly. Node's stream spends an event and a tick per chunk, as much as a short request takes. */
+/**
+ * Delivers a socket's data without Node's stream machinery, which spends an event and a tick on each chunk. That
+ * overhead is as large as the cost of handling a short request.
+ */
 
-/** What is needed of a readable stream of Node. */
+/** The part of Node's readable stream that this file uses. */
 type Readable<Chunk> = {
   readonly readableFlowing: boolean | null;
   readonly readableLength: number;
@@ -8,7 +11,10 @@ type Readable<Chunk> = {
   on(event: "data", take: (chunk: Chunk) => void): unknown;
 };
 
-/** Like `on("data", take)`, for a socket's only reader. The end, and data while paused, go through the stream. */
+/**
+ * Like `on("data", take)`, but `take` must be the socket's only reader. The end of the input, and data that arrives
+ * while the socket is paused, still go through the stream.
+ */
 export function readDirectly<Chunk>(socket: Readable<Chunk>, take: (chunk: Chunk) => void): void {
   const push = socket.push.bind(socket);
   socket.push = (chunk) => {

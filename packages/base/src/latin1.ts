@@ -10,7 +10,10 @@ const MAX_ARGUMENTS = 4096;
 const MAX_PIECE = 128;
 const PIECES: number[][] = Array.from({ length: MAX_PIECE + 1 }, (_, length) => new Array<number>(length).fill(0));
 
-/** The string of `bytes[start, end)`. A long one may be a rope: an index keeps `flatLatin1` of it instead. */
+/**
+ * Returns `bytes[start, end)` as a string. V8 may store a long result as a rope (a tree of pieces), so pass it through
+ * `flatLatin1` before keeping it in an index.
+ */
 export function latin1FromBytes(bytes: Uint8Array, start = 0, end: number = bytes.length): string {
   if (end - start <= MAX_PIECE) return piece(bytes, start, end - start);
   let out = "";
@@ -18,7 +21,7 @@ export function latin1FromBytes(bytes: Uint8Array, start = 0, end: number = byte
   return out;
 }
 
-/** A flat string: lookups with a rope cost an index a quarter of its speed. */
+/** Creates the string in one call, so that it is flat in memory. Concatenated strings slow an index by a quarter. */
 function piece(bytes: Uint8Array, start: number, length: number): string {
   const codes = PIECES[length]!;
   for (let i = 0; i < length; i++) codes[i] = bytes[start + i]!;

@@ -5,10 +5,10 @@
  */
 
 export type MemberUrl = {
-  /** As etcd prints it, and as member lists and cluster ids hold it. */
+  /** The URL as etcd prints it. This text appears in member lists, and is hashed into ids. */
   readonly text: string;
   readonly secure: boolean;
-  /** Percent-decoded and without brackets. "" where the URL names none. */
+  /** The host, percent-decoded and without brackets. It is "" if the URL has no host. */
   readonly host: string;
   readonly port: number;
   /** The path of a Unix socket, instead of a host and a port. */
@@ -23,11 +23,14 @@ const CONTROL = /[^ -~\u0080-\uffff]/;
 const BAD_ESCAPE = /%(?![\da-f]{2}).{0,2}/i;
 const USERINFO = /^[\w.:~!$&'()*+,;=%@-]*$/;
 const NOT_IN_HOST = /[^\w.~!$&'()*+,;=<>"%\u0080-\uffff-]/;
-/** In a host only bytes beyond ASCII are escaped, and the percent sign. */
+/** Matches an escape that is invalid in a host, where only non-ASCII bytes and the percent sign may be escaped. */
 const ASCII_ESCAPE = /%(?!25)[0-7][\da-f]/i;
 const NON_ASCII = /[\u0080-\uffff]+/g;
 
-/** Errors are etcd's where it has one. A URL without a usable port is refused here; etcd refuses it only on use. */
+/**
+ * Parses a URL, with etcd's error messages where they exist. A URL without a usable port is refused here, while etcd
+ * fails only when it uses the URL.
+ */
 export function parseMemberUrl(text: string): Parsed<MemberUrl> {
   if (CONTROL.test(text)) return unparsable(text, "net/url: invalid control character in URL");
   const [, given = "", rest = "", suffix = ""] = PARTS.exec(text) ?? [];
@@ -46,7 +49,7 @@ export function parseMemberUrl(text: string): Parsed<MemberUrl> {
     throw error;
   }
   if ("problem" in parsed) return parsed;
-  // A query and a fragment have no effect, but stay in the text. An empty fragment does not.
+  // A query and a fragment have no effect, but stay in the text. Only an empty fragment is dropped.
   const printed = `${scheme}:${parsed.value.text}${suffix.replace(/^([^#]*)#$/, "$1")}`;
   return { value: { ...parsed.value, text: printed, secure: scheme.endsWith("s") } };
 }
@@ -94,13 +97,13 @@ function unparsable(text: string, why: string): { readonly problem: string } {
   return { problem: `parse ${JSON.stringify(text)}: ${why}` };
 }
 
-/** Four decimal numbers without leading zeros. */
+/** Whether `host` is an IPv4 address: four decimal numbers without leading zeros. */
 export function isIpv4(host: string): boolean {
   const parts = host.split(".");
   return parts.length === 4 && parts.every((part) => /^(0|[1-9]\d{0,2})$/.test(part) && Number(part) < 256);
 }
 
-/** Without a zone. */
+/** Whether `host` is an IPv6 address without a zone. */
 export function isIpv6(host: string): boolean {
   const last = host.lastIndexOf(":") + 1;
   // An IPv4 address at the end counts as two groups.

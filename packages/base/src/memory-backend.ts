@@ -30,7 +30,7 @@ const TERM_KEY = Uint8Array.from("term", (c) => c.charCodeAt(0));
 
 const SLAB_BYTES = 64 * 1024;
 
-/** Thrown on use after a crash: the process should have exited. */
+/** Thrown if the backend is used after `crash`, when the simulated process should no longer be running. */
 export class BackendGoneError extends CodedError<{ readonly code: "BackendGone" }> {
   override readonly name = "BackendGoneError";
 
@@ -131,7 +131,7 @@ export class MemoryBackend implements HostBackend {
     this.#sealed = undefined;
   }
 
-  /** Both halves of a commit at once. */
+  /** Starts and finishes a commit in one call. */
   commit(applied: AppliedPosition): void {
     this.finishCommit();
     this.startCommit(applied);
@@ -150,8 +150,8 @@ export class MemoryBackend implements HostBackend {
   }
 
   /**
-   * What the next process finds after a crash: the last finished commit and, with `sealedSurvives`, also the one in
-   * progress (its transaction was complete when the machine stopped). This backend is unusable afterwards.
+   * Simulates a crash, and returns the backend that the next process would find. This backend is unusable afterwards.
+   * @param sealedSurvives whether the commit in progress reached the disk. Finished commits always survive.
    */
   crash(sealedSurvives: boolean): MemoryBackend {
     const next = new MemoryBackend();

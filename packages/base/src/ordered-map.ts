@@ -9,13 +9,13 @@
  *
  * Nodes that shrink are merged with a neighbour as soon as both fit into one. The map must not change during a scan.
  *
- * The path to the last leaf visited is cached as a finger, so a set after a get, and ascending keys, need no descent.
+ * The path to the last leaf visited (the "finger") is cached, so an access to the same leaf needs no descent.
  *
  * If entries have weights, every node has the sum of those below it, so the weight of a range costs two descents.
  */
 import { assert } from "./assert.ts";
 
-/** Keys in a node. Measured on a million keys: 32 to 128 are alike, smaller and larger ones are slower. */
+/** The maximum number of keys in a node. With a million keys, 32 to 128 were equally fast, and other sizes slower. */
 const MAX_KEYS = 64;
 /** A node with fewer keys looks for a neighbour to merge with. */
 const MIN_KEYS = MAX_KEYS / 4;
@@ -24,7 +24,7 @@ type Node<V> = {
   readonly keys: string[];
   /** Leaves only: `values[i]` belongs to `keys[i]`. */
   readonly values: V[] | undefined;
-  /** Inner nodes only: one more than keys. */
+  /** Inner nodes only. There is one more child than there are keys. */
   readonly children: Node<V>[] | undefined;
   /** Leaves only: the next leaf in key order. */
   next: Node<V> | undefined;
@@ -32,7 +32,7 @@ type Node<V> = {
   weight: number;
 };
 
-/** What an entry counts in `OrderedMap.weight`: a whole number. */
+/** Returns the weight of an entry, a whole number. `OrderedMap.weight` adds these up. */
 export type Weigh<V> = (value: V) => number;
 
 function newLeaf<V>(keys: string[], values: V[], next: Node<V> | undefined, weight: number): Node<V> {
@@ -80,7 +80,7 @@ export class OrderedMap<V> {
   #gain = 0;
   /** The last leaf visited; undefined if nodes may have been split or merged since. */
   #finger: Node<V> | undefined = undefined;
-  /** The inner nodes above the finger, and the interval of the keys that belong there. */
+  /** The inner nodes on the path to `#finger`. That leaf covers the keys in [`#from`, `#to`). */
   readonly #above: Node<V>[] = [];
   #from = "";
   #to: string | undefined = undefined;
@@ -95,7 +95,7 @@ export class OrderedMap<V> {
     return this.#root.weight;
   }
 
-  /** Keys in the map. */
+  /** The number of keys in the map. */
   get size(): number {
     return this.#size;
   }
@@ -115,7 +115,7 @@ export class OrderedMap<V> {
     return before;
   }
 
-  /** `set` where nodes may have to be split. */
+  /** The slow path of `set`, for a full leaf. It descends from the root, so that it can split nodes. */
   #setFromRoot(key: string, value: V): V | undefined {
     this.#finger = undefined;
     const root = this.#root;
@@ -144,12 +144,15 @@ export class OrderedMap<V> {
     this.#size = 0;
   }
 
-  /** The weight of all entries in [from, to). @param to undefined for no upper end; not below `from`. */
+  /**
+   * The weight of all entries in [from, to).
+   * @param to undefined for no upper end; not below `from`.
+   */
   weight(from: string, to: string | undefined): number {
     return (to === undefined ? this.#root.weight : this.#weightBelow(to)) - this.#weightBelow(from);
   }
 
-  /** The value at `key`, which must be there, weighs `gain` more than it did. To be told before any other change. */
+  /** Records that the weight of the existing value at `key` has grown by `gain`. Call it before any other change. */
   reweigh(key: string, gain: number): void {
     const node = this.#leafOf(key);
     node.weight += gain;
@@ -158,7 +161,8 @@ export class OrderedMap<V> {
   }
 
   /**
-   * Calls `visit` for each entry in [from, to) in order until it returns false. @param to undefined for no upper end.
+   * Calls `visit` for each entry in [from, to) in order until it returns false.
+   * @param to undefined for no upper end.
    */
   scan(from: string, to: string | undefined, visit: (key: string, value: V) => boolean): void {
     let leaf: Node<V> | undefined = this.#leafOf(from);
@@ -166,7 +170,7 @@ export class OrderedMap<V> {
     while (leaf !== undefined) {
       const { keys } = leaf;
       const values = leaf.values!;
-      // One comparison shows that the whole leaf is below the end.
+      // If the leaf's last key is below `to`, its other keys need no comparison.
       const last = keys.length - 1;
       const whole = to === undefined || (last >= 0 && keys[last]! < to);
       for (; at <= last; at++) {
@@ -199,7 +203,7 @@ export class OrderedMap<V> {
     return sum;
   }
 
-  /** Leaves the finger there. */
+  /** Returns the leaf that covers `key`, and caches it in `#finger`. */
   #leafOf(key: string): Node<V> {
     if (this.#finger !== undefined && key >= this.#from && (this.#to === undefined || key < this.#to))
       return this.#finger;

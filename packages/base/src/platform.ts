@@ -4,9 +4,11 @@
  */
 
 export type Platform = {
-  /** /proc, abstract socket names, a priority for each thread, and name resolution that files in /etc describe. */
+  /** The system has /proc, abstract socket names and per-thread priorities, and configures name resolution in /etc. */
   readonly isLinux: boolean;
-  /** A process can send a signal that its receiver handles. On Windows every signal kills; only the console differs. */
+  /**
+   * A process can handle a signal from another process. On Windows any signal kills, unless it comes from the console.
+   */
   readonly hasSignals: boolean;
   /** A process can replace its program. */
   readonly hasExec: boolean;
@@ -20,7 +22,7 @@ export type Platform = {
   readonly syncsReadHandles: boolean;
   /** A file can be renamed or replaced while it is open. On Windows an open target, or LMDB's handle, prevents it. */
   readonly renamesOpenFiles: boolean;
-  /** On Windows, Node has named pipes instead. */
+  /** The system has Unix domain sockets. On Windows, Node uses named pipes instead. */
   readonly hasUnixSockets: boolean;
 };
 

@@ -20,11 +20,11 @@ export interface Random {
   below(bound: number): number;
 }
 
-/** Monotonic time. The cores never use it for decisions; they count ticks. */
+/** A source of time. Raft does not use it for decisions, but counts ticks. */
 export interface Clock {
   /** Milliseconds since an arbitrary start, with a fraction. */
   monotonicMs(): number;
-  /** Milliseconds since 1970, for people and for headers only. */
+  /** Milliseconds since 1970. Use it only for display and for headers. */
   wallMs(): number;
 }
 
@@ -41,7 +41,7 @@ export interface Timers {
   nextTurn(wake: () => void): Cancel;
 }
 
-/** What a trace point reports; every field but the name is optional so that a point costs one small record. */
+/** What a trace point reports besides its name. All fields are optional, so each point builds only a small record. */
 export type TraceFields = {
   readonly term?: number;
   readonly index?: number;
@@ -123,7 +123,10 @@ export const BUCKETS = [
 
 export type BucketName = (typeof BUCKETS)[number];
 
-/** Ordinary traffic changes only these buckets. The others change rarely, and snapshots and tools depend on them. */
+/**
+ * Whether ordinary traffic writes to this bucket. The other buckets change rarely, and snapshots and tools depend on
+ * them.
+ */
 export function isDataBucket(bucket: BucketName): boolean {
   return bucket === "key" || bucket === "lease";
 }
@@ -148,7 +151,9 @@ export interface BackendReader {
   ): void;
 }
 
-/** Scans a bucket in byte order. Each call continues the last, visits up to `limit` rows, and is true at the end. */
+/**
+ * Scans a bucket in key order. Each call visits up to `limit` further rows, and returns true once the bucket has ended.
+ */
 export type RowScan = (limit: number, visit: (key: Uint8Array, value: Uint8Array) => void) => boolean;
 
 /** The rows of one finished commit, unaffected by later ones. Used for streaming; must be closed. */
@@ -174,7 +179,10 @@ export interface HostBackend extends Backend {
   readonly bufferedChanges: number;
   /** The size of those changes, if the backend tracks it. */
   readonly bufferedBytes?: number;
-  /** Whether the next commit must not be deferred: it was requested, or changes a bucket that is not for data. */
+  /**
+   * Whether the next commit must not be deferred, because it was requested or changes a bucket other than `key` and
+   * `lease`.
+   */
   readonly isCommitRequested: boolean;
   /** Asks the host for a commit within its batch interval, if anything is uncommitted. */
   requestCommit(): void;

@@ -44,7 +44,7 @@ export class Prng implements Random {
     return items[this.below(items.length)] as T;
   }
 
-  /** A generator of its own for one subsystem. */
+  /** Returns an independent generator for the subsystem named `label`. */
   fork(label: string): Prng {
     return new Prng(`${this.#a}:${this.#b}:${this.#c}:${label}`);
   }

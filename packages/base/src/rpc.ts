@@ -27,7 +27,7 @@ export type MethodDescriptor<Req, Res> = {
   readonly path: string;
   readonly isClientStreaming: boolean;
   readonly isServerStreaming: boolean;
-  /** Decoders may keep views of what they are given; they throw for what they cannot read. */
+  /** The codecs. A decoder may keep views of its input, and throws if the input is malformed. */
   readonly encodeRequest: (request: Req) => Uint8Array;
   readonly decodeRequest: (bytes: Uint8Array) => Req;
   readonly encodeResponse: (response: Res) => Uint8Array;

@@ -1,17 +1,18 @@
 /**
  * A map for short-lived entries with ascending integer keys, such as streams and requests. A `Map` used this way
- * rebuilds its table every few entries, and each old table keeps its values alive until a full collection. Here a key
- * gets the slot of its low bits; if a later key evicts it, it moves to a `Map`, so no choice of keys makes this slow.
+ * rebuilds its table every few entries, and each old table keeps its values alive until a full garbage collection. Here
+ * the low bits of a key select a slot in an array. If two keys collide, the older entry moves to an ordinary `Map`, so
+ * no choice of keys makes this slow.
  */
 import { assert } from "./assert.ts";
 
 type Link<V> = { readonly key: number; readonly value: V; older: Link<V> | undefined; newer: Link<V> | undefined };
 
-/** A power of two. */
+/** The initial number of slots. It must be a power of two. */
 const FIRST_SLOTS = 16;
-/** Keys may leave gaps: a client's streams have the odd numbers. */
-const SLOTS_A_KEY = 4;
-/** Slots beyond these are released when the map is empty. */
+/** There are several slots per entry because keys may have gaps. For example, a client's stream ids are all odd. */
+const SLOTS_PER_KEY = 4;
+/** An array with more slots than this is released when the map becomes empty. */
 const KEPT_SLOTS = 8192;
 
 export class SerialMap<V> {
@@ -36,7 +37,7 @@ export class SerialMap<V> {
   /** @param key an integer that the map does not have. */
   add(key: number, value: V): void {
     assert(this.#find(key) === undefined, "a key is added once");
-    if (++this.#size * SLOTS_A_KEY > this.#slots.length) this.#resize(2 * this.#slots.length);
+    if (++this.#size * SLOTS_PER_KEY > this.#slots.length) this.#resize(2 * this.#slots.length);
     const link: Link<V> = { key, value, older: this.#newest, newer: undefined };
     if (this.#newest === undefined) this.#oldest = link;
     else this.#newest.newer = link;
@@ -55,7 +56,7 @@ export class SerialMap<V> {
     else older.newer = newer;
     if (newer === undefined) this.#newest = older;
     else newer.older = older;
-    // A dead link in the old generation would keep all later ones alive.
+    // Clear the pointers. A deleted link in V8's old generation would otherwise keep all newer links alive.
     link.older = undefined;
     link.newer = undefined;
     if (--this.#size === 0 && this.#slots.length > KEPT_SLOTS) this.#resize(FIRST_SLOTS);
@@ -82,7 +83,10 @@ export class SerialMap<V> {
     return this.#crowded.size === 0 ? undefined : this.#crowded.get(key);
   }
 
-  /** Evicts the slot's occupant: it is long-lived, and would otherwise collide once in every round. */
+  /**
+   * Puts `link` in its slot, and moves a previous occupant to `#crowded`. That occupant is long-lived, and would
+   * otherwise collide again each time the keys wrap around the array.
+   */
   #place(link: Link<V>): void {
     const at = this.#slotOf(link.key);
     const holder = this.#slots[at];

@@ -4,7 +4,7 @@
  * bounds what one survivor can retain.
  */
 
-/** Strings longer than this part of a block get an array of their own. */
+/** A string that is longer than the block size divided by this number gets its own array. */
 const LARGE_FRACTION = 4;
 
 export class Slab {
@@ -27,7 +27,7 @@ export class Slab {
     }
     const start = this.#used;
     this.#used += length;
-    // A third of what subarray of a block costs.
+    // Creating the view directly is three times as fast as `subarray`.
     return new Uint8Array(this.#block, start, length);
   }
 

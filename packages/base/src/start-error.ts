@@ -23,7 +23,7 @@ export type StartErrorCode =
   /** This member was removed from the cluster before. */
   | "Removed";
 
-/** The remedy for a data directory that cannot be used. It may still be the only copy of something. */
+/** The advice for an unusable data directory. It keeps the directory, which may hold the only copy of some data. */
 export const REPLACE_MEMBER: string =
   "replace this member: move its data directory aside, and start it with --join ENDPOINTS --replace; " +
   "keep the old directory until you have seen that the cluster has all data";

@@ -28,8 +28,8 @@ export function* wait<T = void>(start: (done: (value: T) => void) => void): Task
 }
 
 /**
- * Starts a task, and calls back with its value. An exception in the task is a bug, which must stop the process. So it
- * is thrown at whoever started or resumed the task, as from a plain callback, and the task never continues.
+ * Starts a task, and calls `done` with its return value. An exception in the task is a bug, which must stop the
+ * process. So the exception propagates to the code that started or resumed the task, and the task never continues.
  */
 export function runTask<T>(task: Task<T>, done: (value: T) => void): Cancel {
   const run = new TaskRun<T, never>(task, (result) => done((result as { readonly value: T }).value), rethrow);

@@ -15,14 +15,14 @@ export function safeFromHalves(hi: number, lo: number): number | undefined {
   return Number.isSafeInteger(value) ? value : undefined;
 }
 
-// Three views of one word: 2 ns to split a bigint and 15 to build one, where shifts and masks take 100.
+// Three views of the same 8 bytes. They split a bigint in 2 ns and build one in 15 ns; shifts and masks take 100 ns.
 const word = new BigUint64Array(1);
 const signedWord = new BigInt64Array(word.buffer);
 const halves = new Uint32Array(word.buffer);
 const LOW = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1 ? 0 : 1;
 const HIGH = 1 - LOW;
 
-/** The identity with these unsigned 32-bit halves. */
+/** Joins two unsigned 32-bit halves into an unsigned 64-bit bigint. */
 export function bigFromHalves(hi: number, lo: number): bigint {
   halves[LOW] = lo;
   halves[HIGH] = hi;
@@ -36,13 +36,13 @@ export function signedFromHalves(hi: number, lo: number): bigint {
   return signedWord[0]!;
 }
 
-/** Bits 0 to 31 of a bigint, unsigned; of a negative one those of its two's complement. */
+/** Returns bits 0 to 31 of a bigint as an unsigned number. A negative bigint is taken in two's complement. */
 export function lowHalf(id: bigint): number {
   word[0] = id;
   return halves[LOW]!;
 }
 
-/** Bits 32 to 63, as `lowHalf`. */
+/** Like `lowHalf`, but returns bits 32 to 63. */
 export function highHalf(id: bigint): number {
   word[0] = id;
   return halves[HIGH]!;
@@ -53,7 +53,7 @@ export function idToHex(id: bigint): string {
   return id.toString(16);
 }
 
-/** The id written as 1 to 16 hex digits, or undefined where the text is no such id. */
+/** Parses an id of 1 to 16 hex digits. Returns undefined for any other text. */
 export function idFromHex(text: string): bigint | undefined {
   return /^[0-9a-fA-F]{1,16}$/.test(text) ? BigInt(`0x${text}`) : undefined;
 }

@@ -6,7 +6,7 @@ const MAX_NAME_LENGTH = 64;
 const MAX_WARNINGS = 100;
 const warned = new Set<string>();
 
-/** Emits each warning once, through Node's `process.emitWarning`. Where there is none, it does nothing. */
+/** Warns once about each option that is not in `known`. Does nothing on a runtime without `process.emitWarning`. */
 export function warnOfUnknownOptions(call: string, options: object, known: readonly string[]): void {
   for (const key of Object.keys(options)) {
     if (known.includes(key) || warned.size >= MAX_WARNINGS) continue;
@@ -19,8 +19,8 @@ export function warnOfUnknownOptions(call: string, options: object, known: reado
 }
 
 /**
- * The known name that takes the fewest edits, whatever the case. One that contains the name, or is part of it, comes
- * first.
+ * Returns the known name with the smallest edit distance to `name`, ignoring case. Names that contain `name`, or are
+ * contained in it, are preferred.
  */
 function nearestName(name: string, known: readonly string[]): string | undefined {
   const given = name.toLowerCase();
