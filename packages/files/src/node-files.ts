@@ -9,14 +9,14 @@ import { hasCode, platformOf } from "@quorate/base";
 const RENAME_PAUSES_MS = [10, 30, 100, 360, 1_000, 1_000];
 const IN_USE = ["EPERM", "EACCES", "EBUSY"];
 
-/** Renames a complete, closed file over another. After a crash it is the old or the new one. */
+/** Durably renames a complete, closed file. After a crash, `to` has either its old or its new content. */
 export async function renameDurably(from: string, to: string, dir: string): Promise<void> {
   await syncPath(from);
   await renameClosed(from, to);
   await syncPath(dir);
 }
 
-/** Where open files prevent a rename, it waits a little for other readers, such as a virus scanner. */
+/** Renames a closed file. On Windows it retries for a while, since a virus scanner, say, may have the file open. */
 export async function renameClosed(from: string, to: string): Promise<void> {
   for (const pauseMs of platformOf(process.platform).renamesOpenFiles ? [] : RENAME_PAUSES_MS) {
     try {
@@ -53,7 +53,7 @@ export function syncPathNow(path: string, system: NodeJS.Platform = process.plat
   }
 }
 
-/** The path itself or its nearest ancestor that exists; the root if none does, as on a drive that is missing. */
+/** Returns `path` if it exists, or else its nearest existing ancestor. On a missing drive it returns the root. */
 export function nearestExisting(path: string): string {
   let at = resolve(path);
   while (!existsSync(at) && at !== dirname(at)) at = dirname(at);

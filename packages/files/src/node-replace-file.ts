@@ -1,6 +1,6 @@
 /**
- * Writes the files that are replaced whole and must last. A rename alone is not enough, because the new name can reach
- * the disk before the content does, and a power cut then leaves an empty file.
+ * Replaces a whole file atomically and durably. A rename alone is not enough, because the new name can reach the disk
+ * before the content does, and a power cut then leaves an empty file.
  */
 import { mkdir, open, rm, writeFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
@@ -9,15 +9,16 @@ import { nearestExisting, renameClosed, syncPath } from "./node-files.ts";
 type Content = string | Uint8Array | AsyncIterable<Uint8Array>;
 
 /**
- * Creates or replaces a file. After a crash it has the old or the new content, and the new one once this has resolved.
- * Missing directories are created for the owner alone. Calls for one path must not overlap, as they share `PATH.tmp`.
- * @param mode the permissions, less the umask, which the file has from its creation on.
+ * Creates or replaces a file. After a crash the file has either the old or the new content. Once the promise resolves,
+ * the new content is durable. Missing directories are created with mode 0700. Calls for the same path must not overlap,
+ * because they share `PATH.tmp`.
+ * @param mode the permissions with which the file is created, subject to the umask.
  */
 export async function replaceFile(path: string, content: Content, mode: number): Promise<void> {
   const dir = dirname(resolve(path));
   const temporary = temporaryOf(path);
   await makeDirectory(dir);
-  // A file that a crash has left could have a wider mode, be open in another process, or be a link.
+  // Never reuse a leftover temporary file. It could have wider permissions, be open elsewhere, or be a link.
   await removeUnfinished(path);
   try {
     await createSynced(temporary, content, mode);
@@ -29,7 +30,7 @@ export async function replaceFile(path: string, content: Content, mode: number):
   await syncPath(dir);
 }
 
-/** Removes what an interrupted `replaceFile` has left, as the next one for that path would. */
+/** Removes the temporary file that an interrupted `replaceFile` has left for `path`. */
 export function removeUnfinished(path: string): Promise<void> {
   return rm(temporaryOf(path), { force: true });
 }
@@ -48,7 +49,7 @@ async function createSynced(path: string, content: Content, mode: number): Promi
   }
 }
 
-/** The name of a new directory is durable once its parent is synced. */
+/** Creates `dir` and its missing parents. Syncs the parent of each new directory, to make its name durable. */
 async function makeDirectory(dir: string): Promise<void> {
   const existing = nearestExisting(dir);
   if (existing === dir) return;
