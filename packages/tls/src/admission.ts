@@ -1,6 +1,7 @@
 /**
- * Bounds the connections of a port. Proven connections, which have sent a request or a valid certificate, are kept. The
- * oldest unproven one is closed for a new one, so that idle connections lock nobody out.
+ * Limits the connections of a port. A connection is "proven" once it has sent a request or a valid certificate, and is
+ * then never evicted. At the limit, the oldest unproven connection is closed to admit a new connection, so that idle
+ * connections cannot lock clients out.
  */
 
 type Connection = { destroy(): unknown };
@@ -8,14 +9,14 @@ type Connection = { destroy(): unknown };
 export type AdmissionBounds = {
   /** The limit on open connections. */
   readonly maxConnections: number;
-  /** The limit on unproven connections among them. */
+  /** How many of the open connections may be unproven. */
   readonly maxNewcomers: number;
 };
 
 export class Admission<C extends Connection> {
   readonly #bounds: AdmissionBounds;
   readonly #proven = new Set<C>();
-  /** In order of arrival. */
+  /** The unproven connections, in order of arrival. */
   readonly #newcomers = new Set<C>();
 
   constructor(bounds: AdmissionBounds) {
@@ -31,7 +32,10 @@ export class Admission<C extends Connection> {
     return this.#proven.size < this.#bounds.maxConnections;
   }
 
-  /** Admits a connection, evicting an unproven one if needed. If all are proven, closes it and returns false. */
+  /**
+   * Admits a connection, evicting an unproven connection if needed. If the port is full of proven connections, it
+   * closes the new connection and returns false.
+   */
   enter(connection: C): boolean {
     const { maxConnections, maxNewcomers } = this.#bounds;
     while (this.#newcomers.size > 0 && (this.#newcomers.size >= maxNewcomers || this.#isFull(maxConnections))) {

@@ -43,7 +43,7 @@ export function refusalOf({ code = "", message }: VerifyError): Refusal {
 
 /** Why a connection failed, without OpenSSL's memory addresses and source locations. */
 export function tlsReason(error: VerifyError): string {
-  // A host with several addresses fails with one error for all, which has no message.
+  // If all addresses of a host fail, Node reports an AggregateError with an empty message.
   if (error instanceof AggregateError && error.message === "") return error.errors.map(tlsReason).join("; ");
   const { reason, code = "" } = error;
   if (REFUSALS.has(code)) return refusalOf(error).why;

@@ -51,7 +51,7 @@ function covers(pattern: string, host: string): boolean {
   if (pattern === host) return true;
   const [first, ...domain] = pattern.split(".");
   const [label = "", ...hostDomain] = host.split(".");
-  // An allowed name may itself be a wildcard, which matches a certificate with the same wildcard.
+  // If `host` is itself a wildcard, it matches only an identical pattern, which was checked above.
   if (first !== "*" || label === "" || label === "*") return false;
   return domain.length > 0 && domain.join(".") === hostDomain.join(".");
 }

@@ -14,9 +14,9 @@ export const Tag = {
   Set: 0x31,
 } as const;
 
-/** A smaller length is one byte. Otherwise the first byte gives the number of length bytes. */
+/** A length below this is encoded in one byte. Otherwise the first byte gives the number of length bytes. */
 const LONG_LENGTH = 0x80;
-/** Earlier years are written with two digits (RFC 5280, 4.1.2.5). */
+/** Years before this are written with two digits (RFC 5280, 4.1.2.5). */
 const LONG_YEARS = 2_050;
 
 export function element(tag: number, ...parts: readonly Uint8Array[]): Uint8Array {
@@ -32,7 +32,7 @@ export function element(tag: number, ...parts: readonly Uint8Array[]): Uint8Arra
   return bytes;
 }
 
-/** The shortest form, which Go requires. */
+/** Encodes a length in its shortest form, which Go requires. */
 function lengthBytes(length: number): number[] {
   if (length < LONG_LENGTH) return [length];
   const bytes: number[] = [];
@@ -44,11 +44,14 @@ export function sequence(...parts: readonly Uint8Array[]): Uint8Array {
   return element(Tag.Sequence, ...parts);
 }
 
-/** A non-negative integer. @param bytes big-endian. */
+/**
+ * A non-negative integer.
+ * @param bytes big-endian.
+ */
 export function integer(bytes: Uint8Array): Uint8Array {
   const first = bytes.findIndex((byte) => byte !== 0);
   const shortest = first < 0 ? new Uint8Array(1) : bytes.subarray(first);
-  // A leading 1 bit would make it negative.
+  // Prepend a zero byte if the top bit is set, because the number would otherwise be negative.
   const sign = (shortest[0] ?? 0) < 0x80 ? [] : [0];
   return element(Tag.Integer, new Uint8Array(sign), shortest);
 }
@@ -93,7 +96,10 @@ export function objectId(dotted: string): Uint8Array {
 /** The content is a view of the input. */
 export type DerElement = { readonly tag: number; readonly content: Uint8Array };
 
-/** Parses consecutive elements. @throws if they are truncated or not DER. */
+/**
+ * Parses consecutive elements.
+ * @throws if they are truncated or not DER.
+ */
 export function elementsIn(bytes: Uint8Array): DerElement[] {
   const elements: DerElement[] = [];
   for (let at = 0; at < bytes.length; ) {

@@ -3,7 +3,9 @@
 export type DescriptorShares = {
   /** Connections accepted on client and metrics ports. */
   readonly clients: number;
-  /** For such ports while other ports hold all of `clients`: health checks must get through. */
+  /**
+   * Extra connections for a client or metrics port while other ports use all of `clients`, so health checks still work.
+   */
   readonly spare: number;
   /** Connections accepted on peer ports. */
   readonly peers: number;

@@ -22,7 +22,10 @@ export function isSameIssuer(a: Issuer, b: Issuer): boolean {
   return a.name === b.name || (a.keyId !== undefined && a.keyId === b.keyId);
 }
 
-/** @param extensions the tagged extensions field of a certificate or list. @throws if either is malformed. */
+/**
+ * @param extensions the tagged extensions field of a certificate or list.
+ * @throws if either is malformed.
+ */
 export function issuerOf(name: DerElement | undefined, extensions: DerElement | undefined): Issuer {
   const attributes = elementsIn(contentOf(name, Tag.Sequence)).flatMap((set) => elementsIn(contentOf(set, Tag.Set)));
   const list = extensions && elementsIn(extensions.content)[0];
@@ -50,7 +53,10 @@ function fieldsOf(certificate: Uint8Array): Record<"issuer" | "subject" | "exten
   return { issuer, subject, extensions: fields.find(({ tag }) => tag === CERTIFICATE_EXTENSIONS) };
 }
 
-/** The fields of a sequence-valued extension; none if it is absent. @param id its object identifier, in hex. */
+/**
+ * The fields of a sequence-valued extension; none if it is absent.
+ * @param id its object identifier, in hex.
+ */
 export function extensionIn(extensions: DerElement | undefined, id: string): DerElement[] {
   const value = extensionValue(extensions, id);
   return value === undefined ? [] : elementsIn(contentOf(elementsIn(value)[0], Tag.Sequence));

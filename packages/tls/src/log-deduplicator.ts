@@ -1,8 +1,8 @@
-/** Suppresses repeated log lines: a persistent cause is logged once per peer, and a new one at once. */
+/** Suppresses repeated log lines. A recurring cause is logged once per peer, and a new cause is logged immediately. */
 
 /** A cause that has not occurred for this long is logged again. */
 const FORGET_MS = 60_000;
-/** Beyond this, the oldest causes are dropped. */
+/** The maximum number of remembered causes. The least recent cause is dropped first. */
 const MAX_CAUSES = 256;
 
 export class LogDeduplicator {

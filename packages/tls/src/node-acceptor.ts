@@ -13,7 +13,7 @@ export type AcceptorOptions = AdmissionBounds & {
   readonly kind?: PortKind;
   /** Undefined for a plaintext port. */
   readonly secure?: HandshakeOptions | undefined;
-  /** With TLS: receives the connections that do not start with a handshake. */
+  /** If set on a TLS port, it receives the connections that do not start with a TLS handshake. */
   readonly plain?: ((socket: Socket) => void) | undefined;
   /** How long a handshake may take. */
   readonly handshakeTimeoutMs: number;
@@ -74,7 +74,7 @@ export class Acceptor {
 
   #takeDescriptor(raw: Socket): boolean {
     const { kind = "client", onRefused } = this.#options;
-    // A closed socket has no address.
+    // Read the address now, because `admit` may close the socket, and a closed socket has no address.
     const { remoteAddress = "" } = raw;
     if (this.#descriptors.admit(raw, kind, this.#admission.size)) return true;
     const { limit } = this.#descriptors;
@@ -87,7 +87,7 @@ export class Acceptor {
     runHandshake(raw, secure, {
       accepted: (socket) => {
         this.#accepted.set(socket, raw);
-        // A good certificate is proof enough.
+        // A valid client certificate exempts the connection from eviction.
         if (secure.asksClients) this.prove(raw);
         deliver(socket);
       },
@@ -96,7 +96,7 @@ export class Acceptor {
   }
 }
 
-/** Puts an acceptor in front of a node:http server. A connection is proven by its first request. */
+/** Puts an acceptor in front of a node:http server. A connection's first request exempts it from eviction. */
 export function guardHttp(server: HttpServer, options: AcceptorOptions): void {
   const acceptor = new Acceptor(options);
   const serve = server.listeners("connection");

@@ -28,7 +28,7 @@ export type AlertKeys = {
   readonly suite: string;
   /** The server's first application traffic secret. */
   readonly secret: Uint8Array;
-  /** The number of records already written with it. */
+  /** The number of records that were already encrypted with `secret`. */
   readonly sequence: number;
 };
 

@@ -14,7 +14,7 @@ export type CertificateRulesOptions = {
   readonly commonNames?: readonly string[];
   /** The allowed hosts and addresses. Empty for any. */
   readonly hostnames?: readonly string[];
-  /** Called for each open connection that a new list closes. */
+  /** Called for each open connection that is closed because its certificate has been revoked. */
   readonly onEnded?: (remoteAddress: string, why: string) => void;
   /** How often the list is checked while connections are open. */
   readonly lookEveryMs?: number;
@@ -27,7 +27,7 @@ const RECHECK_MS = 1_000;
 
 export class CertificateRules {
   readonly #options: CertificateRulesOptions;
-  /** Open connections with their certificates. Ports bound how many there are. */
+  /** The open connections, with their certificate chains. The ports' connection limits bound this map. */
   readonly #open = new Map<TLSSocket, readonly Issued[]>();
   #timer: NodeJS.Timeout | undefined;
   /** The list that the open connections were last checked against. */
@@ -47,7 +47,10 @@ export class CertificateRules {
     return { alert: Alert.BadCertificate, why };
   }
 
-  /** Monitors an established connection for revocation. @param certificate the remote end's. */
+  /**
+   * Closes an established connection if its certificate is revoked later.
+   * @param certificate the certificate of the remote end.
+   */
   watch(socket: TLSSocket, certificate: DetailedPeerCertificate): void {
     const { revoked, lookEveryMs = RECHECK_MS } = this.#options;
     if (revoked === undefined || socket.destroyed || this.#open.has(socket)) return;
@@ -94,7 +97,7 @@ export class CertificateRules {
   }
 }
 
-/** A certificate and its issuers, without the root, which is trusted by configuration and removed the same way. */
+/** Returns a certificate and its issuers, except the root CA. A root is revoked by removing it from the CA file. */
 function chainOf(certificate: DetailedPeerCertificate): Issued[] {
   const chain = [certificate];
   let above: DetailedPeerCertificate | undefined = certificate.issuerCertificate;

@@ -72,7 +72,10 @@ function serverContext(options: SecureContextOptions, asksClients: boolean): Sec
   return createContext(noTickets, trusted(options));
 }
 
-/** A client's TLS options: trusted CAs and name checks. @param rules further checks of the server's certificate. */
+/**
+ * A client's TLS options: trusted CAs and name checks.
+ * @param rules further checks of the server's certificate.
+ */
 export function clientOptions(
   options: SecureContextOptions,
   rules?: CertificateRules,

@@ -20,10 +20,11 @@ class DescriptorBudget {
   readonly #pools = new WeakMap<Socket, Admission<Socket>>();
 
   /**
-   * Counts a connection until it closes, evicting a silent one if needed. If none can be, closes it and returns false.
+   * Counts a connection until it closes. At the limit it evicts a connection that has not sent a request yet. If there
+   * is no such connection, it closes the new connection and returns false.
    */
   admit(socket: Socket, kind: PortKind, connectionsOfPort: number): boolean {
-    // One server may hand a connection to another, as it is or wrapped in TLS.
+    // Do not count a connection twice when one server passes it to another, either directly or wrapped in TLS.
     if (this.#pools.has(socket) || isTlsSocket(socket)) return true;
     const usesSpare = !this.#clients.hasCapacity && connectionsOfPort <= QUIET_PORT_CONNECTIONS;
     const forClients = usesSpare ? this.#spare : this.#clients;
@@ -34,12 +35,15 @@ class DescriptorBudget {
     return true;
   }
 
-  /** Whether new clients are turned away. The limit may also have been lowered, or used up otherwise. */
+  /**
+   * Whether new clients are refused. It also tries to open a file, because the limit may have been lowered since
+   * startup, or something else may have used up the descriptors.
+   */
   get isExhausted(): boolean {
     return !this.#clients.hasCapacity || (Number.isFinite(this.limit) && !canOpenFile());
   }
 
-  /** From now on the connection is not closed for a new one. */
+  /** Exempts the connection from eviction. */
   prove(socket: Socket): void {
     this.#pools.get(socket)?.prove(socket);
   }
@@ -65,7 +69,7 @@ function poolOf(size: number): Admission<Socket> {
   return new Admission({ maxConnections: size, maxNewcomers: size });
 }
 
-/** Infinite if the system does not report it. Node raises the soft limit to the hard one at startup. */
+/** Returns the limit of open files, or Infinity if it is unknown. Node raises it to the hard limit at startup. */
 function openFileLimit(): number {
   try {
     const soft = /^Max open files +(\d+)/m.exec(readFileSync("/proc/self/limits", "latin1"))?.[1];

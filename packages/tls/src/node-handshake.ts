@@ -23,7 +23,7 @@ export type HandshakeOptions = {
 
 export type HandshakeResult = {
   readonly accepted: (socket: TLSSocket) => void;
-  /** The caller need not close the connection. */
+  /** Called with the reason if the handshake fails. The connection is closed automatically. */
   readonly refused: (why: string) => void;
 };
 
@@ -34,16 +34,19 @@ type ServerSide = TLSSocket & {
     verifyError(): (Error & { readonly code?: string }) | null;
     setVerifyMode(asks: boolean, insists: boolean): void;
   } | null;
-  /** From here on errors are events of the socket. */
+  /** After this call, the socket emits its errors as ordinary `error` events. */
   _releaseControl(): boolean;
   secureConnecting: boolean;
 };
 
 /** How long a rejected client has to read the alert. */
 const LINGER_MS = 1_000;
-/** The size of the placeholder session ticket that OpenSSL writes after a handshake, twice or not at all. */
+/** The size of a placeholder session ticket. OpenSSL writes either two of them after a handshake, or none. */
 const TICKET_RECORD_BYTES = 79;
-/** node:tls clients close the connection where Go's send an alert. With TLS 1.2 that is too late to be seen here. */
+/**
+ * A node:tls client that distrusts our certificate just closes the connection, while a Go client sends an alert. With
+ * TLS 1.2 it closes only after our handshake has finished, so this message is not reported.
+ */
 const HUNG_UP =
   "tls: the client hung up in the handshake; it may have timed out, or not trust this certificate (remote error: tls: bad certificate)";
 const SECRET = /^SERVER_TRAFFIC_SECRET_0 \S+ ([0-9a-f]+)/;
@@ -58,7 +61,8 @@ export function runHandshake(raw: Socket, options: HandshakeOptions, { accepted,
     const found = SECRET.exec(line.toString("latin1"))?.[1];
     if (found === undefined) return;
     secret = found;
-    // We also send the alert for a missing certificate: OpenSSL's would be lost, because node:tls closes at once.
+    // Let OpenSSL accept a missing certificate, so that `verifyClient` rejects it and we send the alert. OpenSSL's own
+    // alert would be lost, because node:tls closes the socket at once.
     socket.ssl?.setVerifyMode(true, false);
   };
   if (asksClients) socket.on("keylog", onSecret);
@@ -77,12 +81,12 @@ export function runHandshake(raw: Socket, options: HandshakeOptions, { accepted,
     socket.off("keylog", onSecret);
     socket.off("end", hungUp);
     const written = raw.bytesWritten;
-    // This must come first: each call of getPeerX509Certificate removes a certificate from the chain.
+    // Read the chain before `verifyClient`, because its getPeerX509Certificate removes a certificate from the chain.
     const shown = asksClients && rules !== undefined ? socket.getPeerCertificate(true) : undefined;
     const refusal = asksClients ? (verifyClient(socket) ?? (shown && rules?.refusalOf(shown))) : undefined;
     if (refusal !== undefined) {
       refused(refusal.why);
-      // OpenSSL's post-handshake records have been written by the next turn.
+      // Send the alert in the next turn, when OpenSSL has written its post-handshake records.
       setImmediate(() => sendAlert(raw, socket, { refusal, secret, written }));
       return;
     }
@@ -105,7 +109,9 @@ export function runHandshake(raw: Socket, options: HandshakeOptions, { accepted,
   });
 }
 
-/** Why the client's certificate is rejected. A missing one always is, even if node:tls accepts the session. */
+/**
+ * Returns why the client is rejected, if it is. A client without a certificate is rejected even if node:tls accepts it.
+ */
 function verifyClient(socket: ServerSide): Refusal | undefined {
   if (socket.getPeerX509Certificate() === undefined) {
     return { alert: Alert.CertificateRequired, why: "tls: client didn't provide a certificate" };

@@ -37,7 +37,7 @@ export function certificatesFault(text: string): string | undefined {
   return isTruncated(text) ? "is truncated: a PEM block has no END line" : undefined;
 }
 
-/** Detects the key's format from its content: Go programs write and read some under the wrong PEM label. */
+/** Parses a private key by trying each format, because Go programs accept and write keys with the wrong PEM label. */
 function keyOf({ base64 }: PemBlock): KeyObject | undefined {
   const der = Buffer.from(base64, "base64");
   for (const type of ["pkcs8", "sec1", "pkcs1"] as const) {

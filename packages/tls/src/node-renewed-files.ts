@@ -12,10 +12,13 @@ export type RenewedFilesOptions<T> = {
   readonly paths: readonly string[];
   /** The initial contents, one character per byte, and their parsed value. */
   readonly first: { readonly texts: readonly string[]; readonly value: T };
-  /** Parses new contents. @throws if they are unusable. */
+  /**
+   * Parses new contents.
+   * @throws if they are unusable.
+   */
   readonly read: (texts: readonly string[]) => T;
   readonly onRenewed: (value: T) => void;
-  /** Receives the reason why new files are not used, once until it changes. */
+  /** Called with the reason if changed files are unusable. The same reason is not reported twice in a row. */
   readonly onFailure: (why: string) => void;
 };
 
@@ -24,7 +27,9 @@ export class RenewedFiles<T> {
   #value: T;
   /** The contents read last, valid or not. */
   #text: string;
-  /** The files' stamp at that read; undefined if it could miss a later change. */
+  /**
+   * The result of `stampOf` at the last read. Undefined if the files could change again without changing that result.
+   */
   #stamp: string | undefined;
   #trouble: string | undefined;
 
@@ -67,7 +72,9 @@ export class RenewedFiles<T> {
   }
 }
 
-/** Changes when a file is replaced or modified. The modification time alone is not enough: tools reset it. */
+/**
+ * Returns a string that changes when any file is replaced or modified. It uses ctime, because tools can reset mtime.
+ */
 function stampOf(paths: readonly string[]): { readonly stamp: string; readonly isRecent: boolean } {
   const nowMs = Date.now();
   let stamp = "";

@@ -15,7 +15,10 @@ const DIRECTORIES = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The first CA bundle that exists, and all files of the CA directories, or of `SSL_CERT_FILE` and `SSL_CERT_DIR`. */
+/**
+ * Returns the CAs of the first bundle in `FILES` that exists, and of all files in `DIRECTORIES`. The variables
+ * `SSL_CERT_FILE` and `SSL_CERT_DIR` replace those lists.
+ */
 export function systemCas(env: Environment = process.env): string[] {
   const { SSL_CERT_FILE: file = "", SSL_CERT_DIR: directory = "" } = env;
   const texts: string[] = [];
@@ -39,7 +42,7 @@ function readText(path: string): string | undefined {
   }
 }
 
-/** CA directories hold each file twice: also as a link named by its hash. */
+/** Lists a CA directory. It skips the links that are named by a hash, because they duplicate the other files. */
 function namesIn(directory: string): string[] {
   try {
     return readdirSync(directory).filter((name) => !/^[0-9a-f]{8}\.\d+$/.test(name));

@@ -12,7 +12,7 @@ export function validityOf({ subject = "", validFrom, validTo }: X509Certificate
   };
 }
 
-/** The certificates of a PEM text. One that cannot be parsed is skipped, because a report must not fail on it. */
+/** Parses the certificates of a PEM text. Malformed certificates are skipped, so that they cannot break a report. */
 export function parseCertificates(text: string): X509Certificate[] {
   return certificatesIn(text).flatMap((pem) => {
     try {

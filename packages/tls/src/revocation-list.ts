@@ -7,7 +7,7 @@ import { type DerElement, elementsIn, Tag } from "./der.ts";
 import { contentOf, extensionIn, type Issuer, isSameIssuer, issuerOf, issuerOfCertificate, toHex } from "./issuer.ts";
 import { blocksIn, isTruncated } from "./pem.ts";
 
-/** Serial numbers, as `serialOf` writes them. Without `issuers` they are revoked for any issuer. */
+/** The revoked serial numbers, in the form of `serialOf`. If `issuers` is absent, they are revoked for every issuer. */
 export type RevokedSerials = ReadonlySet<string> & { readonly issuers?: ReadonlyMap<string, readonly Issuer[]> };
 
 type Entry = { readonly serial: string; readonly issuer: Issuer };
@@ -18,7 +18,10 @@ const LIST_EXTENSIONS = 0xa0;
 const CERTIFICATE_ISSUER = "551d1d";
 const DIRECTORY_NAME = 0xa4;
 
-/** @param text a file's content, one character per byte. @throws the problem, phrased to follow the file's name. */
+/**
+ * @param text a file's content, one character per byte.
+ * @throws the problem, phrased to follow the file's name.
+ */
 export function revokedSerials(text: string): RevokedSerials {
   const blocks = blocksIn(text).filter(({ kind }) => kind === PEM_KIND);
   if (isTruncated(text)) throw new Error("is truncated: a PEM block has no END line");
@@ -36,7 +39,9 @@ export function revokedSerials(text: string): RevokedSerials {
   return Object.defineProperty(new Set(issuers.keys()), "issuers", { value: issuers });
 }
 
-/** @param certificate in DER. If its issuer cannot be read, the serial number decides. */
+/**
+ * Whether the list revokes a certificate, given in DER. If its issuer is unreadable, the serial number alone decides.
+ */
 export function isRevoked(revoked: RevokedSerials, serial: string, certificate: Uint8Array): boolean {
   if (!revoked.has(serial)) return false;
   try {
@@ -47,7 +52,10 @@ export function isRevoked(revoked: RevokedSerials, serial: string, certificate: 
   }
 }
 
-/** The canonical spelling of a serial number. @param hex as Node shows it. */
+/**
+ * The canonical spelling of a serial number.
+ * @param hex as Node shows it.
+ */
 export function serialOf(hex: string): string {
   return hex.toLowerCase().replace(/^0+(?=.)/, "");
 }
@@ -62,7 +70,7 @@ function entriesOf(bytes: Uint8Array): Entry[] {
   contentOf(algorithm, Tag.Sequence);
   contentOf(signature, Tag.BitString);
   const fields = elementsIn(contentOf(content, Tag.Sequence));
-  // Before the certificates come the version, which may be missing, the algorithm, the issuer, and one or two times.
+  // The revoked certificates follow an optional version, the algorithm, the issuer, and one or two timestamps.
   const first = fields.findIndex(isTime);
   if (first < 0) throw new Error("the list has no issue time");
   const revoked = fields.slice(first).find((field) => !isTime(field));

@@ -1,4 +1,4 @@
-/** The process's resolver, and its adapter for Node's sockets. Every connection by host name passes `lookup`. */
+/** The process's resolver, and its adapter for Node's sockets. Every connection to a host name must use `lookup`. */
 
 import { isIP, type LookupFunction } from "node:net";
 import { networkInterfaces } from "node:os";
@@ -8,7 +8,7 @@ import type { SrvLookup } from "./srv.ts";
 export const systemResolver: NameResolver = new NameResolver();
 
 export const lookup: LookupFunction = (host, { all = false }, done) => {
-  // Node's sockets may throw in the callback: that must not turn into a rejected promise.
+  // Call `done` through `nextTick`, so that an exception in it does not become a rejected promise.
   systemResolver.addressesOf(host).then(
     (found) => {
       const addresses = reachable(found).map((address) => ({ address, family: isIP(address) }));
@@ -19,7 +19,10 @@ export const lookup: LookupFunction = (host, { all = false }, done) => {
   );
 };
 
-/** Prefers the families that this machine has (AI_ADDRCONFIG): Node would abandon a slow attempt for a hopeless one. */
+/**
+ * If a host has both IPv4 and IPv6 addresses, keeps only the families that this machine has (like AI_ADDRCONFIG).
+ * Otherwise Node could abandon a slow connection attempt to try an unreachable address.
+ */
 function reachable(addresses: readonly string[]): readonly string[] {
   if (new Set(addresses.map(isIP)).size === 1) return addresses;
   const families = ownFamilies();
@@ -36,7 +39,10 @@ function ownFamilies(): Set<number> {
   }
 }
 
-/** Looks up SRV records with the system's search domains. @param servers address:port; default: the system's. */
+/**
+ * Looks up SRV records with the system's search domains.
+ * @param servers address:port; default: the system's.
+ */
 export function newSrvLookup(servers: readonly string[] = []): SrvLookup {
   const resolver = new NameResolver({ servers });
   return (name) => resolver.srvOf(name);

@@ -1,8 +1,8 @@
 /**
- * Resolves names so that one that gets no answer delays nothing else. Node's `lookup` calls getaddrinfo on libuv's
- * thread pool, two at a time and without a way to cancel, so one silent name can block all others. Like Go, we read the
- * hosts file and query DNS ourselves, without threads. getaddrinfo remains for sources that only it knows. Nothing is
- * cached: a restarted member may have a new address.
+ * Resolves host names so that a lookup that hangs does not delay other lookups. Node's `lookup` calls getaddrinfo on
+ * libuv's thread pool, two at a time and without a way to cancel, so one unanswered name can block all others. Like Go,
+ * we read the hosts file and query DNS ourselves, without threads. getaddrinfo is the fallback for other sources, such
+ * as mDNS. Nothing is cached, because a restarted member may have a new address.
  */
 import type { SrvRecord } from "node:dns";
 import { lookup, Resolver } from "node:dns/promises";
@@ -28,7 +28,9 @@ export type NameResolverOptions = {
   readonly servers?: readonly string[];
 };
 
-/** The timeout doubles per try. The first is short, to reach a second name server within a peer's dial timeout. */
+/**
+ * The timeout doubles with each try. It starts short, so that a second name server is tried within the dial timeout.
+ */
 const QUERY_LIMITS = { timeout: 1_000, tries: 4 };
 /** The answers which say that a name has no such record. All other failures are temporary. */
 const NO_RECORD: readonly string[] = ["ENOTFOUND", "ENODATA", "EBADNAME"];
@@ -54,14 +56,20 @@ export class NameResolver {
     });
   }
 
-  /** At least one address, IPv4 first. @throws ENOTFOUND if the name does not exist, EAI_AGAIN if that is unknown. */
+  /**
+   * Returns at least one address, IPv4 first.
+   * @throws ENOTFOUND if the name does not exist, or EAI_AGAIN if the name servers gave no definite answer.
+   */
   async addressesOf(host: string): Promise<string[]> {
     if (isIP(host) !== 0) return [host];
     const found = [...new Set(await this.#find(host))];
     return found.sort((a, b) => isIP(a) - isIP(b));
   }
 
-  /** The names of an address. @throws if it has none. */
+  /**
+   * The names of an address.
+   * @throws if it has none.
+   */
   async namesOf(address: string): Promise<readonly string[]> {
     const canonical = canonicalAddress(address);
     return this.#hosts().names.get(canonical) ?? this.#dns().client.reverse(canonical);
@@ -79,7 +87,7 @@ export class NameResolver {
   }
 
   async #find(host: string): Promise<readonly string[]> {
-    // Other systems do not keep their configuration in these files.
+    // Only Linux is known to configure name resolution through the files in /etc.
     if (!platformOf(process.platform).isLinux) return this.#askLibc(host);
     const listed = this.#hosts().addresses.get(hostKey(host));
     if (listed !== undefined) return listed;
@@ -124,7 +132,9 @@ function shared<T>(running: Map<string, Promise<T>>, key: string, start: () => P
   return promise;
 }
 
-/** A file's current content, parsed on first use and after each change. One that was never readable is empty. */
+/**
+ * Returns a getter for a file's parsed content, which it reloads on change. A file that was never readable is empty.
+ */
 function parsedFile<T>(path: string, parse: (text: string) => T): () => T {
   const file = new RenewedFiles<T | undefined>({
     paths: [path],

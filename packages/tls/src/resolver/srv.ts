@@ -28,7 +28,10 @@ export function srvName(service: SrvService, { domain, serviceName }: SrvDomain,
 
 export type ClientRecord = SrvRecord & { readonly isSecure: boolean };
 
-/** The client endpoints of a domain, those with TLS first. @throws if both lookups fail. */
+/**
+ * The client endpoints of a domain, those with TLS first.
+ * @throws if both lookups fail.
+ */
 export async function findClientRecords(domain: SrvDomain, lookup: SrvLookup): Promise<ClientRecord[]> {
   const ask = async (isSecure: boolean): Promise<ClientRecord[]> =>
     (await lookup(srvName("etcd-client", domain, isSecure))).map((record) => ({ ...record, isSecure }));

@@ -2,9 +2,9 @@
 import { canonicalAddress } from "../certificate-names.ts";
 
 export type HostsFile = {
-  /** By name, in lower case and without a trailing dot. */
+  /** The addresses of each name. Names are in lower case, without a trailing dot. */
   readonly addresses: ReadonlyMap<string, readonly string[]>;
-  /** By canonical address; aliases included. */
+  /** The names, including aliases, of each canonical address. */
   readonly names: ReadonlyMap<string, readonly string[]>;
 };
 
