@@ -12,7 +12,7 @@ import type { LogRotation } from "./rotation.ts";
 
 /** The backlog for a slow reader. Further lines are dropped. */
 const MAX_BACKLOG_BYTES = 1024 * 1024;
-/** A turn that logs more than this is written before it ends. */
+/** Once this much is buffered, it is written without waiting for the end of the event loop's turn. */
 const FLUSH_BYTES = 64 * 1024;
 /** How long an urgent line waits for a full pipe, and the interval between attempts. */
 const URGENT_WAIT_MS = 500;
@@ -66,7 +66,10 @@ export function openLog(options: LogOptions): NodeLog {
 
 /** Where bytes go. */
 type LogTarget = {
-  /** Returns the number of bytes written. @throws EAGAIN if the target is full. */
+  /**
+   * Returns the number of bytes written.
+   * @throws EAGAIN if the target is full.
+   */
   readonly write: (bytes: Uint8Array) => number;
   readonly close: () => void;
 };
@@ -87,7 +90,7 @@ class LogOutput {
     const standard = target === "stderr" ? 2 : target === "stdout" ? 1 : undefined;
     if (standard !== undefined) this.#target = standardTarget(standard);
     else if (rotation === undefined) this.#target = descriptorTarget(openFile(target), true);
-    // Plain text, like the notice of dropped lines: there is no logger at this level.
+    // A rotation failure is written as plain text, because this layer has no logger to format it.
     else {
       const onFailure = (why: string): void => this.write(`${why}\n`, false);
       this.#target = new RotatingFile(target, rotation, { wallMs: Date.now, onFailure });

@@ -21,7 +21,7 @@ import { messageOf } from "@quorate/base";
 import { removeUnfinished, replaceFile } from "@quorate/files";
 import { BackupNames, compressedName, type LogRotation, planCleanup } from "./rotation.ts";
 
-/** The mode of a log that lumberjack creates. An existing file keeps its mode. */
+/** The mode of a new log file, as with etcd's rotation library, lumberjack. An existing file keeps its mode. */
 const OWNER_ONLY = 0o600;
 
 export type RotatingFileDeps = {
@@ -62,7 +62,10 @@ export class RotatingFile {
     return this.#size;
   }
 
-  /** Returns the number of bytes written. @throws as `writeSync` does. */
+  /**
+   * Returns the number of bytes written.
+   * @throws as `writeSync` does.
+   */
   write(bytes: Uint8Array): number {
     if (this.#size > 0 && this.#size + bytes.length > this.#rotation.maxBytes) this.#rotate();
     const written = writeSync(this.#fd, bytes);
@@ -95,7 +98,7 @@ export class RotatingFile {
     this.#clean();
   }
 
-  /** Backups made in the same millisecond get different names. */
+  /** Returns an unused name for a rotated file. If the current time's name is taken, it tries the next millisecond. */
   #freeName(): string {
     for (let ms = this.#deps.wallMs(); ; ms++) {
       const path = join(dirname(this.#path), this.#names.nameAt(ms));
@@ -103,7 +106,7 @@ export class RotatingFile {
     }
   }
 
-  /** One cleanup runs at a time. Requests during it cause one more run. */
+  /** Starts a cleanup of old files. If a cleanup is running, it runs once more afterwards. */
   #clean(): void {
     this.#isDirty = true;
     this.#cleaning ??= this.#cleanAll().finally(() => {
@@ -134,7 +137,7 @@ export class RotatingFile {
   }
 }
 
-/** Only root can change the owner. Another user, who wrote to the old file through its group, owns the new one. */
+/** Gives the new file the old file's owner. Only root may do that, so for other users the failure is ignored. */
 function keepOwner(path: string, uid: number, gid: number): void {
   try {
     chownSync(path, uid, gid);

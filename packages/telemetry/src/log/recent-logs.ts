@@ -24,7 +24,7 @@ export class RecentLogs {
   }
 }
 
-/** Logs to both. The second comes first, since the first may exit the process. */
+/** Returns a logger that writes to both loggers. It calls `second` before `first`, which may exit the process. */
 function both(first: StructuredLogger, second: StructuredLogger): StructuredLogger {
   const at =
     (level: LogLevel): StructuredLogger[LogLevel] =>

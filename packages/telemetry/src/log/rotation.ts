@@ -62,7 +62,10 @@ export class BackupNames {
 
 export type CleanupPlan = { readonly remove: readonly string[]; readonly compress: readonly string[] };
 
-/** Decides which backups to remove and which to compress. @param backups newest first. */
+/**
+ * Decides which backups to remove and which to compress.
+ * @param backups newest first.
+ */
 export function planCleanup(backups: readonly Backup[], rotation: LogRotation, nowMs: number): CleanupPlan {
   // A file and its partly written compressed copy count as one.
   const kept = new Set<string>();

@@ -1,9 +1,11 @@
-/** The validity of a member's certificates. A scrape needs no login, so the labels never name a file. */
+/**
+ * Metrics for the validity of a member's certificates. Scrapes are unauthenticated, so labels never reveal file names.
+ */
 import type { Exposition } from "./exposition.ts";
 
 /** No two samples of a member have the same use and subject. */
 export type CertificateSample = {
-  /** A "ca" has signed one of the member's own certificates. A "trusted-ca" is any other in its CA files. */
+  /** "ca" is a CA that signed one of the member's own certificates. "trusted-ca" is any other CA in its CA files. */
   readonly use: "server" | "peer" | "peer-client" | "ca" | "trusted-ca";
   readonly subject: string;
   readonly validFromMs: number;

@@ -26,7 +26,7 @@ const HANDLING_BOUNDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10
 const CODE_NAMES = Object.keys(StatusCode);
 const CODES = CODE_NAMES.length;
 
-/** These are listed from the start, the others after their first call. */
+/** The metrics of these services are always exported. Other methods appear only after their first call. */
 const LISTED_SERVICES = [
   KVService,
   WatchService,
@@ -65,7 +65,7 @@ export class GrpcMetrics {
     this.#handlingSeconds = isExtensive ? this.#methods.map(() => new Histogram(HANDLING_BOUNDS)) : undefined;
   }
 
-  /** The index of a method by its path, "/package.Service/Method". A member must serve it. */
+  /** Returns the index of the method "/package.Service/Method", which must be one that a member serves. */
   indexOf(path: string): number {
     const index = this.#methods.findIndex((method) => method.path === path);
     assert(index >= 0, `${path} is not a method that is counted`);
@@ -84,7 +84,10 @@ export class GrpcMetrics {
     this.#sent[method]!++;
   }
 
-  /** Counts a finished call. @param seconds its duration, used only if metrics are extensive. */
+  /**
+   * Counts a finished call.
+   * @param seconds its duration, used only if metrics are extensive.
+   */
   handled(method: number, code: StatusCode, seconds = 0): void {
     this.#handled[method * CODES + code]!++;
     this.#handlingSeconds?.[method]?.observe(seconds);

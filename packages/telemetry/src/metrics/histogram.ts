@@ -4,7 +4,7 @@ import { assert } from "@quorate/base";
 export class Histogram {
   /** The inclusive upper bounds of the buckets, ascending. Larger values go to the +Inf bucket. */
   readonly bounds: readonly number[];
-  /** Observations by bucket, not cumulative; one more than there are bounds. */
+  /** The number of observations in each bucket, not cumulative. The last element is the +Inf bucket. */
   readonly counts: Float64Array;
   sum = 0;
   count = 0;

@@ -9,7 +9,7 @@ const OTHER = "other";
 export class LabelledCounter {
   readonly #maxSeries: number;
   readonly #series = new Map<string, { count: number }>();
-  /** The series counted last. It is usually the next one too, which saves a map lookup. */
+  /** Caches the series that was incremented last. The same label usually repeats, so this saves a map lookup. */
   #last: { count: number } = { count: 0 };
   #lastLabel: string | undefined;
 

@@ -8,7 +8,7 @@ type RuleSample = {
     readonly quota: { readonly maxKeys: number; readonly maxBytes: number } | undefined;
   };
   readonly matched: number;
-  /** By outcome. */
+  /** The number of calls for each outcome. */
   readonly counts: Readonly<Record<string, number>>;
   readonly queuedCalls: number | undefined;
   readonly usage: { readonly keys: number; readonly bytes: number; readonly isComplete: boolean } | undefined;

@@ -8,9 +8,9 @@ import { GrpcMetrics } from "./grpc-metrics.ts";
 import { exponentialBounds, Histogram } from "./histogram.ts";
 import { CheckCounter, LabelledCounter, OperationTimes } from "./labelled.ts";
 
-/** The number of distinct client versions, which are untrusted input. */
+/** The limit on distinct client versions, which are untrusted input. */
 const MAX_CLIENT_VERSIONS = 32;
-/** The number of distinct reasons for a failed promotion, which are our own error messages. */
+/** The limit on distinct reasons for a failed promotion, which are our own error messages. */
 const MAX_PROMOTE_REASONS = 16;
 
 /** etcd's usual buckets: 1 ms to 8 s. */
@@ -64,7 +64,7 @@ const BY_KIND: ReadonlyMap<string, Operation> = new Map(
   Object.entries(Operation).map(([name, operation]) => [name.charAt(0).toLowerCase() + name.slice(1), operation]),
 );
 
-/** The operation of a request in the log. The type of `kind` makes the compiler refuse a kind that has none. */
+/** Maps the kind of a raft request to its operation. A kind without an operation is a compile error. */
 export function operationOf(kind: Uncapitalize<keyof typeof Operation>): Operation {
   return kind === "put" ? Operation.Put : BY_KIND.get(kind)!;
 }
@@ -111,9 +111,9 @@ class DiskMetrics {
   readonly backendDefragSeconds: Histogram = new Histogram(exponentialBounds(0.1, 2, 13));
   readonly backendSnapshotSeconds: Histogram = new Histogram(exponentialBounds(0.01, 2, 17));
   defragInflight = 0;
-  /** Raft snapshot files. */
+  /** The time to save a raft snapshot file. */
   readonly snapSaveSeconds: Histogram = new Histogram(MILLISECONDS_AND_UP);
-  /** Backend snapshots received from the leader. */
+  /** The times to sync and to save a backend snapshot that was received from the leader. */
   readonly snapDbFsyncSeconds: Histogram = new Histogram(MILLISECONDS_AND_UP);
   readonly snapDbSaveSeconds: Histogram = new Histogram(TRANSFER_BOUNDS);
 }
@@ -123,13 +123,13 @@ class MvccMetrics {
   putTotal = 0;
   deleteTotal = 0;
   txnTotal = 0;
-  /** Keys and values of all puts. */
+  /** The total size of the keys and values of all puts. */
   putSizeBytesTotal = 0;
   eventsTotal = 0;
   readonly hashSeconds: Histogram = new Histogram(exponentialBounds(0.01, 2, 15));
   readonly hashRevSeconds: Histogram = new Histogram(exponentialBounds(0.01, 2, 15));
   compactedKeysTotal = 0;
-  /** Seconds since 1970; 0 before the first. */
+  /** When the last compaction ended, in seconds since 1970, or 0 if there has been none. */
   lastCompactionSeconds = 0;
   readonly indexCompactionPauseMs: Histogram = new Histogram(exponentialBounds(0.5, 2, 14));
   readonly compactionPauseMs: Histogram = new Histogram(exponentialBounds(1, 2, 13));

@@ -11,7 +11,7 @@ const UNLIMITED = 2 ** 64;
 export type ProcessReaderOptions = {
   /** The procfs directory of this process. */
   readonly kernel?: string;
-  /** A member samples the event loop's delay with its tick, so that a sample does not wake the process. */
+  /** The member's tick timer. Sampling the event loop's delay on it avoids extra wake-ups of the process. */
   readonly ticks?: { readonly timers: Pick<Timers, "every">; readonly tickMs: number };
 };
 
@@ -58,8 +58,8 @@ const MICROS_PER_MS = 1e3;
 const MICROS_PER_SECOND = 1e6;
 
 /**
- * A sample is the time between two firings of a timer, so the delay is what exceeds the timer's interval.
- * Quantiles cover the current and the previous window, so that another scraper cannot hide a peak.
+ * Measures the event loop's delay as the time by which a periodic timer fires late. Quantiles cover the current and the
+ * previous window, so that a scrape that starts a new window does not hide a peak from another scraper.
  */
 class EventLoopDelayReader {
   /** The samples of the current window, in microseconds. */
@@ -119,7 +119,7 @@ function readText(path: string): string | undefined {
   }
 }
 
-/** Also works on macOS. Windows has no such directory. */
+/** Counts the open file descriptors on Linux and macOS. Returns undefined on Windows, which has no /dev/fd. */
 function countFds(): number | undefined {
   try {
     return readdirSync("/dev/fd").length;
@@ -135,7 +135,7 @@ function limitOf(limits: string | undefined, name: string): number | undefined {
   return soft === undefined ? undefined : soft === "unlimited" ? UNLIMITED : Number(soft);
 }
 
-/** Received and sent over all interfaces of `net/dev`. */
+/** Returns the bytes received and the bytes sent, summed over all interfaces in procfs's `net/dev`. */
 function networkBytes(text: string | undefined): readonly [number | undefined, number | undefined] {
   if (text === undefined) return [undefined, undefined];
   let received = 0;

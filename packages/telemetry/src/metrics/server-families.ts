@@ -148,7 +148,7 @@ function writeWatchSendLoop(out: Exposition, { server }: Metrics): void {
     );
 }
 
-/** Peer families have one series per peer. In a single-member cluster only `known_peers` has one. */
+/** Writes the metrics that have one series per peer. A single-member cluster exports only `known_peers`. */
 export function writePeerFamilies(out: Exposition, { network }: Metrics, sources: MetricsSources): void {
   const local = idToHex(sources.memberId);
   const samples = sources.peers().map((peer) => ({ ...peer, hex: idToHex(peer.id) }));

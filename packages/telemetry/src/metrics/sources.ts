@@ -13,7 +13,7 @@ export type AuditStats = {
 export type PeerSample = {
   readonly id: bigint;
   readonly isActive: boolean;
-  /** As the transport counts them. */
+  /** The transport's counters for this peer. */
   readonly stats: {
     readonly sentBytes: number;
     readonly receivedBytes: number;
@@ -28,7 +28,7 @@ export interface MetricsSources {
   readonly memberId: bigint;
   /** The version that the server claims, N.N.N. */
   readonly serverVersion: string;
-  /** N.N; undefined while the cluster has not decided. */
+  /** The cluster version as major.minor, or undefined until the cluster has decided on it. */
   clusterVersion(): string | undefined;
   features(): readonly FeatureGate[];
 
@@ -89,7 +89,7 @@ export interface MetricsSources {
 export type ProcessStats = {
   readonly runtimeVersion: string;
   readonly cpuSeconds: number;
-  /** Since 1970. */
+  /** The start time of the process, in seconds since 1970. */
   readonly startTimeSeconds: number;
   readonly residentBytes: number;
   readonly virtualBytes: number | undefined;

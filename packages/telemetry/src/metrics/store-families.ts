@@ -16,7 +16,7 @@ export function writeStoreFamilies(out: Exposition, metrics: Metrics, sources: M
 
 const ABSENT_PHASE = "Always 0 seconds: this server has no such phase.";
 
-/** An observation of 0 for each one of `whole`, so that a dashboard's average is 0 and not NaN. */
+/** Returns a histogram with as many observations as `whole`, all 0, so that a dashboard's average is 0 and not NaN. */
 function zerosFor(whole: Histogram): Histogram {
   const zeros = new Histogram(whole.bounds);
   zeros.observe(0, whole.count);
@@ -98,7 +98,7 @@ function writeWatchesAndLeases(out: Exposition, { mvcc, lease }: Metrics, source
     .gauge("etcd_debugging_auth_revision", "Revision of users and roles.", sources.authRevision());
 }
 
-/** Always zero here: the v2 store and the proxy. Every etcd process lists them. */
+/** Writes zeros for the metrics of the v2 store and the gRPC proxy, because every etcd process exports them. */
 function writeAbsentParts(out: Exposition): void {
   const store = "etcd_debugging_store";
   const proxy = "etcd_grpc_proxy";

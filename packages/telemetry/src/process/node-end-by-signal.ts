@@ -2,8 +2,8 @@
 import { platformOf } from "@quorate/base";
 
 /**
- * Exits with 0, as etcd does, where that is impossible: as PID 1 of a container, whose own signals the kernel drops,
- * and on Windows, where signalling oneself looks like a failure.
+ * Kills this process with `signal`. In two cases it exits with 0 instead, as etcd does: as PID 1 of a container, where
+ * the kernel would drop the signal, and on Windows, where the signal would look like a failure.
  */
 export function endBySignal(
   signal: NodeJS.Signals,

@@ -1,7 +1,7 @@
 /**
  * Handles SIGINT and SIGTERM for the whole life of a server process. The handlers are never replaced, because Node
- * drops a pending signal when its last listener is removed. They also cover the start, which can wait indefinitely,
- * because process 1 of a container ignores signals that it does not handle.
+ * drops a pending signal when its last listener is removed. They are installed before startup, which can wait
+ * indefinitely. Without a handler, PID 1 of a container would ignore the signals during that wait.
  */
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 

@@ -6,9 +6,9 @@
 import { execFile } from "node:child_process";
 import type { StructuredLogger } from "../log/logger.ts";
 
-/** A slow start extends its timeout at this interval. */
+/** While the member is starting, it asks systemd at this interval to extend the unit's start timeout. */
 const EXTEND_EVERY_MS = 5_000;
-/** Each extension of the unit's timeout. It is generous because a busy machine sends the next one late. */
+/** The length of each extension. It is generous, because a busy machine may send the next request late. */
 const EXTEND_BY_MS = 60_000;
 /** The command waits up to 5 s for systemd to read its message. */
 const COMMAND_TIMEOUT_MS = 30_000;
@@ -43,7 +43,7 @@ function notifierOf({ logger, env }: SystemdHost): (what: string) => void {
   let isTold = false;
   return (what) => {
     execFile("systemd-notify", [what], { env, timeout: COMMAND_TIMEOUT_MS }, (error) => {
-      // Stopping a member often also kills its child processes.
+      // Do not warn if another process killed the command. Stopping a member often also kills its child processes.
       const isStopped = typeof error?.signal === "string" && error.killed !== true;
       if (error === null || isStopped || isTold) return;
       isTold = true;

@@ -1,7 +1,7 @@
 /** Shows the progress of a long task: one updated line on a terminal, otherwise a line for each tenth. */
 import { printableLines } from "@quorate/flags";
 
-/** A smaller task is done before its progress could be read. */
+/** No progress is shown for a task below this size, because it finishes too quickly. */
 const LONG_BYTES = 64 * 1024 * 1024;
 
 export type ProgressOutput = { readonly isTerminal: boolean; readonly write: (text: string) => void };

@@ -46,7 +46,7 @@ const RULE = {
   usage: { keys: 1, bytes: 1, isComplete: true },
 };
 
-/** With every optional feature. */
+/** Sources with every optional feature enabled. */
 export const EVERY_SOURCE: Required<MetricsSources> = {
   ...SOURCES,
   diskFreeBytes: () => 1,
@@ -93,7 +93,7 @@ export const FIGURES: ProcessStats = {
   eventLoopDelay: { quantiles: [{ quantile: 0.999, seconds: 0.004 }], sum: 0.5, count: 1000 },
 };
 
-/** A server in which everything has happened once, so that no family is without series. */
+/** Returns metrics in which every kind of event was counted once, so that every family has a series. */
 export function busyMetrics(): Metrics {
   const metrics = new Metrics({ isExtensive: true });
   const { server, network, health } = metrics;

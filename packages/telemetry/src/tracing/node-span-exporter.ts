@@ -68,7 +68,7 @@ export class SpanExporter {
   #export(spans: readonly Span[], timeoutMs: number, done: () => void): void {
     const { collector, resource, headers: metadata } = this.#options;
     if (this.#client === undefined || this.#client.isClosing) {
-      // One that has used all its stream IDs is still open.
+      // A client that has run out of stream IDs still has an open connection, so close it gracefully.
       this.#client?.drain();
       try {
         this.#client = new GrpcClient(collector);

@@ -23,7 +23,10 @@ const MICROSECONDS = 1_000;
 const NANOSECONDS = 1_000n;
 const ERROR = 2;
 
-/** @param resource describes the spans' producer. @param epochMs the wall time at monotonic time 0. */
+/**
+ * @param resource describes the spans' producer.
+ * @param epochMs the wall time at monotonic time 0.
+ */
 export function exportRequest(
   spans: readonly Span[],
   resource: Attributes,

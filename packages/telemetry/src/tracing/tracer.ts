@@ -32,7 +32,7 @@ export class Tracer {
     this.#deps = deps;
   }
 
-  /** The span of a call; undefined for one that is not traced. */
+  /** Starts the span of a call. Returns undefined if the call is not sampled. */
   call(name: string, caller: Caller | undefined): Span | undefined {
     const isTraced = caller?.isSampled ?? this.#deps.random.below(MILLION) < this.#options.samplesPerMillion;
     if (!isTraced) return undefined;
@@ -77,7 +77,7 @@ export class Tracer {
     return { ...ids, name, isServer, startMs, endMs: startMs, attributes: [], failure: undefined };
   }
 
-  /** Never all zeros, which is an invalid ID. */
+  /** Returns a random ID. It is never all zeros, which would be invalid. */
   #newId(length: number): Uint8Array {
     const id = Uint8Array.from({ length }, () => this.#deps.random.below(0x100));
     return id.some((byte) => byte !== 0) ? id : this.#newId(length);
