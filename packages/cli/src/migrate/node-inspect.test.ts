@@ -2,9 +2,11 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { createServer as createHttp } from "node:http";
-import { createServer } from "node:net";
+import { connect, createServer } from "node:net";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
 import { describe, it } from "node:test";
+import { createServer as createTls } from "node:tls";
 import { nodeTlsHost } from "@quorate/flags";
 import { enableAuth, LabCluster, LabMember, newPlace, SERVER_MAIN, startEtcd, tlsFlags } from "@quorate/harness";
 import { AuthService, ClusterService, newMemberAddRequest } from "@quorate/proto";
@@ -71,6 +73,14 @@ describe("cli/migrate", () => {
     assert.equal(report.direction, "to-etcd");
     const starts = report.steps.flatMap((step) => step.commands).filter((line) => line.startsWith("etcd "));
     assert.deepEqual(starts.map((line) => /--name=(\S+)/.exec(line)[1]).sort(), ["m1", "m2", "m3"]);
+
+    const tls = { ...createCertificateAuthority("ca").issue("front"), ALPNProtocols: ["http/1.1", "h2"] };
+    const relay = (socket) =>
+      pipeline(socket, connect(cluster.members[0].place.clientPort, "127.0.0.1"), socket, () => {});
+    const front = `https://${await listen(t, createTls(tls, relay))}`;
+    const secured = await check(front, "--insecure-skip-tls-verify", "--auth-jwt-token=a.b.c");
+    assert.match(secured.stdout, /m2 is unreachable: .* has no TLS/);
+
     await cluster.members[2].kill();
     const { exitCode, stdout } = await check(`127.0.0.1:${cluster.members[0].place.clientPort}`);
     assert.equal(exitCode, 1);

@@ -114,12 +114,18 @@ class Inspector {
   async #find(member: Member, contacted: readonly Contacted[]): Promise<Result<Contacted>> {
     const known = contacted.find(({ status }) => status.header?.memberId === member.ID);
     if (known !== undefined) return { value: known };
+    // Credentials that the user has sent only over TLS must not travel in plain text to an advertised URL.
+    const needsTls = this.#credentials.kind !== "none" && contacted.every(({ client }) => client.url.secure);
     const errors: string[] = [];
     for (const text of member.clientURLs) {
       const urls = parseUrls(text);
       const url = "value" in urls ? urls.value[0] : undefined;
       if (url === undefined || url.socket !== undefined) {
         errors.push(`${text} is not reachable from here`);
+        continue;
+      }
+      if (needsTls && !url.secure) {
+        errors.push(`${text} has no TLS: add it to --endpoints to send your credentials there`);
         continue;
       }
       const result = await this.#contact(url);

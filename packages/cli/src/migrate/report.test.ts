@@ -256,7 +256,9 @@ describe("cli/migrate/report", () => {
     assert.deepEqual(JSON.parse(formatReport(reportOn(broken, ASKED), "json")).canGo, false);
   });
 
-  const OURS = { http: { isQuorate: true, flags: ["--data-dir", "/data/m", "--advertise-version", "3.5.30"] } };
+  const OURS = {
+    http: { isQuorate: true, flags: ["--auto-defrag", "--data-dir", "/data/m", "--advertise-version", "3.5.30"] },
+  };
 
   it("continues a partial migration, or reverts it with --back", () => {
     const mixed = cluster({ m1: OURS });

@@ -133,7 +133,7 @@ function without(flags: readonly string[], isUnwanted: (name: string) => boolean
     const word = flags[i] ?? "";
     const [, name = "", inline] = /^--?([^=]+)(=.*)?$/s.exec(word) ?? [];
     if (!isUnwanted(name)) kept.push(word);
-    else if (inline === undefined) i++;
+    else if (inline === undefined && flagNamed(name)?.form !== "switch") i++;
   }
   return kept;
 }
