@@ -80,7 +80,10 @@ export class Connections {
     return (this.#clients[worker % this.#clients.length] as GrpcClient).stream(method, {}, { onMessage, onStatus });
   }
 
-  /** Retries a refused call, as a client would. @throws Error if it keeps failing. */
+  /**
+   * Retries a refused call, as a client would.
+   * @throws Error if it keeps failing.
+   */
   async call(worker: number, method: Method, request: Uint8Array): Promise<Uint8Array> {
     for (let deadline: number | undefined; ; await delay(RETRY_PAUSE_MS)) {
       const outcome = await this.attempt(worker, method, request);

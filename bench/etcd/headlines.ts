@@ -16,7 +16,10 @@ const HEADLINES: readonly (readonly [row: RowName, description: string])[] = [
   ["idle", "resident memory of an empty member"],
 ];
 
-/** Returns the README with the table that follows from `page`. @throws Error if a quoted row has too few rounds. */
+/**
+ * Returns the README with the table that follows from `page`.
+ * @throws Error if a quoted row has too few rounds.
+ */
 export function withHeadlines(readme: string, page: string): string {
   checkRounds(page);
   const [begin, end] = sectionOf(readme, BEGIN);

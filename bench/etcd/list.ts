@@ -8,7 +8,10 @@ export const LIST_PAGE = 500;
 
 export type Listed = { keys: number; valueBytes: number };
 
-/** Reads all pages at the revision of the first. @throws Error if they do not add up to its count. */
+/**
+ * Reads all pages at the revision of the first.
+ * @throws Error if they do not add up to its count.
+ */
 export async function list(connections: Connections, worker: number, first: RangeRequest): Promise<Listed> {
   const request = { ...first };
   const listed = { keys: 0, valueBytes: 0 };

@@ -11,7 +11,10 @@ const LIMIT_MS = 3_600_000;
 
 type Result<Name extends keyof Loads> = Awaited<ReturnType<Loads[Name]>>;
 
-/** Logs the CPU of the generator: near one core, it limits the result. @throws Error with the load's standard error if it fails. */
+/**
+ * Logs the CPU of the generator: near one core, it limits the result.
+ * @throws Error with the load's standard error if it fails.
+ */
 export async function runLoad<Name extends keyof Loads>(
   { log }: { readonly log: (line: string) => void },
   name: Name,

@@ -11,7 +11,10 @@ type Cells = readonly string[];
 /** The results are indexed by the name of their row. */
 type Results = Map<string | undefined, { readonly cells: Cells; readonly note: string }>;
 
-/** Replaces these rows and keeps the others. @throws Error if the page has no section for results. */
+/**
+ * Replaces these rows and keeps the others.
+ * @throws Error if the page has no section for results.
+ */
 export function mergeResults(page: string, rows: readonly Cells[], note: string): string {
   const [begin, end] = sectionOf(page);
   const results = parse(page.slice(begin, end));
@@ -24,7 +27,10 @@ export function recordedCell(page: string, row: RowName, column: string): string
   return parse(page.slice(...sectionOf(page))).get(row)?.cells[COLUMNS.indexOf(column)];
 }
 
-/** Returns the offsets of the two comments that enclose a page's generated text. @throws Error if one is missing. */
+/**
+ * Returns the offsets of the two comments that enclose a page's generated text.
+ * @throws Error if one is missing.
+ */
 export function sectionOf(page: string, opening: string = BEGIN): [begin: number, end: number] {
   const [begin, end] = [page.indexOf(opening), page.indexOf(END)];
   if (begin < 0 || end < begin) throw new Error("the page has no section for results");

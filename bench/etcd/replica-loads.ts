@@ -50,7 +50,10 @@ export async function writeSteadily(
   return { p50Ms, p99Ms, voterCores: voterCores(), idleCores: idleCores(), refused: connections.refused };
 }
 
-/** `startRevision` is that of the first write. @throws Error unless all events and all listed keys arrive. */
+/**
+ * `startRevision` is that of the first write.
+ * @throws Error unless all events and all listed keys arrive.
+ */
 export async function watchAndList(job: Job & { startRevision: number }): Promise<Read> {
   const seconds = job.warmUpSeconds + job.seconds;
   const [keysIn, writesIn] = [countByGroup(job.keys, job.keys), countByGroup(job.writes * seconds, job.keys)];

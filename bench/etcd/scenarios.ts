@@ -94,7 +94,10 @@ export function memory(turn: Turn): Promise<void> {
   });
 }
 
-/** Records the leader's memory after so many more puts. @returns their rate. */
+/**
+ * Records the leader's memory after so many more puts.
+ * @returns their rate.
+ */
 async function putAndWeigh(turn: Turn, cluster: Cluster, row: RowName, count: number): Promise<number> {
   const load = { port: cluster.leaderPort, connections: CONNECTIONS, streams: STREAMS, keys: turn.scale.memoryKeys };
   const { perSecond } = await runLoad(turn, "put", { ...load, count });

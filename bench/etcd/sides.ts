@@ -16,7 +16,10 @@ export type Entrant = { readonly side: Side; readonly system: System; readonly r
 /** `page` is the text of docs/guides/performance.md. */
 type Choices = { readonly etcd: EtcdChoice; readonly also: string | undefined; readonly page: string };
 
-/** Returns the systems that have a row to measure, in the order of their turns. @throws PlainError if one is missing. */
+/**
+ * Returns the systems that have a row to measure, in the order of their turns.
+ * @throws PlainError if one is missing.
+ */
 export function findEntrants(wanted: readonly RowName[], ours: System, choices: Choices): Entrant[] {
   return TURN_ORDER.flatMap((side) => {
     const rows = rowsOfSide(side, wanted, choices);

@@ -19,7 +19,10 @@ const ROOT = resolve(import.meta.dirname, "../../..");
 /** Enough of a file to hold its shebang. */
 const SHEBANG_BYTES = 128;
 
-/** Finds etcd 3.5. @throws PlainError */
+/**
+ * Finds etcd 3.5.
+ * @throws PlainError
+ */
 export function findEtcd(): System {
   const command = findEtcdProgram("etcd");
   if (command === undefined)
@@ -27,7 +30,10 @@ export function findEtcd(): System {
   return etcdAt(command, "3.5.30");
 }
 
-/** Finds etcd 3.7. Falls back to `findEtcd`, with a note. @throws PlainError */
+/**
+ * Finds etcd 3.7. Falls back to `findEtcd`, with a note.
+ * @throws PlainError
+ */
 export function findEtcd37(): System {
   const { program, skip } = etcdRelease("3.7");
   if (skip === false) return etcdAt(program[0], "3.7.1");
@@ -43,7 +49,10 @@ function etcdAt(command: string, expectedVersion: string): System {
   return { name: `etcd ${version}`, command, args: [] };
 }
 
-/** Finds bin/quorate, or the program that QUORATE_SUBJECT names. @throws PlainError */
+/**
+ * Finds bin/quorate, or the program that QUORATE_SUBJECT names.
+ * @throws PlainError
+ */
 export function findSubject(nodeFlags: readonly string[] = []): System {
   const named = process.env["QUORATE_SUBJECT"];
   if (named === undefined) return findServer("quorate", join(ROOT, "bin/quorate"), nodeFlags);

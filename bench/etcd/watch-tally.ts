@@ -36,7 +36,10 @@ export class WatchTally {
     this.#check = check;
   }
 
-  /** Counts the message in `bytes` from `start` to `end`. @throws Error if a watcher was cancelled. */
+  /**
+   * Counts the message in `bytes` from `start` to `end`.
+   * @throws Error if a watcher was cancelled.
+   */
   add(bytes: Uint8Array, start: number, end: number): void {
     let at = start;
     while (at < end) {

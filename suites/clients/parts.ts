@@ -56,7 +56,10 @@ const PARTS: readonly Entry[] = [
 /** The quick parts need only Node and the reference, and no test file repeats them. */
 const QUICK_PARTS = ["etcdctl", "differential", "etcd3", "grpc-js"];
 
-/** All parts, or all quick ones, for an empty list. @throws Error for an unknown name. */
+/**
+ * All parts, or all quick ones, for an empty list.
+ * @throws Error for an unknown name.
+ */
 export function partsNamed(names: readonly string[], isQuick: boolean = false): readonly Entry[] {
   if (names.length === 0) return isQuick ? partsNamed(QUICK_PARTS) : PARTS;
   return names.map((wanted) => {

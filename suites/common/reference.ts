@@ -15,7 +15,10 @@ const PROGRAMS = ["etcd", "etcdctl", "etcdutl"] as const;
 /** Outputs and texts are compared with this line; 3.4 and 3.6 differ from it in both. */
 const LINE = "3.5";
 
-/** Returns the reference, or the reason why there is none. @param named the path of an etcd to use instead. */
+/**
+ * Returns the reference, or the reason why there is none.
+ * @param named the path of an etcd to use instead.
+ */
 export function findReference(named: string | undefined): Reference | string {
   const { program, skip } = etcdRelease(LINE);
   if (named === undefined && skip !== false) return skip;

@@ -9,7 +9,11 @@ import { ROOT } from "../common/root.ts";
 
 const COMPILER = join(ROOT, "node_modules/typescript/bin/tsc");
 
-/** Starts a command `quorate` with data of its own, writes a key, gets the dashboard, reads the key, and stops the member. @returns what was read */
+/**
+ * Starts a command `quorate` with data of its own, writes a key, gets the dashboard, reads the key, and stops the
+ * member.
+ * @returns what was read
+ */
 export async function serveOneKey(
   { node }: Toolchain,
   folder: string,
@@ -31,7 +35,10 @@ export async function serveOneKey(
   }
 }
 
-/** Runs the program that the raft library's page shows, with the library's installed name. @returns what it printed */
+/**
+ * Runs the program that the raft library's page shows, with the library's installed name.
+ * @returns what it printed
+ */
 export function runRaftExample({ node }: Toolchain, folder: string, name: string): string {
   const page = readFileSync(join(ROOT, "packages/raft/README.md"), "utf8");
   const program = /```js\n([\s\S]*?)```/.exec(page)?.[1] ?? "";
@@ -39,7 +46,10 @@ export function runRaftExample({ node }: Toolchain, folder: string, name: string
   return execFileSync(node, ["example.mjs"], { cwd: folder, encoding: "utf8" });
 }
 
-/** Runs the test that the page of the replicated state machines shows: a cluster in one process. @throws what it printed, where it fails. */
+/**
+ * Runs the test that the page of the replicated state machines shows: a cluster in one process.
+ * @throws what it printed, where it fails.
+ */
 export function runReplicaExample({ node }: Toolchain, folder: string): void {
   const page = readFileSync(join(ROOT, "packages/replicate/README.md"), "utf8");
   writeFileSync(join(folder, "backup.mjs"), /```js backup\.mjs\n([\s\S]*?)```/.exec(page)?.[1] ?? "no program");

@@ -74,7 +74,10 @@ export class MixedCluster {
     return this.seats.filter((seat) => seat.side === side);
   }
 
-  /** One call to one member. @throws CallError */
+  /**
+   * One call to one member.
+   * @throws CallError
+   */
   ask<Req, Res>(
     { name }: LabPlace,
     method: MethodDescriptor<Req, Res>,
@@ -139,7 +142,10 @@ export class MixedCluster {
     return wanted;
   }
 
-  /** Compares the hash of the keyspace at one revision. @throws if members have diverged. */
+  /**
+   * Compares the hash of the keyspace at one revision.
+   * @throws if members have diverged.
+   */
   async compareHashes(): Promise<void> {
     await this.caughtUp();
     await this.wait("all members hash one revision", async () => {

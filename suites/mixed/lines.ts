@@ -21,7 +21,10 @@ export type Side = keyof Sides;
 const SNAPSHOT_COUNT = 100;
 const CATCH_UP_ENTRIES = 20;
 
-/** Returns both sides of a release line. @throws Error if its etcd is not installed. */
+/**
+ * Returns both sides of a release line.
+ * @throws Error if its etcd is not installed.
+ */
 export function findSides(line: string): Sides {
   const { program, skip } = etcdRelease(line);
   if (skip !== false) throw new Error(skip);

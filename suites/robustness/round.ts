@@ -50,7 +50,10 @@ async function recordHistory(cluster: FaultyCluster, prng: Prng): Promise<{ faul
   }
 }
 
-/** Waits until the next fault is due. Returns false if the traffic ends first. @throws if a member has exited. */
+/**
+ * Waits until the next fault is due. Returns false if the traffic ends first.
+ * @throws if a member has exited.
+ */
 async function awaitWrites({ members }: LabCluster, traffic: Running): Promise<boolean> {
   const revision = async (): Promise<number> => {
     const statuses = await Promise.all(members.map((member) => member.ready()));

@@ -60,7 +60,10 @@ export function expect(holds: boolean, problem: string): void {
   if (!holds) report({ kind: "wrong", problem: `${name}: ${problem}` });
 }
 
-/** Counts a call if it succeeds. @param leased what it depends on. */
+/**
+ * Counts a call if it succeeds.
+ * @param leased what it depends on.
+ */
 export async function call<T>(pending: Promise<T>, leased?: Leased): Promise<T> {
   try {
     const value = await pending;

@@ -5,7 +5,10 @@ import { basename, join } from "node:path";
 const LICENSE_FILE = /^(licen[cs]es?|copying|copyright|notice)([.-][\w.-]+)?$|\.LICENSE$/i;
 const MANIFEST = /(^|\/)node_modules\/(@[^/]+\/)?[^/]+\/package\.json$/;
 
-/** `installed` is the package's folder. @throws if a dependency does not declare its license. */
+/**
+ * `installed` is the package's folder.
+ * @throws if a dependency does not declare its license.
+ */
 export function thirdPartyLicenses(installed: string, nodeLicense: string): string {
   const read = (path: string): string => readFileSync(join(installed, path), "utf8");
   const paths = readdirSync(installed, { recursive: true, encoding: "utf8" }).sort();

@@ -14,7 +14,8 @@ const INTERNAL = /^( *)\/\*\*[\s*]*@internal\b[\s\S]*?\*\/\n\1\S.*\n(?:\1[ }].*\
 
 /**
  * Texts by path, which begins with the name of the package: `raft/index.d.ts`.
- * @param entries such paths. @param read gives what the compiler wrote; throws where there is nothing.
+ * @param entries such paths.
+ * @param read gives what the compiler wrote; throws where there is nothing.
  */
 export function standaloneDeclarations(
   entries: readonly string[],
@@ -37,8 +38,9 @@ export function standaloneDeclarations(
 }
 
 /**
- * The files that give each library its types, by their path in `dist/`. The folder `types` is declared CommonJS, which both kinds of module can
- * import, so both see the same classes. @param libraries the module of each, such as `raft/index`.
+ * The files that give each library its types, by their path in `dist/`. The folder `types` is declared CommonJS, which
+ * both kinds of module can import, so both see the same classes.
+ * @param libraries the module of each, such as `raft/index`.
  */
 export function entryDeclarations(libraries: Readonly<Record<string, string>>): [path: string, text: string][] {
   const entries = Object.entries(libraries).flatMap(([name, module]) =>

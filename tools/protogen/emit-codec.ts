@@ -200,7 +200,10 @@ export function emitRead({ name, members, shaped }: Layout): string {
   const cases = shaped.flatMap((one) => emitCases(one));
   const { constant, known } = knownNumbers(name, shaped);
   const result = values.length === 0 ? "  return {};" : `  return {\n${values.join("\n")}\n  };`;
-  return `${constant}/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+  return `${constant}/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function read${name}(r: Reader): ${name} {${["", ...locals].join("\n")}
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     ${cases.length === 0 ? `r.skip(tag, ${known});` : `switch (tag) {\n${cases.join("\n")}\n      default:\n        r.skip(tag, ${known});\n    }`}

@@ -14,7 +14,10 @@ import { defaultOf, fieldType, type Member, type Names, type Shaped, shapeOf, ze
 /** Bits in a number that bit operators leave non-negative. */
 const MAX_ZERO_BITS = 31;
 
-/** The TypeScript of one file. @param origins for each imported name, the module it comes from. */
+/**
+ * The TypeScript of one file.
+ * @param origins for each imported name, the module it comes from.
+ */
 export function emitFile(file: ProtoFile, names: Names, origins: ReadonlyMap<string, string>): string {
   // Services come last, because they read constants of their messages when the module loads.
   const ordered = file.declarations.toSorted((a, b) => Number(a.kind === "service") - Number(b.kind === "service"));
@@ -133,7 +136,10 @@ export function encode${name}(x: ${name}): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with \`bytes\`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with \`bytes\`.
+ * @throws ProtoError.
+ */
 export function decode${name}(bytes: Uint8Array): ${name} {
   return read${name}(new Reader(bytes));
 }

@@ -4,7 +4,10 @@ import { emitDescriptors } from "./emit-descriptors.ts";
 import { emitFields } from "./emit-fields.ts";
 import { type ProtoFile, parseProto } from "./parse.ts";
 
-/** @param sources file name (x.proto) to text. @returns file name (x.ts) to text. */
+/**
+ * @param sources file name (x.proto) to text.
+ * @returns file name (x.ts) to text.
+ */
 export function generate(sources: ReadonlyMap<string, string>): Map<string, string> {
   const files = [...sources].map(([name, text]) => parseProto(name, text));
   refuseDuplicates(files);

@@ -65,7 +65,10 @@ const SCALARS = {
   string: scalar("string", '""', "string", "sizeString"),
 } satisfies Record<string, Scalar>;
 
-/** @param isProto3 of the file that declares the field. @throws Error for a type without code. */
+/**
+ * @param isProto3 of the file that declares the field.
+ * @throws Error for a type without code.
+ */
 export function shapeOf(field: Field, { enums, messages }: Names, isProto3: boolean): Shape {
   const { type, label } = field;
   if (messages.has(type)) {

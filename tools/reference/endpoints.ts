@@ -124,7 +124,10 @@ const KEYS: PathItem = {
   }),
 };
 
-/** An endpoint that needs no login. @param more parameters, and the descriptions of further statuses. */
+/**
+ * An endpoint that needs no login.
+ * @param more parameters, and the descriptions of further statuses.
+ */
 function open(
   tag: string,
   summary: string,

@@ -5,7 +5,8 @@ import type { Finding } from "./rules.ts";
 import { lineAt } from "./source-file.ts";
 
 /**
- * @param pages path to text of every page. @param exists whether a path of the repository is there.
+ * @param pages path to text of every page.
+ * @param exists whether a path of the repository is there.
  */
 export function checkPages(pages: ReadonlyMap<string, string>, exists: (path: string) => boolean): Finding[] {
   const findings: Finding[] = [];

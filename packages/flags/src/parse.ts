@@ -1,4 +1,7 @@
-/** The command-line parser of all programs, with the syntax and error messages of the Go libraries that etcd uses. */
+/**
+ * Parses the command lines of the member and of tools such as `export` and `gateway`, with the syntax and error
+ * messages of the Go libraries that etcd uses. The client commands use commander instead (cli/src/ctl/node-parse.ts).
+ */
 import { type Flag, FlagValues } from "./flag.ts";
 import { quote } from "./go-values.ts";
 

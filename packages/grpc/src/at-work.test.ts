@@ -228,7 +228,7 @@ describe("grpc/at-work", () => {
     const read = (n: number): void => {
       reads++;
       const call = client.calls[n]!;
-      if (!call.waitsForRoom(sizes[n]!, () => read(n))) call.respond(new Uint8Array(sizes[n]!));
+      if (!call.defersRead(sizes[n]!, () => read(n))) call.respond(new Uint8Array(sizes[n]!));
     };
     for (const n of sizes.keys()) read(n);
     const { queue } = client.core.connection.sender;

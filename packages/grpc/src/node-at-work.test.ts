@@ -18,7 +18,7 @@ async function start(t: TestContext, limits: Partial<Limits>) {
     .handle(READ, (_request, call) => {
       const read = (): void => {
         seen.reads++;
-        if (!call.waitsForRoom(VALUE.length, read)) call.respond(VALUE);
+        if (!call.defersRead(VALUE.length, read)) call.respond(VALUE);
       };
       setImmediate(read);
     })

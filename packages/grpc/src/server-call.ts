@@ -10,7 +10,7 @@ import type { CallContext, Exchange } from "./call-context.ts";
 import { type Deadline, newDeadline } from "./deadlines.ts";
 import { GZIP, GzipResponses } from "./gzip.ts";
 import type { HeaderField } from "./hpack/header-field.ts";
-import { ErrorCode } from "./http2/frame.ts";
+import { ErrorCode, readUint32 } from "./http2/frame.ts";
 import type { Stream } from "./http2/stream.ts";
 import { Inbox, type Recipient } from "./inbox.ts";
 import { type Metadata, NO_METADATA } from "./metadata.ts";
@@ -27,6 +27,8 @@ const SMALL_REQUEST_BYTES = 1024;
 const MAX_UNREAD_BYTES = 1024 * 1024;
 /** The limit on the bytes reserved for one response, so that a response of a gigabyte does not block all others. */
 const MAX_RESERVED_BYTES = 4 * 1024 * 1024;
+const NO_BYTES = new Uint8Array(0);
+const NO_FIELDS: readonly HeaderField[] = [];
 const GO_DEADLINE = "context deadline exceeded";
 
 export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recipient, Waiting {
@@ -147,7 +149,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
    * caller then drops the response, and repeats the read when `again` is called. A client therefore cannot fill the
    * server's memory by requesting responses that it does not read.
    */
-  waitsForRoom(byteLength: number, again: () => void): boolean {
+  defersRead(byteLength: number, again: () => void): boolean {
     const { workload } = this.#context;
     if (this.#finished || byteLength <= SMALL_RESPONSE_BYTES || this.#reservedBytes > 0) return false;
     if (!workload.defersRead(byteLength)) {
@@ -159,6 +161,11 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
       again();
     });
     return true;
+  }
+
+  /** @deprecated Use `defersRead`. */
+  waitsForRoom(byteLength: number, again: () => void): boolean {
+    return this.defersRead(byteLength, again);
   }
 
   /**
@@ -274,7 +281,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     if (this.#inbox === undefined) {
       const length = end - start;
       const isWhole =
-        length >= PREFIX_BYTES && bytes[start] === 0 && lengthAt(bytes, start + 1) === length - PREFIX_BYTES;
+        length >= PREFIX_BYTES && bytes[start] === 0 && readUint32(bytes, start + 1) === length - PREFIX_BYTES;
       if (isWhole && length - PREFIX_BYTES <= this.#context.maxReceiveBytes) {
         this.takeMessage(bytes.subarray(start + PREFIX_BYTES, end), false);
         if (!this.#finished) this.used(length);
@@ -490,11 +497,4 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#context.connection.intake.holdWhole(counted - this.#requestBytes);
     this.#requestBytes = counted;
   }
-}
-
-const NO_BYTES = new Uint8Array(0);
-const NO_FIELDS: readonly HeaderField[] = [];
-
-function lengthAt(bytes: Uint8Array, at: number): number {
-  return bytes[at]! * 0x100_0000 + ((bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!);
 }

@@ -70,7 +70,10 @@ export class LabClient {
     });
   }
 
-  /** A unary call that must succeed. @throws CallError */
+  /**
+   * A unary call that must succeed.
+   * @throws CallError
+   */
   async ok<Req, Res>(method: MethodDescriptor<Req, Res>, request: Req, options?: LabCallOptions): Promise<Res> {
     const { status, response } = await this.call(method, request, options);
     if (response === undefined) throw new CallError(method.path, status);

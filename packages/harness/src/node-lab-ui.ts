@@ -13,7 +13,10 @@ export type LabUi = {
   readonly stop: () => Promise<number | null>;
 };
 
-/** Resolves when it listens. @throws with its message if it exits instead. */
+/**
+ * Resolves when it listens.
+ * @throws with its message if it exits instead.
+ */
 export async function startUi(flags: readonly string[]): Promise<LabUi> {
   const child = spawn(process.execPath, [SERVER_MAIN, "ui", "--json", ...flags], { env: {} });
   endWithTest(child);

@@ -2,7 +2,10 @@
 import { request } from "@quorate/testkit";
 import type { LabMember } from "./node-lab-member.ts";
 
-/** The sum of the samples whose name, with its labels, starts with `prefix`. @throws if there is none. */
+/**
+ * The sum of the samples whose name, with its labels, starts with `prefix`.
+ * @throws if there is none.
+ */
 export async function metricSum({ place }: LabMember, prefix: string): Promise<number> {
   const { body } = await request(place.clientPort, "GET", "/metrics");
   const lines = body.split("\n").filter((line) => line.startsWith(prefix));

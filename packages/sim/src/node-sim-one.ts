@@ -24,7 +24,10 @@ import { TraceHash } from "./trace/trace-hash.ts";
 /** Lines are printed in batches: a run has some hundred thousand. */
 const LINES_PER_WRITE = 1000;
 
-/** Runs and prints. @returns the exit code: 1 for a violation. */
+/**
+ * Runs and prints.
+ * @returns the exit code: 1 for a violation.
+ */
 export function runOne(command: OneCommand, deps: CommandDeps): number {
   const plan = planOf(command);
   const page = pageOf(command, plan);

@@ -31,7 +31,10 @@ export class DataDrivenError extends CodedError<{ readonly code: "Syntax"; reado
 
 const SEPARATOR = "----";
 
-/** All directives of a file. @throws DataDrivenError naming file and line. */
+/**
+ * All directives of a file.
+ * @throws DataDrivenError naming file and line.
+ */
 export function parseDataDriven(file: string, text: string): Directive[] {
   const lines = new Lines(file, text);
   const directives: Directive[] = [];
@@ -75,7 +78,10 @@ export function rewriteDataDriven(file: string, text: string, handle: (d: Direct
   return out + lines.slice(at).join("\n");
 }
 
-/** The single value of an argument. @throws DataDrivenError. */
+/**
+ * The single value of an argument.
+ * @throws DataDrivenError.
+ */
 export function argValue(d: Directive, key: string): string | undefined {
   const arg = d.args.find((a) => a.key === key);
   if (arg === undefined) return undefined;
@@ -84,19 +90,28 @@ export function argValue(d: Directive, key: string): string | undefined {
   return only;
 }
 
-/** A whole number, base 10. @throws DataDrivenError. */
+/**
+ * A whole number, base 10.
+ * @throws DataDrivenError.
+ */
 export function scanNumber(d: Directive, text: string): number {
   if (!/^\d+$/.test(text)) throw syntaxError(d.file, d.line, `"${text}" is not a number`);
   return Number(text);
 }
 
-/** An id, base 10. @throws DataDrivenError. */
+/**
+ * An id, base 10.
+ * @throws DataDrivenError.
+ */
 export function scanId(d: Directive, text: string): bigint {
   if (!/^\d+$/.test(text)) throw syntaxError(d.file, d.line, `"${text}" is not an id`);
   return BigInt(text);
 }
 
-/** A boolean in any of Go's spellings. @throws DataDrivenError. */
+/**
+ * A boolean in any of Go's spellings.
+ * @throws DataDrivenError.
+ */
 export function scanBoolean(d: Directive, text: string): boolean {
   if (["1", "t", "T", "TRUE", "true", "True"].includes(text)) return true;
   if (["0", "f", "F", "FALSE", "false", "False"].includes(text)) return false;

@@ -60,7 +60,10 @@ export function runCommand(program: string, args: readonly string[], options?: C
   return startCommand(program, args, options).result;
 }
 
-/** Runs a command that must succeed, and returns its standard output. @throws with all its output. */
+/**
+ * Runs a command that must succeed, and returns its standard output.
+ * @throws with all its output.
+ */
 export async function commandOutput(
   program: string,
   args: readonly string[],

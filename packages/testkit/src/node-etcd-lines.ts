@@ -47,7 +47,10 @@ export function etcdVersion(binary: string): string {
   return /etcd Version: (\S+)/.exec(execFileSync(binary, ["--version"], { encoding: "utf8" }))?.[1] ?? "unknown";
 }
 
-/** Returns the release of a line such as "3.7". @throws Error for an unknown line. */
+/**
+ * Returns the release of a line such as "3.7".
+ * @throws Error for an unknown line.
+ */
 export function etcdRelease(line: string): EtcdRelease {
   const release = ETCD_RELEASES.find(({ minor }) => minor === line);
   if (release === undefined) throw new Error(`the versions are ${ETCD_RELEASES.map(({ minor }) => minor).join(", ")}`);

@@ -35,8 +35,8 @@ const MEMORY_SLACK_BYTES = 16 * 1024 * 1024;
 const SHOWN_BYTES = 200;
 
 /**
- * @param file part of the test file's path, for the command that repeats a failure. @throws Error with the seed and the
- * input.
+ * @param file part of the test file's path, for the command that repeats a failure.
+ * @throws Error with the seed and the input.
  */
 export function fuzz(file: string, target: FuzzTarget): void {
   const wanted = Number(process.env["FUZZ_CASES"] ?? Number.NaN);

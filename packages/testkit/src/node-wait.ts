@@ -7,7 +7,10 @@ const POLL_MS = 2;
 /** Generous, for busy machines; only a failing test waits this long. */
 const DEADLINE_MS = 60_000;
 
-/** Resolves once `condition` holds. @param what describes it in the error message. */
+/**
+ * Resolves once `condition` holds.
+ * @param what describes it in the error message.
+ */
 export async function until(
   condition: () => boolean,
   what: string | (() => string),

@@ -52,7 +52,8 @@ export class Oracle {
   readonly #votes = new Map<Term, Map<NodeId, NodeId>>();
 
   /**
-   * @param initial configurations in effect before anything is applied; @param linearizable reads are to be checked.
+   * @param initial configurations in effect before anything is applied;
+   * @param linearizable reads are to be checked.
    */
   constructor(initial: readonly { readonly index: Index; readonly confState: ConfState }[], linearizable: boolean) {
     this.#confStates.push(...initial);

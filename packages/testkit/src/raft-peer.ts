@@ -136,7 +136,10 @@ export class RaftPeer {
     return ready;
   }
 
-  /** Handles all Readys. @returns the messages to others, in order. */
+  /**
+   * Handles all Readys.
+   * @returns the messages to others, in order.
+   */
   work(): Message[] {
     const sent: Message[] = [];
     for (let i = 0; this.node.hasReady(); i++) {

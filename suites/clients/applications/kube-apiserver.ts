@@ -12,7 +12,10 @@ type Store = { readonly root: string; readonly members: readonly { readonly clie
 const HOST = "127.0.0.1";
 const READY_WITHIN_MS = 300_000;
 
-/** QUORATE_KUBE_APISERVER overrides the installed binary. @throws if the variable names a file that does not exist. */
+/**
+ * QUORATE_KUBE_APISERVER overrides the installed binary.
+ * @throws if the variable names a file that does not exist.
+ */
 export function findKubeApiserver(): string | undefined {
   const named = process.env["QUORATE_KUBE_APISERVER"];
   if (named !== undefined && !existsSync(named)) throw new Error(`QUORATE_KUBE_APISERVER: there is no ${named}`);

@@ -49,7 +49,10 @@ export class DatabaseNode {
     [this.#restPort, this.#port] = ports;
   }
 
-  /** A node that does not run yet. @param python the environment with Patroni and PostgreSQL. */
+  /**
+   * A node that does not run yet.
+   * @param python the environment with Patroni and PostgreSQL.
+   */
   static async create(name: string, python: string, root: string, store: StoreAccess): Promise<DatabaseNode> {
     const folder = join(root, name);
     mkdirSync(folder);
@@ -77,7 +80,10 @@ export class DatabaseNode {
     await ended;
   }
 
-  /** Undefined while Patroni does not respond. @throws if it has exited. */
+  /**
+   * Undefined while Patroni does not respond.
+   * @throws if it has exited.
+   */
   async state(): Promise<NodeState | undefined> {
     if (this.#patroni !== undefined && this.#patroni.child.exitCode !== null) throw new Error(`${this.name} ended`);
     try {
@@ -87,7 +93,10 @@ export class DatabaseNode {
     }
   }
 
-  /** @returns what a statement printed, without the spaces around it. @throws when it fails. */
+  /**
+   * @returns what a statement printed, without the spaces around it.
+   * @throws when it fails.
+   */
   async sql(statement: string): Promise<string> {
     const url = `postgres://${SUPERUSER.username}:${SUPERUSER.password}@127.0.0.1:${this.#port}/postgres`;
     const args = [url, "--no-psqlrc", "--tuples-only", "--no-align", "--command", statement];

@@ -75,7 +75,10 @@ async function tell(part: Part, system: System, python: string): Promise<Story> 
   return { events, logs };
 }
 
-/** @returns what it printed. @throws when it fails. */
+/**
+ * @returns what it printed.
+ * @throws when it fails.
+ */
 function etcdctl({ reference }: Part, { endpoints, root }: System, ...words: string[]): Promise<string> {
   const args = [`--endpoints=${endpoints}`, "--dial-timeout=1m", "--command-timeout=1m", ...words];
   return commandOutput(reference.etcdctl, args, { cwd: root, timeoutMs: WITHIN_MS });
@@ -129,7 +132,10 @@ async function until(node: DatabaseNode, isRight: (state: NodeState) => boolean)
   return `${role}, timeline ${timeline}`;
 }
 
-/** Watches a leader until its lease would have expired without renewal. @throws if it loses the leadership. */
+/**
+ * Watches a leader until its lease would have expired without renewal.
+ * @throws if it loses the leadership.
+ */
 async function keepsItsPlace(node: DatabaseNode): Promise<void> {
   const renewedBy = Date.now() / 1_000 + TIMES.ttl;
   await waitUntil(`${node.name} renews its lease`, WITHIN_MS, async () => {

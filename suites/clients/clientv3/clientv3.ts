@@ -54,7 +54,10 @@ export function prepareClientv3(): Promise<string | undefined> {
   return buildClientv3(devNull);
 }
 
-/** @returns the reason if the program is unavailable. @throws if it does not compile. */
+/**
+ * @returns the reason if the program is unavailable.
+ * @throws if it does not compile.
+ */
 export async function buildClientv3(program: string, client: "3.5" | "3.7" = "3.5"): Promise<string | undefined> {
   const [modules, tags] = client === "3.5" ? [[], []] : [["-modfile=client37.mod"], ["-tags=client37"]];
   try {

@@ -25,7 +25,10 @@ export type RunProgram = {
   readonly onAsk: (asked: Asked) => Promise<void>;
 };
 
-/** @returns the reports in order. @throws if the program fails. */
+/**
+ * @returns the reports in order.
+ * @throws if the program fails.
+ */
 export async function runProgram({ program, endpoints, group, onAsk }: RunProgram): Promise<Report[]> {
   const child = spawn(program, [endpoints, group], { stdio: ["pipe", "pipe", "inherit"] });
   endWithTest(child);

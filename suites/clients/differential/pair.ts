@@ -39,7 +39,11 @@ export class Pair {
     this.#keepAlives = [new KeepAlive(this.clients[0]), new KeepAlive(this.clients[1])];
   }
 
-  /** Runs the operation on both sides. @returns the reference's response; undefined for an error. @throws DivergedError */
+  /**
+   * Runs the operation on both sides.
+   * @returns the reference's response; undefined for an error.
+   * @throws DivergedError
+   */
   async run(operation: Operation): Promise<object | undefined> {
     const { name, request, oddity } = operation;
     const number = this.#remember(`${name} ${describe(request)}${oddity === "none" ? "" : ` with ${oddity}`}`);
@@ -47,14 +51,20 @@ export class Pair {
     return this.#compare(number, name, request, expected!, actual!);
   }
 
-  /** One keep-alive of a lease, on streams that stay open. @throws DivergedError */
+  /**
+   * One keep-alive of a lease, on streams that stay open.
+   * @throws DivergedError
+   */
   async keepAlive(request: LeaseKeepAliveRequest): Promise<void> {
     const number = this.#remember(`keepAlive ${describe(request)}`);
     const [expected, actual] = await Promise.all(this.#keepAlives.map((stream) => stream.ask(request)));
     this.#compare(number, "keepAlive", request, expected!, actual!);
   }
 
-  /** Compares anything else. @throws DivergedError */
+  /**
+   * Compares anything else.
+   * @throws DivergedError
+   */
   same(what: string, expected: string, actual: string): void {
     if (expected !== actual) this.#part(what, expected, actual);
   }

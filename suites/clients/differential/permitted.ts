@@ -23,7 +23,10 @@ import {
 
 const MAX_SECONDS_APART = 2;
 
-/** Normalizes both responses where they may differ. @param name the method's name in wire.ts */
+/**
+ * Normalizes both responses where they may differ.
+ * @param name the method's name in wire.ts
+ */
 export function permit(name: string, request: object, expected: object, actual: object): void {
   for (const answer of [expected, actual]) {
     forgetIdentities(answer);

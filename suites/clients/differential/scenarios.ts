@@ -8,7 +8,10 @@ const EXPIRING = 4_242n;
 const LARGE_KEYS = 12;
 const LARGE_BYTES = 500_000;
 
-/** Runs every scenario. @throws DivergedError */
+/**
+ * Runs every scenario.
+ * @throws DivergedError
+ */
 export async function runScenarios(pair: Pair): Promise<void> {
   await expire(pair);
   await fragment(pair);

@@ -46,7 +46,10 @@ export class GrpcJs {
     this.#methods = loadMethods();
   }
 
-  /** One unary call. @param name "KV/Range" */
+  /**
+   * One unary call.
+   * @param name "KV/Range"
+   */
   call(name: string, request: Message, options: Options = {}): Promise<Message> {
     const { path, requestSerialize, responseDeserialize } = this.#method(name);
     return new Promise((resolve, reject) => {

@@ -33,7 +33,11 @@ const LOADS: readonly Load[] = [
   { what: "watches, cancelled at once", calls: 1_250, atOnce: 20, call: watchBriefly },
 ];
 
-/** Makes the calls while a watch must stay open. @throws if one fails. @returns the observations. */
+/**
+ * Makes the calls while a watch must stay open.
+ * @throws if one fails.
+ * @returns the observations.
+ */
 export async function makeManyCalls(client: GrpcJs): Promise<unknown> {
   const { ID: lease } = await client.call("Lease/LeaseGrant", { TTL: LEASE_SECONDS });
   const watch = new Reader(client.bidi("Watch/Watch"));
@@ -49,7 +53,10 @@ export async function makeManyCalls(client: GrpcJs): Promise<unknown> {
   return [(events as Message[]).length, LOADS.reduce((sum, { calls }) => sum + calls, 0)];
 }
 
-/** Makes all calls of a load. @returns a line for the failed ones, or none. */
+/**
+ * Makes all calls of a load.
+ * @returns a line for the failed ones, or none.
+ */
 async function run(client: GrpcJs, { what, calls, atOnce, call }: Load, lease: unknown): Promise<string[]> {
   const errors: string[] = [];
   let next = 0;

@@ -78,8 +78,8 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
     this.inner.respond(response);
   }
 
-  waitsForRoom(byteLength: number, again: () => void): boolean {
-    return this.inner.waitsForRoom(byteLength, again);
+  defersRead(byteLength: number, again: () => void): boolean {
+    return this.inner.defersRead(byteLength, again);
   }
 
   respondSliced(byteLength: number, ownsSlices?: boolean): void {

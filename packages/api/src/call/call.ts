@@ -75,7 +75,7 @@ export interface Call<Req, Res> {
    * Whether a read's response of `byteLength` bytes must wait because much is already queued for the client. If so the
    * service drops it, and `again` is called when there is capacity.
    */
-  waitsForRoom(byteLength: number, again: () => void): boolean;
+  defersRead(byteLength: number, again: () => void): boolean;
   /**
    * Begins a single response that is written in slices.
    * @param ownsSlices whether the call takes ownership of the slices.

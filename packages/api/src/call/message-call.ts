@@ -109,7 +109,7 @@ export class MessageCall implements Call<unknown, unknown> {
   }
 
   /** Never waits: the client has only this one response to read. */
-  waitsForRoom(): boolean {
+  defersRead(): boolean {
     return false;
   }
 

@@ -87,7 +87,7 @@ export class ElectionService {
       reads.oldest(prefix, call, ({ rows, revision }) => {
         const row = rows[0];
         if (row === undefined) failInner(call, "ElectionNoLeader");
-        else if (!call.waitsForRoom(row.length, read))
+        else if (!call.defersRead(row.length, read))
           call.respond({ header: newHeader(server, revision), kv: decodeKeyValue(row) });
       });
     server.confirmRead((failure) => {

@@ -128,7 +128,7 @@ export class KvService {
     observer?.keyRead(true);
     const row = outcome.rows[0];
     this.#reads.spend(row === undefined ? LOOK_UNITS : rowUnits(row));
-    if (!call.waitsForRoom(row?.length ?? 0, () => this.#readRange(request, call))) call.respond(outcome);
+    if (!call.defersRead(row?.length ?? 0, () => this.#readRange(request, call))) call.respond(outcome);
   }
 
   /** @param again repeats the read, if the client must first read other responses. */
@@ -137,7 +137,7 @@ export class KvService {
     outcome: Outcome,
     again: () => void,
   ): void {
-    if (call.waitsForRoom(sizeRead(outcome), again)) return;
+    if (call.defersRead(sizeRead(outcome), again)) return;
     const parts = this.#encoder.parts(outcome);
     if (parts === undefined) return call.respond(outcome);
     call.account?.settle(outcome);

@@ -82,7 +82,7 @@ export class RangeStreams {
     while (!call.isFinished) {
       const before = { ...progress };
       const piece = yield* this.#reading(store, progress);
-      if (call.waitsForRoom(byteLength(piece.rows), () => this.#send(progress, call))) {
+      if (call.defersRead(byteLength(piece.rows), () => this.#send(progress, call))) {
         // The piece is dropped, and read again when the connection has capacity.
         Object.assign(progress, before);
         return;

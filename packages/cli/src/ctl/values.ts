@@ -1,4 +1,7 @@
-/** The flags of commands: their type and kinds, and the parsers of values that flags and arguments share. */
+/**
+ * Declares the flags of the client commands, `backup`, `deploy` and `ui`, and parses their values. The member and the
+ * other tools declare their flags with `@quorate/flags`.
+ */
 import { idFromHex } from "@quorate/base";
 import { parseGoBool, parseGoDuration, quote } from "@quorate/flags";
 import { type Failure, usageError } from "./failure.ts";

@@ -107,7 +107,7 @@ export class HttpCall extends MessageCall {
     this.onWait?.();
   }
 
-  override waitsForRoom(byteLength = 0, retry: () => void = () => {}): boolean {
+  override defersRead(byteLength = 0, retry: () => void = () => {}): boolean {
     const stream = this.#stream;
     if (this.isFinished || stream === undefined || this.#reservation !== undefined) return false;
     if (byteLength <= SMALL_RESPONSE_BYTES) return this.#work?.defersRead(byteLength, retry) ?? false;

@@ -25,7 +25,10 @@ export function sizeAuthEnableRequest(_x: AuthEnableRequest): number {
 export function writeAuthEnableRequest(_w: Writer, _x: AuthEnableRequest): void {
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAuthEnableRequest(r: Reader): AuthEnableRequest {
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     r.skip(tag, 0);
@@ -40,7 +43,10 @@ export function encodeAuthEnableRequest(x: AuthEnableRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAuthEnableRequest(bytes: Uint8Array): AuthEnableRequest {
   return readAuthEnableRequest(new Reader(bytes));
 }
@@ -75,7 +81,10 @@ export function writeAuthEnableResponse(w: Writer, x: AuthEnableResponse): void 
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAuthEnableResponse(r: Reader): AuthEnableResponse {
   let header: ResponseHeader | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -102,7 +111,10 @@ export function encodeAuthEnableResponse(x: AuthEnableResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAuthEnableResponse(bytes: Uint8Array): AuthEnableResponse {
   return readAuthEnableResponse(new Reader(bytes));
 }
@@ -180,7 +192,10 @@ export function writeAuthStatusResponse(w: Writer, x: AuthStatusResponse): void 
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAuthStatusResponse(r: Reader): AuthStatusResponse {
   let header: ResponseHeader | undefined;
   let enabled = false;
@@ -217,7 +232,10 @@ export function encodeAuthStatusResponse(x: AuthStatusResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAuthStatusResponse(bytes: Uint8Array): AuthStatusResponse {
   return readAuthStatusResponse(new Reader(bytes));
 }
@@ -255,7 +273,10 @@ export function writeAuthenticateRequest(w: Writer, x: AuthenticateRequest): voi
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAuthenticateRequest(r: Reader): AuthenticateRequest {
   let name = "";
   let password = "";
@@ -284,7 +305,10 @@ export function encodeAuthenticateRequest(x: AuthenticateRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAuthenticateRequest(bytes: Uint8Array): AuthenticateRequest {
   return readAuthenticateRequest(new Reader(bytes));
 }
@@ -326,7 +350,10 @@ export function writeAuthenticateResponse(w: Writer, x: AuthenticateResponse): v
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAuthenticateResponse(r: Reader): AuthenticateResponse {
   let header: ResponseHeader | undefined;
   let token = "";
@@ -358,7 +385,10 @@ export function encodeAuthenticateResponse(x: AuthenticateResponse): Uint8Array 
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAuthenticateResponse(bytes: Uint8Array): AuthenticateResponse {
   return readAuthenticateResponse(new Reader(bytes));
 }
@@ -415,7 +445,10 @@ export function writeAuthUserAddRequest(w: Writer, x: AuthUserAddRequest): void 
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAuthUserAddRequest(r: Reader): AuthUserAddRequest {
   let name = "";
   let password = "";
@@ -457,7 +490,10 @@ export function encodeAuthUserAddRequest(x: AuthUserAddRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAuthUserAddRequest(bytes: Uint8Array): AuthUserAddRequest {
   return readAuthUserAddRequest(new Reader(bytes));
 }
@@ -499,7 +535,10 @@ export function writeAuthUserGetRequest(w: Writer, x: AuthUserGetRequest): void 
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAuthUserGetRequest(r: Reader): AuthUserGetRequest {
   let name = "";
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -523,7 +562,10 @@ export function encodeAuthUserGetRequest(x: AuthUserGetRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAuthUserGetRequest(bytes: Uint8Array): AuthUserGetRequest {
   return readAuthUserGetRequest(new Reader(bytes));
 }
@@ -565,7 +607,10 @@ export function writeAuthUserGetResponse(w: Writer, x: AuthUserGetResponse): voi
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAuthUserGetResponse(r: Reader): AuthUserGetResponse {
   let header: ResponseHeader | undefined;
   const roles: string[] = [];
@@ -597,7 +642,10 @@ export function encodeAuthUserGetResponse(x: AuthUserGetResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAuthUserGetResponse(bytes: Uint8Array): AuthUserGetResponse {
   return readAuthUserGetResponse(new Reader(bytes));
 }
@@ -665,7 +713,10 @@ export function writeAuthUserChangePasswordRequest(w: Writer, x: AuthUserChangeP
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAuthUserChangePasswordRequest(r: Reader): AuthUserChangePasswordRequest {
   let name = "";
   let password = "";
@@ -699,7 +750,10 @@ export function encodeAuthUserChangePasswordRequest(x: AuthUserChangePasswordReq
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAuthUserChangePasswordRequest(bytes: Uint8Array): AuthUserChangePasswordRequest {
   return readAuthUserChangePasswordRequest(new Reader(bytes));
 }
@@ -748,7 +802,10 @@ export function writeAuthUserGrantRoleRequest(w: Writer, x: AuthUserGrantRoleReq
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAuthUserGrantRoleRequest(r: Reader): AuthUserGrantRoleRequest {
   let user = "";
   let role = "";
@@ -777,7 +834,10 @@ export function encodeAuthUserGrantRoleRequest(x: AuthUserGrantRoleRequest): Uin
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAuthUserGrantRoleRequest(bytes: Uint8Array): AuthUserGrantRoleRequest {
   return readAuthUserGrantRoleRequest(new Reader(bytes));
 }
@@ -826,7 +886,10 @@ export function writeAuthUserRevokeRoleRequest(w: Writer, x: AuthUserRevokeRoleR
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAuthUserRevokeRoleRequest(r: Reader): AuthUserRevokeRoleRequest {
   let name = "";
   let role = "";
@@ -855,7 +918,10 @@ export function encodeAuthUserRevokeRoleRequest(x: AuthUserRevokeRoleRequest): U
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAuthUserRevokeRoleRequest(bytes: Uint8Array): AuthUserRevokeRoleRequest {
   return readAuthUserRevokeRoleRequest(new Reader(bytes));
 }
@@ -917,7 +983,10 @@ export function writeAuthUserListResponse(w: Writer, x: AuthUserListResponse): v
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAuthUserListResponse(r: Reader): AuthUserListResponse {
   let header: ResponseHeader | undefined;
   const users: string[] = [];
@@ -949,7 +1018,10 @@ export function encodeAuthUserListResponse(x: AuthUserListResponse): Uint8Array 
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAuthUserListResponse(bytes: Uint8Array): AuthUserListResponse {
   return readAuthUserListResponse(new Reader(bytes));
 }
@@ -1002,7 +1074,10 @@ export function writeAuthRoleGetRequest(w: Writer, x: AuthRoleGetRequest): void 
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAuthRoleGetRequest(r: Reader): AuthRoleGetRequest {
   let role = "";
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -1026,7 +1101,10 @@ export function encodeAuthRoleGetRequest(x: AuthRoleGetRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAuthRoleGetRequest(bytes: Uint8Array): AuthRoleGetRequest {
   return readAuthRoleGetRequest(new Reader(bytes));
 }
@@ -1072,7 +1150,10 @@ export function writeAuthRoleGetResponse(w: Writer, x: AuthRoleGetResponse): voi
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAuthRoleGetResponse(r: Reader): AuthRoleGetResponse {
   let header: ResponseHeader | undefined;
   const perm: Permission[] = [];
@@ -1107,7 +1188,10 @@ export function encodeAuthRoleGetResponse(x: AuthRoleGetResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAuthRoleGetResponse(bytes: Uint8Array): AuthRoleGetResponse {
   return readAuthRoleGetResponse(new Reader(bytes));
 }
@@ -1192,7 +1276,10 @@ export function writeAuthRoleGrantPermissionRequest(w: Writer, x: AuthRoleGrantP
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAuthRoleGrantPermissionRequest(r: Reader): AuthRoleGrantPermissionRequest {
   let name = "";
   let perm: Permission | undefined;
@@ -1224,7 +1311,10 @@ export function encodeAuthRoleGrantPermissionRequest(x: AuthRoleGrantPermissionR
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAuthRoleGrantPermissionRequest(bytes: Uint8Array): AuthRoleGrantPermissionRequest {
   return readAuthRoleGrantPermissionRequest(new Reader(bytes));
 }
@@ -1280,7 +1370,10 @@ export function writeAuthRoleRevokePermissionRequest(w: Writer, x: AuthRoleRevok
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAuthRoleRevokePermissionRequest(r: Reader): AuthRoleRevokePermissionRequest {
   let role = "";
   let key: Uint8Array = EMPTY_BYTES;
@@ -1314,7 +1407,10 @@ export function encodeAuthRoleRevokePermissionRequest(x: AuthRoleRevokePermissio
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAuthRoleRevokePermissionRequest(bytes: Uint8Array): AuthRoleRevokePermissionRequest {
   return readAuthRoleRevokePermissionRequest(new Reader(bytes));
 }

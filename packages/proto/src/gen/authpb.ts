@@ -33,7 +33,10 @@ export function writeUserAddOptions(w: Writer, x: UserAddOptions): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readUserAddOptions(r: Reader): UserAddOptions {
   let noPassword = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -57,7 +60,10 @@ export function encodeUserAddOptions(x: UserAddOptions): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeUserAddOptions(bytes: Uint8Array): UserAddOptions {
   return readUserAddOptions(new Reader(bytes));
 }
@@ -114,7 +120,10 @@ export function writeUser(w: Writer, x: User): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readUser(r: Reader): User {
   let name: Uint8Array = EMPTY_BYTES;
   let password: Uint8Array = EMPTY_BYTES;
@@ -156,7 +165,10 @@ export function encodeUser(x: User): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeUser(bytes: Uint8Array): User {
   return readUser(new Reader(bytes));
 }
@@ -221,7 +233,10 @@ export function writePermission(w: Writer, x: Permission): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readPermission(r: Reader): Permission {
   let permType: PermissionType = 0;
   let key: Uint8Array = EMPTY_BYTES;
@@ -255,7 +270,10 @@ export function encodePermission(x: Permission): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodePermission(bytes: Uint8Array): Permission {
   return readPermission(new Reader(bytes));
 }
@@ -297,7 +315,10 @@ export function writeRole(w: Writer, x: Role): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readRole(r: Reader): Role {
   let name: Uint8Array = EMPTY_BYTES;
   const keyPermission: Permission[] = [];
@@ -329,7 +350,10 @@ export function encodeRole(x: Role): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeRole(bytes: Uint8Array): Role {
   return readRole(new Reader(bytes));
 }

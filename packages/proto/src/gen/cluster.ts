@@ -72,7 +72,10 @@ export function writeMember(w: Writer, x: Member): void {
 
 const memberNumbers: readonly number[] = [1, 2, 3, 4, 5, 1000];
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readMember(r: Reader): Member {
   let ID = 0n;
   let name = "";
@@ -121,7 +124,10 @@ export function encodeMember(x: Member): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeMember(bytes: Uint8Array): Member {
   return readMember(new Reader(bytes));
 }
@@ -173,7 +179,10 @@ export function writeMemberAddRequest(w: Writer, x: MemberAddRequest): void {
 
 const memberAddRequestNumbers: readonly number[] = [1, 2, 1000];
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readMemberAddRequest(r: Reader): MemberAddRequest {
   const peerURLs: string[] = [];
   let isLearner = false;
@@ -210,7 +219,10 @@ export function encodeMemberAddRequest(x: MemberAddRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeMemberAddRequest(bytes: Uint8Array): MemberAddRequest {
   return readMemberAddRequest(new Reader(bytes));
 }
@@ -242,7 +254,10 @@ export function writeReplicaAddition(w: Writer, x: ReplicaAddition): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readReplicaAddition(r: Reader): ReplicaAddition {
   const peerURLs: string[] = [];
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -266,7 +281,10 @@ export function encodeReplicaAddition(x: ReplicaAddition): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeReplicaAddition(bytes: Uint8Array): ReplicaAddition {
   return readReplicaAddition(new Reader(bytes));
 }
@@ -323,7 +341,10 @@ export function writeMemberAddResponse(w: Writer, x: MemberAddResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readMemberAddResponse(r: Reader): MemberAddResponse {
   let header: ResponseHeader | undefined;
   let member: Member | undefined;
@@ -366,7 +387,10 @@ export function encodeMemberAddResponse(x: MemberAddResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeMemberAddResponse(bytes: Uint8Array): MemberAddResponse {
   return readMemberAddResponse(new Reader(bytes));
 }
@@ -397,7 +421,10 @@ export function writeMemberRemoveRequest(w: Writer, x: MemberRemoveRequest): voi
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readMemberRemoveRequest(r: Reader): MemberRemoveRequest {
   let ID = 0n;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -421,7 +448,10 @@ export function encodeMemberRemoveRequest(x: MemberRemoveRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeMemberRemoveRequest(bytes: Uint8Array): MemberRemoveRequest {
   return readMemberRemoveRequest(new Reader(bytes));
 }
@@ -467,7 +497,10 @@ export function writeMemberRemoveResponse(w: Writer, x: MemberRemoveResponse): v
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readMemberRemoveResponse(r: Reader): MemberRemoveResponse {
   let header: ResponseHeader | undefined;
   const members: Member[] = [];
@@ -502,7 +535,10 @@ export function encodeMemberRemoveResponse(x: MemberRemoveResponse): Uint8Array 
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeMemberRemoveResponse(bytes: Uint8Array): MemberRemoveResponse {
   return readMemberRemoveResponse(new Reader(bytes));
 }
@@ -540,7 +576,10 @@ export function writeMemberUpdateRequest(w: Writer, x: MemberUpdateRequest): voi
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readMemberUpdateRequest(r: Reader): MemberUpdateRequest {
   let ID = 0n;
   const peerURLs: string[] = [];
@@ -569,7 +608,10 @@ export function encodeMemberUpdateRequest(x: MemberUpdateRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeMemberUpdateRequest(bytes: Uint8Array): MemberUpdateRequest {
   return readMemberUpdateRequest(new Reader(bytes));
 }
@@ -626,7 +668,10 @@ export function writeMemberListRequest(w: Writer, x: MemberListRequest): void {
 
 const memberListRequestNumbers: readonly number[] = [1, 1000];
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readMemberListRequest(r: Reader): MemberListRequest {
   let linearizable = false;
   let history: HistoryQuery | undefined;
@@ -658,7 +703,10 @@ export function encodeMemberListRequest(x: MemberListRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeMemberListRequest(bytes: Uint8Array): MemberListRequest {
   return readMemberListRequest(new Reader(bytes));
 }
@@ -746,7 +794,10 @@ export function writeMemberListResponse(w: Writer, x: MemberListResponse): void 
 
 const memberListResponseNumbers: readonly number[] = [1, 2, 1000, 1001, 1002, 1003, 1004];
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readMemberListResponse(r: Reader): MemberListResponse {
   let header: ResponseHeader | undefined;
   const members: Member[] = [];
@@ -806,7 +857,10 @@ export function encodeMemberListResponse(x: MemberListResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeMemberListResponse(bytes: Uint8Array): MemberListResponse {
   return readMemberListResponse(new Reader(bytes));
 }

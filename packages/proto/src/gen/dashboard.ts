@@ -40,7 +40,10 @@ export function writeReportRequest(w: Writer, x: ReportRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readReportRequest(r: Reader): ReportRequest {
   let history: LoadHistoryRequest | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -67,7 +70,10 @@ export function encodeReportRequest(x: ReportRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeReportRequest(bytes: Uint8Array): ReportRequest {
   return readReportRequest(new Reader(bytes));
 }
@@ -88,7 +94,10 @@ export function sizeLoadHistoryRequest(_x: LoadHistoryRequest): number {
 export function writeLoadHistoryRequest(_w: Writer, _x: LoadHistoryRequest): void {
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLoadHistoryRequest(r: Reader): LoadHistoryRequest {
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     r.skip(tag, 0);
@@ -103,7 +112,10 @@ export function encodeLoadHistoryRequest(x: LoadHistoryRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLoadHistoryRequest(bytes: Uint8Array): LoadHistoryRequest {
   return readLoadHistoryRequest(new Reader(bytes));
 }
@@ -141,7 +153,10 @@ export function writeReportByPasswordRequest(w: Writer, x: ReportByPasswordReque
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readReportByPasswordRequest(r: Reader): ReportByPasswordRequest {
   let name = "";
   let password = "";
@@ -170,7 +185,10 @@ export function encodeReportByPasswordRequest(x: ReportByPasswordRequest): Uint8
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeReportByPasswordRequest(bytes: Uint8Array): ReportByPasswordRequest {
   return readReportByPasswordRequest(new Reader(bytes));
 }
@@ -201,7 +219,10 @@ export function writeMoveLeaderToRequest(w: Writer, x: MoveLeaderToRequest): voi
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readMoveLeaderToRequest(r: Reader): MoveLeaderToRequest {
   let targetID = 0n;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -225,7 +246,10 @@ export function encodeMoveLeaderToRequest(x: MoveLeaderToRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeMoveLeaderToRequest(bytes: Uint8Array): MoveLeaderToRequest {
   return readMoveLeaderToRequest(new Reader(bytes));
 }
@@ -265,7 +289,10 @@ export function writeDefragmentMemberRequest(w: Writer, x: DefragmentMemberReque
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readDefragmentMemberRequest(r: Reader): DefragmentMemberRequest {
   let memberID = 0n;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -289,7 +316,10 @@ export function encodeDefragmentMemberRequest(x: DefragmentMemberRequest): Uint8
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeDefragmentMemberRequest(bytes: Uint8Array): DefragmentMemberRequest {
   return readDefragmentMemberRequest(new Reader(bytes));
 }
@@ -364,7 +394,10 @@ export function writeClusterReport(w: Writer, x: ClusterReport): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readClusterReport(r: Reader): ClusterReport {
   let header: ResponseHeader | undefined;
   const members: ReportedMember[] = [];
@@ -417,7 +450,10 @@ export function encodeClusterReport(x: ClusterReport): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeClusterReport(bytes: Uint8Array): ClusterReport {
   return readClusterReport(new Reader(bytes));
 }
@@ -549,7 +585,10 @@ export function writeReportedMember(w: Writer, x: ReportedMember): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readReportedMember(r: Reader): ReportedMember {
   let ID = 0n;
   let name = "";
@@ -626,7 +665,10 @@ export function encodeReportedMember(x: ReportedMember): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeReportedMember(bytes: Uint8Array): ReportedMember {
   return readReportedMember(new Reader(bytes));
 }
@@ -796,7 +838,10 @@ export function writeMemberReport(w: Writer, x: MemberReport): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readMemberReport(r: Reader): MemberReport {
   let version = "";
   let uptimeMs = 0;
@@ -914,7 +959,10 @@ export function encodeMemberReport(x: MemberReport): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeMemberReport(bytes: Uint8Array): MemberReport {
   return readMemberReport(new Reader(bytes));
 }
@@ -1013,7 +1061,10 @@ export function writeHealthReport(w: Writer, x: HealthReport): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readHealthReport(r: Reader): HealthReport {
   let stall = "";
   let stallMs = 0;
@@ -1080,7 +1131,10 @@ export function encodeHealthReport(x: HealthReport): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeHealthReport(bytes: Uint8Array): HealthReport {
   return readHealthReport(new Reader(bytes));
 }
@@ -1135,7 +1189,10 @@ export function writePeerHealth(w: Writer, x: PeerHealth): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readPeerHealth(r: Reader): PeerHealth {
   let ID = 0n;
   let isConnected = false;
@@ -1174,7 +1231,10 @@ export function encodePeerHealth(x: PeerHealth): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodePeerHealth(bytes: Uint8Array): PeerHealth {
   return readPeerHealth(new Reader(bytes));
 }
@@ -1221,7 +1281,10 @@ export function writeSlownessReport(w: Writer, x: SlownessReport): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readSlownessReport(r: Reader): SlownessReport {
   let cause = "";
   let ownMs = 0;
@@ -1255,7 +1318,10 @@ export function encodeSlownessReport(x: SlownessReport): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeSlownessReport(bytes: Uint8Array): SlownessReport {
   return readSlownessReport(new Reader(bytes));
 }
@@ -1310,7 +1376,10 @@ export function writeRepairReport(w: Writer, x: RepairReport): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readRepairReport(r: Reader): RepairReport {
   let isInProgress = false;
   let recent = 0;
@@ -1349,7 +1418,10 @@ export function encodeRepairReport(x: RepairReport): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeRepairReport(bytes: Uint8Array): RepairReport {
   return readRepairReport(new Reader(bytes));
 }
@@ -1489,7 +1561,10 @@ export function writeRaftReport(w: Writer, x: RaftReport): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readRaftReport(r: Reader): RaftReport {
   let role: RaftRole = 0;
   let term = 0;
@@ -1572,7 +1647,10 @@ export function encodeRaftReport(x: RaftReport): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeRaftReport(bytes: Uint8Array): RaftReport {
   return readRaftReport(new Reader(bytes));
 }
@@ -1626,7 +1704,10 @@ export function writeEntrySummary(w: Writer, x: EntrySummary): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readEntrySummary(r: Reader): EntrySummary {
   let index = 0;
   let term = 0;
@@ -1665,7 +1746,10 @@ export function encodeEntrySummary(x: EntrySummary): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeEntrySummary(bytes: Uint8Array): EntrySummary {
   return readEntrySummary(new Reader(bytes));
 }
@@ -1758,7 +1842,10 @@ export function writeProgressReport(w: Writer, x: ProgressReport): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readProgressReport(r: Reader): ProgressReport {
   let ID = 0n;
   let state: ProgressMode = 0;
@@ -1812,7 +1899,10 @@ export function encodeProgressReport(x: ProgressReport): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeProgressReport(bytes: Uint8Array): ProgressReport {
   return readProgressReport(new Reader(bytes));
 }
@@ -1872,7 +1962,10 @@ export function writeRoleChange(w: Writer, x: RoleChange): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readRoleChange(r: Reader): RoleChange {
   let ageMs = 0;
   let term = 0;
@@ -1916,7 +2009,10 @@ export function encodeRoleChange(x: RoleChange): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeRoleChange(bytes: Uint8Array): RoleChange {
   return readRoleChange(new Reader(bytes));
 }
@@ -2006,7 +2102,10 @@ export function writeStoreReport(w: Writer, x: StoreReport): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readStoreReport(r: Reader): StoreReport {
   let revision = 0;
   let compactRevision = 0;
@@ -2070,7 +2169,10 @@ export function encodeStoreReport(x: StoreReport): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeStoreReport(bytes: Uint8Array): StoreReport {
   return readStoreReport(new Reader(bytes));
 }
@@ -2149,7 +2251,10 @@ export function writeLoadReport(w: Writer, x: LoadReport): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLoadReport(r: Reader): LoadReport {
   let reads: DurationHistogram | undefined;
   let writes: DurationHistogram | undefined;
@@ -2205,7 +2310,10 @@ export function encodeLoadReport(x: LoadReport): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLoadReport(bytes: Uint8Array): LoadReport {
   return readLoadReport(new Reader(bytes));
 }
@@ -2242,7 +2350,10 @@ export function writeLoadHistory(w: Writer, x: LoadHistory): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLoadHistory(r: Reader): LoadHistory {
   const intervals: LoadInterval[] = [];
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -2269,7 +2380,10 @@ export function encodeLoadHistory(x: LoadHistory): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLoadHistory(bytes: Uint8Array): LoadHistory {
   return readLoadHistory(new Reader(bytes));
 }
@@ -2350,7 +2464,10 @@ export function writeLoadInterval(w: Writer, x: LoadInterval): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLoadInterval(r: Reader): LoadInterval {
   let durationMs = 0;
   const reads: number[] = [];
@@ -2412,7 +2529,10 @@ export function encodeLoadInterval(x: LoadInterval): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLoadInterval(bytes: Uint8Array): LoadInterval {
   return readLoadInterval(new Reader(bytes));
 }
@@ -2473,7 +2593,10 @@ export function writeDurationHistogram(w: Writer, x: DurationHistogram): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readDurationHistogram(r: Reader): DurationHistogram {
   const boundsUs: number[] = [];
   const counts: number[] = [];
@@ -2519,7 +2642,10 @@ export function encodeDurationHistogram(x: DurationHistogram): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeDurationHistogram(bytes: Uint8Array): DurationHistogram {
   return readDurationHistogram(new Reader(bytes));
 }
@@ -2572,7 +2698,10 @@ export function writeCertificateReport(w: Writer, x: CertificateReport): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readCertificateReport(r: Reader): CertificateReport {
   let use = "";
   let subject = "";
@@ -2611,7 +2740,10 @@ export function encodeCertificateReport(x: CertificateReport): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeCertificateReport(bytes: Uint8Array): CertificateReport {
   return readCertificateReport(new Reader(bytes));
 }
@@ -2690,7 +2822,10 @@ export function writeWriteTrace(w: Writer, x: WriteTrace): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readWriteTrace(r: Reader): WriteTrace {
   let header: ResponseHeader | undefined;
   let key = "";
@@ -2740,7 +2875,10 @@ export function encodeWriteTrace(x: WriteTrace): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeWriteTrace(bytes: Uint8Array): WriteTrace {
   return readWriteTrace(new Reader(bytes));
 }
@@ -2806,7 +2944,10 @@ export function writeMemberTrace(w: Writer, x: MemberTrace): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readMemberTrace(r: Reader): MemberTrace {
   let ID = 0n;
   let name = "";
@@ -2853,7 +2994,10 @@ export function encodeMemberTrace(x: MemberTrace): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeMemberTrace(bytes: Uint8Array): MemberTrace {
   return readMemberTrace(new Reader(bytes));
 }
@@ -2940,7 +3084,10 @@ export function writeTraceEvent(w: Writer, x: TraceEvent): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readTraceEvent(r: Reader): TraceEvent {
   let point: TracePoint = 0;
   let atUs = 0;
@@ -2974,7 +3121,10 @@ export function encodeTraceEvent(x: TraceEvent): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeTraceEvent(bytes: Uint8Array): TraceEvent {
   return readTraceEvent(new Reader(bytes));
 }
@@ -3025,7 +3175,10 @@ export function writeTraceRecording(w: Writer, x: TraceRecording): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readTraceRecording(r: Reader): TraceRecording {
   const events: TraceEvent[] = [];
   let index = 0;
@@ -3062,7 +3215,10 @@ export function encodeTraceRecording(x: TraceRecording): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeTraceRecording(bytes: Uint8Array): TraceRecording {
   return readTraceRecording(new Reader(bytes));
 }

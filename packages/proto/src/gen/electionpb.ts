@@ -49,7 +49,10 @@ export function writeCampaignRequest(w: Writer, x: CampaignRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readCampaignRequest(r: Reader): CampaignRequest {
   let name: Uint8Array = EMPTY_BYTES;
   let lease = 0n;
@@ -83,7 +86,10 @@ export function encodeCampaignRequest(x: CampaignRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeCampaignRequest(bytes: Uint8Array): CampaignRequest {
   return readCampaignRequest(new Reader(bytes));
 }
@@ -129,7 +135,10 @@ export function writeCampaignResponse(w: Writer, x: CampaignResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readCampaignResponse(r: Reader): CampaignResponse {
   let header: ResponseHeader | undefined;
   let leader: LeaderKey | undefined;
@@ -164,7 +173,10 @@ export function encodeCampaignResponse(x: CampaignResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeCampaignResponse(bytes: Uint8Array): CampaignResponse {
   return readCampaignResponse(new Reader(bytes));
 }
@@ -218,7 +230,10 @@ export function writeLeaderKey(w: Writer, x: LeaderKey): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaderKey(r: Reader): LeaderKey {
   let name: Uint8Array = EMPTY_BYTES;
   let key: Uint8Array = EMPTY_BYTES;
@@ -257,7 +272,10 @@ export function encodeLeaderKey(x: LeaderKey): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaderKey(bytes: Uint8Array): LeaderKey {
   return readLeaderKey(new Reader(bytes));
 }
@@ -288,7 +306,10 @@ export function writeLeaderRequest(w: Writer, x: LeaderRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaderRequest(r: Reader): LeaderRequest {
   let name: Uint8Array = EMPTY_BYTES;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -312,7 +333,10 @@ export function encodeLeaderRequest(x: LeaderRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaderRequest(bytes: Uint8Array): LeaderRequest {
   return readLeaderRequest(new Reader(bytes));
 }
@@ -358,7 +382,10 @@ export function writeLeaderResponse(w: Writer, x: LeaderResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaderResponse(r: Reader): LeaderResponse {
   let header: ResponseHeader | undefined;
   let kv: KeyValue | undefined;
@@ -393,7 +420,10 @@ export function encodeLeaderResponse(x: LeaderResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaderResponse(bytes: Uint8Array): LeaderResponse {
   return readLeaderResponse(new Reader(bytes));
 }
@@ -428,7 +458,10 @@ export function writeResignRequest(w: Writer, x: ResignRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readResignRequest(r: Reader): ResignRequest {
   let leader: LeaderKey | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -455,7 +488,10 @@ export function encodeResignRequest(x: ResignRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeResignRequest(bytes: Uint8Array): ResignRequest {
   return readResignRequest(new Reader(bytes));
 }
@@ -490,7 +526,10 @@ export function writeResignResponse(w: Writer, x: ResignResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readResignResponse(r: Reader): ResignResponse {
   let header: ResponseHeader | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -517,7 +556,10 @@ export function encodeResignResponse(x: ResignResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeResignResponse(bytes: Uint8Array): ResignResponse {
   return readResignResponse(new Reader(bytes));
 }
@@ -559,7 +601,10 @@ export function writeProclaimRequest(w: Writer, x: ProclaimRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readProclaimRequest(r: Reader): ProclaimRequest {
   let leader: LeaderKey | undefined;
   let value: Uint8Array = EMPTY_BYTES;
@@ -591,7 +636,10 @@ export function encodeProclaimRequest(x: ProclaimRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeProclaimRequest(bytes: Uint8Array): ProclaimRequest {
   return readProclaimRequest(new Reader(bytes));
 }

@@ -53,7 +53,10 @@ export function writeResponseHeader(w: Writer, x: ResponseHeader): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readResponseHeader(r: Reader): ResponseHeader {
   let clusterId = 0n;
   let memberId = 0n;
@@ -92,7 +95,10 @@ export function encodeResponseHeader(x: ResponseHeader): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeResponseHeader(bytes: Uint8Array): ResponseHeader {
   return readResponseHeader(new Reader(bytes));
 }
@@ -125,7 +131,10 @@ export function writeHistoryQuery(w: Writer, x: HistoryQuery): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readHistoryQuery(r: Reader): HistoryQuery {
   let knownId = 0n;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -149,7 +158,10 @@ export function encodeHistoryQuery(x: HistoryQuery): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeHistoryQuery(bytes: Uint8Array): HistoryQuery {
   return readHistoryQuery(new Reader(bytes));
 }

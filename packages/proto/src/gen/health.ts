@@ -33,7 +33,10 @@ export function writeHealthCheckRequest(w: Writer, x: HealthCheckRequest): void 
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readHealthCheckRequest(r: Reader): HealthCheckRequest {
   let service = "";
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -57,7 +60,10 @@ export function encodeHealthCheckRequest(x: HealthCheckRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeHealthCheckRequest(bytes: Uint8Array): HealthCheckRequest {
   return readHealthCheckRequest(new Reader(bytes));
 }
@@ -109,7 +115,10 @@ export function writeHealthCheckResponse(w: Writer, x: HealthCheckResponse): voi
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readHealthCheckResponse(r: Reader): HealthCheckResponse {
   let status: ServingStatus = 0;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -133,7 +142,10 @@ export function encodeHealthCheckResponse(x: HealthCheckResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeHealthCheckResponse(bytes: Uint8Array): HealthCheckResponse {
   return readHealthCheckResponse(new Reader(bytes));
 }
@@ -154,7 +166,10 @@ export function sizeHealthListRequest(_x: HealthListRequest): number {
 export function writeHealthListRequest(_w: Writer, _x: HealthListRequest): void {
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readHealthListRequest(r: Reader): HealthListRequest {
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     r.skip(tag, 0);
@@ -169,7 +184,10 @@ export function encodeHealthListRequest(x: HealthListRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeHealthListRequest(bytes: Uint8Array): HealthListRequest {
   return readHealthListRequest(new Reader(bytes));
 }
@@ -205,7 +223,10 @@ export function writeHealthListResponse(w: Writer, x: HealthListResponse): void 
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readHealthListResponse(r: Reader): HealthListResponse {
   const statuses: Map<string, HealthCheckResponse> = new Map();
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -242,7 +263,10 @@ export function encodeHealthListResponse(x: HealthListResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeHealthListResponse(bytes: Uint8Array): HealthListResponse {
   return readHealthListResponse(new Reader(bytes));
 }

@@ -166,7 +166,10 @@ export function writeRangeRequest(w: Writer, x: RangeRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readRangeRequest(r: Reader): RangeRequest {
   let key: Uint8Array = EMPTY_BYTES;
   let rangeEnd: Uint8Array | undefined;
@@ -250,7 +253,10 @@ export function encodeRangeRequest(x: RangeRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeRangeRequest(bytes: Uint8Array): RangeRequest {
   return readRangeRequest(new Reader(bytes));
 }
@@ -312,7 +318,10 @@ export function writeRangeResponse(w: Writer, x: RangeResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readRangeResponse(r: Reader): RangeResponse {
   let header: ResponseHeader | undefined;
   const kvs: KeyValue[] = [];
@@ -357,7 +366,10 @@ export function encodeRangeResponse(x: RangeResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeRangeResponse(bytes: Uint8Array): RangeResponse {
   return readRangeResponse(new Reader(bytes));
 }
@@ -393,7 +405,10 @@ export function writeRangeStreamResponse(w: Writer, x: RangeStreamResponse): voi
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readRangeStreamResponse(r: Reader): RangeStreamResponse {
   let rangeResponse: RangeResponse | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -420,7 +435,10 @@ export function encodeRangeStreamResponse(x: RangeStreamResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeRangeStreamResponse(bytes: Uint8Array): RangeStreamResponse {
   return readRangeStreamResponse(new Reader(bytes));
 }
@@ -489,7 +507,10 @@ export function writePutRequest(w: Writer, x: PutRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readPutRequest(r: Reader): PutRequest {
   let key: Uint8Array = EMPTY_BYTES;
   let value: Uint8Array = EMPTY_BYTES;
@@ -538,7 +559,10 @@ export function encodePutRequest(x: PutRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodePutRequest(bytes: Uint8Array): PutRequest {
   return readPutRequest(new Reader(bytes));
 }
@@ -584,7 +608,10 @@ export function writePutResponse(w: Writer, x: PutResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readPutResponse(r: Reader): PutResponse {
   let header: ResponseHeader | undefined;
   let prevKv: KeyValue | undefined;
@@ -619,7 +646,10 @@ export function encodePutResponse(x: PutResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodePutResponse(bytes: Uint8Array): PutResponse {
   return readPutResponse(new Reader(bytes));
 }
@@ -665,7 +695,10 @@ export function writeDeleteRangeRequest(w: Writer, x: DeleteRangeRequest): void 
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readDeleteRangeRequest(r: Reader): DeleteRangeRequest {
   let key: Uint8Array = EMPTY_BYTES;
   let rangeEnd: Uint8Array | undefined;
@@ -699,7 +732,10 @@ export function encodeDeleteRangeRequest(x: DeleteRangeRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeDeleteRangeRequest(bytes: Uint8Array): DeleteRangeRequest {
   return readDeleteRangeRequest(new Reader(bytes));
 }
@@ -752,7 +788,10 @@ export function writeDeleteRangeResponse(w: Writer, x: DeleteRangeResponse): voi
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readDeleteRangeResponse(r: Reader): DeleteRangeResponse {
   let header: ResponseHeader | undefined;
   let deleted = 0;
@@ -792,7 +831,10 @@ export function encodeDeleteRangeResponse(x: DeleteRangeResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeDeleteRangeResponse(bytes: Uint8Array): DeleteRangeResponse {
   return readDeleteRangeResponse(new Reader(bytes));
 }
@@ -880,7 +922,10 @@ export function writeRequestOp(w: Writer, x: RequestOp): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readRequestOp(r: Reader): RequestOp {
   let request: RequestOpRequest | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -925,7 +970,10 @@ export function encodeRequestOp(x: RequestOp): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeRequestOp(bytes: Uint8Array): RequestOp {
   return readRequestOp(new Reader(bytes));
 }
@@ -1012,7 +1060,10 @@ export function writeResponseOp(w: Writer, x: ResponseOp): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readResponseOp(r: Reader): ResponseOp {
   let response: ResponseOpResponse | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -1057,7 +1108,10 @@ export function encodeResponseOp(x: ResponseOp): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeResponseOp(bytes: Uint8Array): ResponseOp {
   return readResponseOp(new Reader(bytes));
 }
@@ -1222,7 +1276,10 @@ export function writeCompare(w: Writer, x: Compare): void {
 
 const compareNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 64];
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readCompare(r: Reader): Compare {
   let result: CompareResult = 0;
   let target: CompareTarget = 0;
@@ -1278,7 +1335,10 @@ export function encodeCompare(x: Compare): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeCompare(bytes: Uint8Array): Compare {
   return readCompare(new Reader(bytes));
 }
@@ -1336,7 +1396,10 @@ export function writeTxnRequest(w: Writer, x: TxnRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readTxnRequest(r: Reader): TxnRequest {
   const compare: Compare[] = [];
   const success: RequestOp[] = [];
@@ -1379,7 +1442,10 @@ export function encodeTxnRequest(x: TxnRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeTxnRequest(bytes: Uint8Array): TxnRequest {
   return readTxnRequest(new Reader(bytes));
 }
@@ -1432,7 +1498,10 @@ export function writeTxnResponse(w: Writer, x: TxnResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readTxnResponse(r: Reader): TxnResponse {
   let header: ResponseHeader | undefined;
   let succeeded = false;
@@ -1472,7 +1541,10 @@ export function encodeTxnResponse(x: TxnResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeTxnResponse(bytes: Uint8Array): TxnResponse {
   return readTxnResponse(new Reader(bytes));
 }
@@ -1512,7 +1584,10 @@ export function writeCompactionRequest(w: Writer, x: CompactionRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readCompactionRequest(r: Reader): CompactionRequest {
   let revision = 0;
   let physical = false;
@@ -1541,7 +1616,10 @@ export function encodeCompactionRequest(x: CompactionRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeCompactionRequest(bytes: Uint8Array): CompactionRequest {
   return readCompactionRequest(new Reader(bytes));
 }
@@ -1576,7 +1654,10 @@ export function writeCompactionResponse(w: Writer, x: CompactionResponse): void 
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readCompactionResponse(r: Reader): CompactionResponse {
   let header: ResponseHeader | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -1603,7 +1684,10 @@ export function encodeCompactionResponse(x: CompactionResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeCompactionResponse(bytes: Uint8Array): CompactionResponse {
   return readCompactionResponse(new Reader(bytes));
 }

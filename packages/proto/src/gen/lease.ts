@@ -42,7 +42,10 @@ export function writeLeaseGrantRequest(w: Writer, x: LeaseGrantRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaseGrantRequest(r: Reader): LeaseGrantRequest {
   let TTL = 0;
   let ID = 0n;
@@ -71,7 +74,10 @@ export function encodeLeaseGrantRequest(x: LeaseGrantRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaseGrantRequest(bytes: Uint8Array): LeaseGrantRequest {
   return readLeaseGrantRequest(new Reader(bytes));
 }
@@ -127,7 +133,10 @@ export function writeLeaseGrantResponse(w: Writer, x: LeaseGrantResponse): void 
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaseGrantResponse(r: Reader): LeaseGrantResponse {
   let header: ResponseHeader | undefined;
   let ID = 0n;
@@ -169,7 +178,10 @@ export function encodeLeaseGrantResponse(x: LeaseGrantResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaseGrantResponse(bytes: Uint8Array): LeaseGrantResponse {
   return readLeaseGrantResponse(new Reader(bytes));
 }
@@ -200,7 +212,10 @@ export function writeLeaseRevokeRequest(w: Writer, x: LeaseRevokeRequest): void 
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaseRevokeRequest(r: Reader): LeaseRevokeRequest {
   let ID = 0n;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -224,7 +239,10 @@ export function encodeLeaseRevokeRequest(x: LeaseRevokeRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaseRevokeRequest(bytes: Uint8Array): LeaseRevokeRequest {
   return readLeaseRevokeRequest(new Reader(bytes));
 }
@@ -259,7 +277,10 @@ export function writeLeaseRevokeResponse(w: Writer, x: LeaseRevokeResponse): voi
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaseRevokeResponse(r: Reader): LeaseRevokeResponse {
   let header: ResponseHeader | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -286,7 +307,10 @@ export function encodeLeaseRevokeResponse(x: LeaseRevokeResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaseRevokeResponse(bytes: Uint8Array): LeaseRevokeResponse {
   return readLeaseRevokeResponse(new Reader(bytes));
 }
@@ -324,7 +348,10 @@ export function writeLeaseCheckpoint(w: Writer, x: LeaseCheckpoint): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaseCheckpoint(r: Reader): LeaseCheckpoint {
   let ID = 0n;
   let remainingTTL = 0;
@@ -353,7 +380,10 @@ export function encodeLeaseCheckpoint(x: LeaseCheckpoint): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaseCheckpoint(bytes: Uint8Array): LeaseCheckpoint {
   return readLeaseCheckpoint(new Reader(bytes));
 }
@@ -388,7 +418,10 @@ export function writeLeaseCheckpointRequest(w: Writer, x: LeaseCheckpointRequest
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaseCheckpointRequest(r: Reader): LeaseCheckpointRequest {
   const checkpoints: LeaseCheckpoint[] = [];
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -415,7 +448,10 @@ export function encodeLeaseCheckpointRequest(x: LeaseCheckpointRequest): Uint8Ar
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaseCheckpointRequest(bytes: Uint8Array): LeaseCheckpointRequest {
   return readLeaseCheckpointRequest(new Reader(bytes));
 }
@@ -487,7 +523,10 @@ export function writeLeaseKeepAliveResponse(w: Writer, x: LeaseKeepAliveResponse
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaseKeepAliveResponse(r: Reader): LeaseKeepAliveResponse {
   let header: ResponseHeader | undefined;
   let ID = 0n;
@@ -524,7 +563,10 @@ export function encodeLeaseKeepAliveResponse(x: LeaseKeepAliveResponse): Uint8Ar
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaseKeepAliveResponse(bytes: Uint8Array): LeaseKeepAliveResponse {
   return readLeaseKeepAliveResponse(new Reader(bytes));
 }
@@ -563,7 +605,10 @@ export function writeLeaseTimeToLiveRequest(w: Writer, x: LeaseTimeToLiveRequest
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaseTimeToLiveRequest(r: Reader): LeaseTimeToLiveRequest {
   let ID = 0n;
   let keys = false;
@@ -592,7 +637,10 @@ export function encodeLeaseTimeToLiveRequest(x: LeaseTimeToLiveRequest): Uint8Ar
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaseTimeToLiveRequest(bytes: Uint8Array): LeaseTimeToLiveRequest {
   return readLeaseTimeToLiveRequest(new Reader(bytes));
 }
@@ -656,7 +704,10 @@ export function writeLeaseTimeToLiveResponse(w: Writer, x: LeaseTimeToLiveRespon
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaseTimeToLiveResponse(r: Reader): LeaseTimeToLiveResponse {
   let header: ResponseHeader | undefined;
   let ID = 0n;
@@ -703,7 +754,10 @@ export function encodeLeaseTimeToLiveResponse(x: LeaseTimeToLiveResponse): Uint8
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaseTimeToLiveResponse(bytes: Uint8Array): LeaseTimeToLiveResponse {
   return readLeaseTimeToLiveResponse(new Reader(bytes));
 }
@@ -724,7 +778,10 @@ export function sizeLeaseLeasesRequest(_x: LeaseLeasesRequest): number {
 export function writeLeaseLeasesRequest(_w: Writer, _x: LeaseLeasesRequest): void {
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaseLeasesRequest(r: Reader): LeaseLeasesRequest {
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     r.skip(tag, 0);
@@ -739,7 +796,10 @@ export function encodeLeaseLeasesRequest(x: LeaseLeasesRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaseLeasesRequest(bytes: Uint8Array): LeaseLeasesRequest {
   return readLeaseLeasesRequest(new Reader(bytes));
 }
@@ -796,7 +856,10 @@ export function writeLeaseLeasesResponse(w: Writer, x: LeaseLeasesResponse): voi
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaseLeasesResponse(r: Reader): LeaseLeasesResponse {
   let header: ResponseHeader | undefined;
   const leases: LeaseStatus[] = [];
@@ -831,7 +894,10 @@ export function encodeLeaseLeasesResponse(x: LeaseLeasesResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaseLeasesResponse(bytes: Uint8Array): LeaseLeasesResponse {
   return readLeaseLeasesResponse(new Reader(bytes));
 }

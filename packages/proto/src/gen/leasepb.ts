@@ -47,7 +47,10 @@ export function writeLease(w: Writer, x: Lease): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLease(r: Reader): Lease {
   let ID = 0n;
   let TTL = 0;
@@ -81,7 +84,10 @@ export function encodeLease(x: Lease): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLease(bytes: Uint8Array): Lease {
   return readLease(new Reader(bytes));
 }
@@ -116,7 +122,10 @@ export function writeLeaseInternalRequest(w: Writer, x: LeaseInternalRequest): v
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaseInternalRequest(r: Reader): LeaseInternalRequest {
   let leaseTimeToLiveRequest: LeaseTimeToLiveRequest | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -143,7 +152,10 @@ export function encodeLeaseInternalRequest(x: LeaseInternalRequest): Uint8Array 
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaseInternalRequest(bytes: Uint8Array): LeaseInternalRequest {
   return readLeaseInternalRequest(new Reader(bytes));
 }
@@ -178,7 +190,10 @@ export function writeLeaseInternalResponse(w: Writer, x: LeaseInternalResponse):
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaseInternalResponse(r: Reader): LeaseInternalResponse {
   let leaseTimeToLiveResponse: LeaseTimeToLiveResponse | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -205,7 +220,10 @@ export function encodeLeaseInternalResponse(x: LeaseInternalResponse): Uint8Arra
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaseInternalResponse(bytes: Uint8Array): LeaseInternalResponse {
   return readLeaseInternalResponse(new Reader(bytes));
 }
@@ -260,7 +278,10 @@ export function writeLeaseBatchRequest(w: Writer, x: LeaseBatchRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaseBatchRequest(r: Reader): LeaseBatchRequest {
   const ids: bigint[] = [];
   let sender = 0n;
@@ -300,7 +321,10 @@ export function encodeLeaseBatchRequest(x: LeaseBatchRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaseBatchRequest(bytes: Uint8Array): LeaseBatchRequest {
   return readLeaseBatchRequest(new Reader(bytes));
 }
@@ -339,7 +363,10 @@ export function writeLeaseBatchResponse(w: Writer, x: LeaseBatchResponse): void 
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLeaseBatchResponse(r: Reader): LeaseBatchResponse {
   const ttls: number[] = [];
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -369,7 +396,10 @@ export function encodeLeaseBatchResponse(x: LeaseBatchResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLeaseBatchResponse(bytes: Uint8Array): LeaseBatchResponse {
   return readLeaseBatchResponse(new Reader(bytes));
 }

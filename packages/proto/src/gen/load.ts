@@ -44,7 +44,10 @@ export function writeLoadRequest(w: Writer, x: LoadRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLoadRequest(r: Reader): LoadRequest {
   let cluster = false;
   let limit = 0;
@@ -73,7 +76,10 @@ export function encodeLoadRequest(x: LoadRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLoadRequest(bytes: Uint8Array): LoadRequest {
   return readLoadRequest(new Reader(bytes));
 }
@@ -120,7 +126,10 @@ export function writeLoadResponse(w: Writer, x: LoadResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLoadResponse(r: Reader): LoadResponse {
   let header: ResponseHeader | undefined;
   const members: LoadMember[] = [];
@@ -155,7 +164,10 @@ export function encodeLoadResponse(x: LoadResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLoadResponse(bytes: Uint8Array): LoadResponse {
   return readLoadResponse(new Reader(bytes));
 }
@@ -219,7 +231,10 @@ export function writeLoadMember(w: Writer, x: LoadMember): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLoadMember(r: Reader): LoadMember {
   let ID = 0n;
   let name = "";
@@ -266,7 +281,10 @@ export function encodeLoadMember(x: LoadMember): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLoadMember(bytes: Uint8Array): LoadMember {
   return readLoadMember(new Reader(bytes));
 }
@@ -410,7 +428,10 @@ export function writeMemberLoad(w: Writer, x: MemberLoad): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readMemberLoad(r: Reader): MemberLoad {
   let windowMs = 0;
   let total: LoadCounts | undefined;
@@ -511,7 +532,10 @@ export function encodeMemberLoad(x: MemberLoad): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeMemberLoad(bytes: Uint8Array): MemberLoad {
   return readMemberLoad(new Reader(bytes));
 }
@@ -563,7 +587,10 @@ export function writeRuleFileReport(w: Writer, x: RuleFileReport): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readRuleFileReport(r: Reader): RuleFileReport {
   const rules: RuleCounts[] = [];
   let error = "";
@@ -600,7 +627,10 @@ export function encodeRuleFileReport(x: RuleFileReport): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeRuleFileReport(bytes: Uint8Array): RuleFileReport {
   return readRuleFileReport(new Reader(bytes));
 }
@@ -662,7 +692,10 @@ export function writeRuleCounts(w: Writer, x: RuleCounts): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readRuleCounts(r: Reader): RuleCounts {
   let name = "";
   let action = "";
@@ -706,7 +739,10 @@ export function encodeRuleCounts(x: RuleCounts): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeRuleCounts(bytes: Uint8Array): RuleCounts {
   return readRuleCounts(new Reader(bytes));
 }
@@ -765,7 +801,10 @@ export function writeLoadCounts(w: Writer, x: LoadCounts): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLoadCounts(r: Reader): LoadCounts {
   let calls = 0;
   let rowsScanned = 0;
@@ -809,7 +848,10 @@ export function encodeLoadCounts(x: LoadCounts): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLoadCounts(bytes: Uint8Array): LoadCounts {
   return readLoadCounts(new Reader(bytes));
 }
@@ -857,7 +899,10 @@ export function writeLoadTable(w: Writer, x: LoadTable): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLoadTable(r: Reader): LoadTable {
   const rows: LoadRow[] = [];
   let unlisted: LoadCounts | undefined;
@@ -892,7 +937,10 @@ export function encodeLoadTable(x: LoadTable): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLoadTable(bytes: Uint8Array): LoadTable {
   return readLoadTable(new Reader(bytes));
 }
@@ -950,7 +998,10 @@ export function writeLoadRow(w: Writer, x: LoadRow): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLoadRow(r: Reader): LoadRow {
   let name: LoadName | undefined;
   let counts: LoadCounts | undefined;
@@ -993,7 +1044,10 @@ export function encodeLoadRow(x: LoadRow): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLoadRow(bytes: Uint8Array): LoadRow {
   return readLoadRow(new Reader(bytes));
 }
@@ -1041,7 +1095,10 @@ export function writeLoadName(w: Writer, x: LoadName): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLoadName(r: Reader): LoadName {
   let text: Uint8Array = EMPTY_BYTES;
   let isRange = false;
@@ -1075,7 +1132,10 @@ export function encodeLoadName(x: LoadName): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLoadName(bytes: Uint8Array): LoadName {
   return readLoadName(new Reader(bytes));
 }
@@ -1171,7 +1231,10 @@ export function writeSlowRequest(w: Writer, x: SlowRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readSlowRequest(r: Reader): SlowRequest {
   let method = "";
   let user = "";
@@ -1238,7 +1301,10 @@ export function encodeSlowRequest(x: SlowRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeSlowRequest(bytes: Uint8Array): SlowRequest {
   return readSlowRequest(new Reader(bytes));
 }
@@ -1303,7 +1369,10 @@ export function writeLaggingWatcher(w: Writer, x: LaggingWatcher): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLaggingWatcher(r: Reader): LaggingWatcher {
   let user = "";
   let address = "";
@@ -1350,7 +1419,10 @@ export function encodeLaggingWatcher(x: LaggingWatcher): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLaggingWatcher(bytes: Uint8Array): LaggingWatcher {
   return readLaggingWatcher(new Reader(bytes));
 }

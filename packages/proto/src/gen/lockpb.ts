@@ -42,7 +42,10 @@ export function writeLockRequest(w: Writer, x: LockRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLockRequest(r: Reader): LockRequest {
   let name: Uint8Array = EMPTY_BYTES;
   let lease = 0n;
@@ -71,7 +74,10 @@ export function encodeLockRequest(x: LockRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLockRequest(bytes: Uint8Array): LockRequest {
   return readLockRequest(new Reader(bytes));
 }
@@ -114,7 +120,10 @@ export function writeLockResponse(w: Writer, x: LockResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readLockResponse(r: Reader): LockResponse {
   let header: ResponseHeader | undefined;
   let key: Uint8Array = EMPTY_BYTES;
@@ -146,7 +155,10 @@ export function encodeLockResponse(x: LockResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeLockResponse(bytes: Uint8Array): LockResponse {
   return readLockResponse(new Reader(bytes));
 }
@@ -177,7 +189,10 @@ export function writeUnlockRequest(w: Writer, x: UnlockRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readUnlockRequest(r: Reader): UnlockRequest {
   let key: Uint8Array = EMPTY_BYTES;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -201,7 +216,10 @@ export function encodeUnlockRequest(x: UnlockRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeUnlockRequest(bytes: Uint8Array): UnlockRequest {
   return readUnlockRequest(new Reader(bytes));
 }
@@ -236,7 +254,10 @@ export function writeUnlockResponse(w: Writer, x: UnlockResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readUnlockResponse(r: Reader): UnlockResponse {
   let header: ResponseHeader | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -263,7 +284,10 @@ export function encodeUnlockResponse(x: UnlockResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeUnlockResponse(bytes: Uint8Array): UnlockResponse {
   return readUnlockResponse(new Reader(bytes));
 }

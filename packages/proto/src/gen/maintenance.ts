@@ -87,7 +87,10 @@ export function writeAlarmRequest(w: Writer, x: AlarmRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAlarmRequest(r: Reader): AlarmRequest {
   let action: AlarmAction = 0;
   let memberID = 0n;
@@ -121,7 +124,10 @@ export function encodeAlarmRequest(x: AlarmRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAlarmRequest(bytes: Uint8Array): AlarmRequest {
   return readAlarmRequest(new Reader(bytes));
 }
@@ -159,7 +165,10 @@ export function writeAlarmMember(w: Writer, x: AlarmMember): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAlarmMember(r: Reader): AlarmMember {
   let memberID = 0n;
   let alarm: AlarmType = 0;
@@ -188,7 +197,10 @@ export function encodeAlarmMember(x: AlarmMember): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAlarmMember(bytes: Uint8Array): AlarmMember {
   return readAlarmMember(new Reader(bytes));
 }
@@ -234,7 +246,10 @@ export function writeAlarmResponse(w: Writer, x: AlarmResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAlarmResponse(r: Reader): AlarmResponse {
   let header: ResponseHeader | undefined;
   const alarms: AlarmMember[] = [];
@@ -269,7 +284,10 @@ export function encodeAlarmResponse(x: AlarmResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAlarmResponse(bytes: Uint8Array): AlarmResponse {
   return readAlarmResponse(new Reader(bytes));
 }
@@ -326,7 +344,10 @@ export function writeDowngradeRequest(w: Writer, x: DowngradeRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readDowngradeRequest(r: Reader): DowngradeRequest {
   let action: DowngradeAction = 0;
   let version = "";
@@ -355,7 +376,10 @@ export function encodeDowngradeRequest(x: DowngradeRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeDowngradeRequest(bytes: Uint8Array): DowngradeRequest {
   return readDowngradeRequest(new Reader(bytes));
 }
@@ -397,7 +421,10 @@ export function writeDowngradeResponse(w: Writer, x: DowngradeResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readDowngradeResponse(r: Reader): DowngradeResponse {
   let header: ResponseHeader | undefined;
   let version = "";
@@ -429,7 +456,10 @@ export function encodeDowngradeResponse(x: DowngradeResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeDowngradeResponse(bytes: Uint8Array): DowngradeResponse {
   return readDowngradeResponse(new Reader(bytes));
 }
@@ -460,7 +490,10 @@ export function writeDowngradeVersionTestRequest(w: Writer, x: DowngradeVersionT
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readDowngradeVersionTestRequest(r: Reader): DowngradeVersionTestRequest {
   let ver = "";
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -484,7 +517,10 @@ export function encodeDowngradeVersionTestRequest(x: DowngradeVersionTestRequest
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeDowngradeVersionTestRequest(bytes: Uint8Array): DowngradeVersionTestRequest {
   return readDowngradeVersionTestRequest(new Reader(bytes));
 }
@@ -522,7 +558,10 @@ export function writeDowngradeInfo(w: Writer, x: DowngradeInfo): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readDowngradeInfo(r: Reader): DowngradeInfo {
   let enabled = false;
   let targetVersion = "";
@@ -551,7 +590,10 @@ export function encodeDowngradeInfo(x: DowngradeInfo): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeDowngradeInfo(bytes: Uint8Array): DowngradeInfo {
   return readDowngradeInfo(new Reader(bytes));
 }
@@ -588,7 +630,10 @@ export function writeStatusRequest(w: Writer, x: StatusRequest): void {
 
 const statusRequestNumbers: readonly number[] = [1000];
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readStatusRequest(r: Reader): StatusRequest {
   let history: HistoryQuery | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -615,7 +660,10 @@ export function encodeStatusRequest(x: StatusRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeStatusRequest(bytes: Uint8Array): StatusRequest {
   return readStatusRequest(new Reader(bytes));
 }
@@ -777,7 +825,10 @@ export function writeStatusResponse(w: Writer, x: StatusResponse): void {
 
 const statusResponseNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 1000, 1001, 1010, 1020];
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readStatusResponse(r: Reader): StatusResponse {
   let header: ResponseHeader | undefined;
   let version = "";
@@ -890,7 +941,10 @@ export function encodeStatusResponse(x: StatusResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeStatusResponse(bytes: Uint8Array): StatusResponse {
   return readStatusResponse(new Reader(bytes));
 }
@@ -947,7 +1001,10 @@ export function writeHistoryCopy(w: Writer, x: HistoryCopy): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readHistoryCopy(r: Reader): HistoryCopy {
   let since = "";
   let history = "";
@@ -986,7 +1043,10 @@ export function encodeHistoryCopy(x: HistoryCopy): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeHistoryCopy(bytes: Uint8Array): HistoryCopy {
   return readHistoryCopy(new Reader(bytes));
 }
@@ -1007,7 +1067,10 @@ export function sizeDefragmentRequest(_x: DefragmentRequest): number {
 export function writeDefragmentRequest(_w: Writer, _x: DefragmentRequest): void {
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readDefragmentRequest(r: Reader): DefragmentRequest {
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     r.skip(tag, 0);
@@ -1022,7 +1085,10 @@ export function encodeDefragmentRequest(x: DefragmentRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeDefragmentRequest(bytes: Uint8Array): DefragmentRequest {
   return readDefragmentRequest(new Reader(bytes));
 }
@@ -1057,7 +1123,10 @@ export function writeDefragmentResponse(w: Writer, x: DefragmentResponse): void 
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readDefragmentResponse(r: Reader): DefragmentResponse {
   let header: ResponseHeader | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -1084,7 +1153,10 @@ export function encodeDefragmentResponse(x: DefragmentResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeDefragmentResponse(bytes: Uint8Array): DefragmentResponse {
   return readDefragmentResponse(new Reader(bytes));
 }
@@ -1115,7 +1187,10 @@ export function writeMoveLeaderRequest(w: Writer, x: MoveLeaderRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readMoveLeaderRequest(r: Reader): MoveLeaderRequest {
   let targetID = 0n;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -1139,7 +1214,10 @@ export function encodeMoveLeaderRequest(x: MoveLeaderRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeMoveLeaderRequest(bytes: Uint8Array): MoveLeaderRequest {
   return readMoveLeaderRequest(new Reader(bytes));
 }
@@ -1201,7 +1279,10 @@ export function writeHashResponse(w: Writer, x: HashResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readHashResponse(r: Reader): HashResponse {
   let header: ResponseHeader | undefined;
   let hash = 0;
@@ -1233,7 +1314,10 @@ export function encodeHashResponse(x: HashResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeHashResponse(bytes: Uint8Array): HashResponse {
   return readHashResponse(new Reader(bytes));
 }
@@ -1265,7 +1349,10 @@ export function writeHashKVRequest(w: Writer, x: HashKVRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readHashKVRequest(r: Reader): HashKVRequest {
   let revision = 0;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -1289,7 +1376,10 @@ export function encodeHashKVRequest(x: HashKVRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeHashKVRequest(bytes: Uint8Array): HashKVRequest {
   return readHashKVRequest(new Reader(bytes));
 }
@@ -1345,7 +1435,10 @@ export function writeHashKVResponse(w: Writer, x: HashKVResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readHashKVResponse(r: Reader): HashKVResponse {
   let header: ResponseHeader | undefined;
   let hash = 0;
@@ -1387,7 +1480,10 @@ export function encodeHashKVResponse(x: HashKVResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeHashKVResponse(bytes: Uint8Array): HashKVResponse {
   return readHashKVResponse(new Reader(bytes));
 }
@@ -1452,7 +1548,10 @@ export function writeSnapshotResponse(w: Writer, x: SnapshotResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readSnapshotResponse(r: Reader): SnapshotResponse {
   let header: ResponseHeader | undefined;
   let remainingBytes = 0;
@@ -1494,7 +1593,10 @@ export function encodeSnapshotResponse(x: SnapshotResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeSnapshotResponse(bytes: Uint8Array): SnapshotResponse {
   return readSnapshotResponse(new Reader(bytes));
 }

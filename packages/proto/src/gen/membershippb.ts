@@ -39,7 +39,10 @@ export function writeRaftAttributes(w: Writer, x: RaftAttributes): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readRaftAttributes(r: Reader): RaftAttributes {
   const peerUrls: string[] = [];
   let isLearner = false;
@@ -68,7 +71,10 @@ export function encodeRaftAttributes(x: RaftAttributes): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeRaftAttributes(bytes: Uint8Array): RaftAttributes {
   return readRaftAttributes(new Reader(bytes));
 }
@@ -107,7 +113,10 @@ export function writeAttributes(w: Writer, x: Attributes): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readAttributes(r: Reader): Attributes {
   let name = "";
   const clientUrls: string[] = [];
@@ -136,7 +145,10 @@ export function encodeAttributes(x: Attributes): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeAttributes(bytes: Uint8Array): Attributes {
   return readAttributes(new Reader(bytes));
 }
@@ -190,7 +202,10 @@ export function writeStoredMember(w: Writer, x: StoredMember): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readStoredMember(r: Reader): StoredMember {
   let ID = 0n;
   let raftAttributes: RaftAttributes | undefined;
@@ -230,7 +245,10 @@ export function encodeStoredMember(x: StoredMember): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeStoredMember(bytes: Uint8Array): StoredMember {
   return readStoredMember(new Reader(bytes));
 }
@@ -261,7 +279,10 @@ export function writeClusterVersionSetRequest(w: Writer, x: ClusterVersionSetReq
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readClusterVersionSetRequest(r: Reader): ClusterVersionSetRequest {
   let ver = "";
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -285,7 +306,10 @@ export function encodeClusterVersionSetRequest(x: ClusterVersionSetRequest): Uin
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeClusterVersionSetRequest(bytes: Uint8Array): ClusterVersionSetRequest {
   return readClusterVersionSetRequest(new Reader(bytes));
 }
@@ -327,7 +351,10 @@ export function writeClusterMemberAttrSetRequest(w: Writer, x: ClusterMemberAttr
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readClusterMemberAttrSetRequest(r: Reader): ClusterMemberAttrSetRequest {
   let memberID = 0n;
   let memberAttributes: Attributes | undefined;
@@ -359,7 +386,10 @@ export function encodeClusterMemberAttrSetRequest(x: ClusterMemberAttrSetRequest
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeClusterMemberAttrSetRequest(bytes: Uint8Array): ClusterMemberAttrSetRequest {
   return readClusterMemberAttrSetRequest(new Reader(bytes));
 }
@@ -397,7 +427,10 @@ export function writeDowngradeInfoSetRequest(w: Writer, x: DowngradeInfoSetReque
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readDowngradeInfoSetRequest(r: Reader): DowngradeInfoSetRequest {
   let enabled = false;
   let ver = "";
@@ -426,7 +459,10 @@ export function encodeDowngradeInfoSetRequest(x: DowngradeInfoSetRequest): Uint8
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeDowngradeInfoSetRequest(bytes: Uint8Array): DowngradeInfoSetRequest {
   return readDowngradeInfoSetRequest(new Reader(bytes));
 }

@@ -71,7 +71,10 @@ export function writeKeyValue(w: Writer, x: KeyValue): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readKeyValue(r: Reader): KeyValue {
   let key: Uint8Array = EMPTY_BYTES;
   let createRevision = 0;
@@ -120,7 +123,10 @@ export function encodeKeyValue(x: KeyValue): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeKeyValue(bytes: Uint8Array): KeyValue {
   return readKeyValue(new Reader(bytes));
 }
@@ -193,7 +199,10 @@ export function writeEvent(w: Writer, x: Event): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readEvent(r: Reader): Event {
   let type: EventType = 0;
   let kv: KeyValue | undefined;
@@ -233,7 +242,10 @@ export function encodeEvent(x: Event): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeEvent(bytes: Uint8Array): Event {
   return readEvent(new Reader(bytes));
 }

@@ -37,7 +37,10 @@ export function writeExportTraceServiceRequest(w: Writer, x: ExportTraceServiceR
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readExportTraceServiceRequest(r: Reader): ExportTraceServiceRequest {
   const resourceSpans: ResourceSpans[] = [];
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -64,7 +67,10 @@ export function encodeExportTraceServiceRequest(x: ExportTraceServiceRequest): U
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeExportTraceServiceRequest(bytes: Uint8Array): ExportTraceServiceRequest {
   return readExportTraceServiceRequest(new Reader(bytes));
 }
@@ -100,7 +106,10 @@ export function writeExportTraceServiceResponse(w: Writer, x: ExportTraceService
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readExportTraceServiceResponse(r: Reader): ExportTraceServiceResponse {
   let partialSuccess: ExportTracePartialSuccess | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -127,7 +136,10 @@ export function encodeExportTraceServiceResponse(x: ExportTraceServiceResponse):
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeExportTraceServiceResponse(bytes: Uint8Array): ExportTraceServiceResponse {
   return readExportTraceServiceResponse(new Reader(bytes));
 }
@@ -165,7 +177,10 @@ export function writeExportTracePartialSuccess(w: Writer, x: ExportTracePartialS
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readExportTracePartialSuccess(r: Reader): ExportTracePartialSuccess {
   let rejectedSpans = 0;
   let errorMessage = "";
@@ -194,7 +209,10 @@ export function encodeExportTracePartialSuccess(x: ExportTracePartialSuccess): U
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeExportTracePartialSuccess(bytes: Uint8Array): ExportTracePartialSuccess {
   return readExportTracePartialSuccess(new Reader(bytes));
 }
@@ -241,7 +259,10 @@ export function writeResourceSpans(w: Writer, x: ResourceSpans): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readResourceSpans(r: Reader): ResourceSpans {
   let resource: TracedResource | undefined;
   const scopeSpans: ScopeSpans[] = [];
@@ -276,7 +297,10 @@ export function encodeResourceSpans(x: ResourceSpans): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeResourceSpans(bytes: Uint8Array): ResourceSpans {
   return readResourceSpans(new Reader(bytes));
 }
@@ -311,7 +335,10 @@ export function writeTracedResource(w: Writer, x: TracedResource): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readTracedResource(r: Reader): TracedResource {
   const attributes: SpanAttribute[] = [];
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -338,7 +365,10 @@ export function encodeTracedResource(x: TracedResource): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeTracedResource(bytes: Uint8Array): TracedResource {
   return readTracedResource(new Reader(bytes));
 }
@@ -384,7 +414,10 @@ export function writeScopeSpans(w: Writer, x: ScopeSpans): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readScopeSpans(r: Reader): ScopeSpans {
   let scope: InstrumentationScope | undefined;
   const spans: TraceSpan[] = [];
@@ -419,7 +452,10 @@ export function encodeScopeSpans(x: ScopeSpans): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeScopeSpans(bytes: Uint8Array): ScopeSpans {
   return readScopeSpans(new Reader(bytes));
 }
@@ -457,7 +493,10 @@ export function writeInstrumentationScope(w: Writer, x: InstrumentationScope): v
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readInstrumentationScope(r: Reader): InstrumentationScope {
   let name = "";
   let version = "";
@@ -486,7 +525,10 @@ export function encodeInstrumentationScope(x: InstrumentationScope): Uint8Array 
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeInstrumentationScope(bytes: Uint8Array): InstrumentationScope {
   return readInstrumentationScope(new Reader(bytes));
 }
@@ -593,7 +635,10 @@ export function writeTraceSpan(w: Writer, x: TraceSpan): void {
 
 const traceSpanNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 15];
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readTraceSpan(r: Reader): TraceSpan {
   let traceId: Uint8Array = EMPTY_BYTES;
   let spanId: Uint8Array = EMPTY_BYTES;
@@ -668,7 +713,10 @@ export function encodeTraceSpan(x: TraceSpan): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeTraceSpan(bytes: Uint8Array): TraceSpan {
   return readTraceSpan(new Reader(bytes));
 }
@@ -728,7 +776,10 @@ export function writeSpanStatus(w: Writer, x: SpanStatus): void {
 
 const spanStatusNumbers: readonly number[] = [2, 3];
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readSpanStatus(r: Reader): SpanStatus {
   let message = "";
   let code = 0;
@@ -757,7 +808,10 @@ export function encodeSpanStatus(x: SpanStatus): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeSpanStatus(bytes: Uint8Array): SpanStatus {
   return readSpanStatus(new Reader(bytes));
 }
@@ -799,7 +853,10 @@ export function writeSpanAttribute(w: Writer, x: SpanAttribute): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readSpanAttribute(r: Reader): SpanAttribute {
   let key = "";
   let value: SpanValue | undefined;
@@ -831,7 +888,10 @@ export function encodeSpanAttribute(x: SpanAttribute): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeSpanAttribute(bytes: Uint8Array): SpanAttribute {
   return readSpanAttribute(new Reader(bytes));
 }
@@ -892,7 +952,10 @@ export function writeSpanValue(w: Writer, x: SpanValue): void {
 
 const spanValueNumbers: readonly number[] = [1, 3];
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readSpanValue(r: Reader): SpanValue {
   let value: SpanValueValue | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -919,7 +982,10 @@ export function encodeSpanValue(x: SpanValue): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeSpanValue(bytes: Uint8Array): SpanValue {
   return readSpanValue(new Reader(bytes));
 }

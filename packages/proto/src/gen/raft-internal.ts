@@ -53,7 +53,10 @@ export function writeRequestHeader(w: Writer, x: RequestHeader): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readRequestHeader(r: Reader): RequestHeader {
   let ID = 0n;
   let username = "";
@@ -87,7 +90,10 @@ export function encodeRequestHeader(x: RequestHeader): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeRequestHeader(bytes: Uint8Array): RequestHeader {
   return readRequestHeader(new Reader(bytes));
 }
@@ -108,7 +114,10 @@ export function sizeEmptyResponse(_x: EmptyResponse): number {
 export function writeEmptyResponse(_w: Writer, _x: EmptyResponse): void {
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readEmptyResponse(r: Reader): EmptyResponse {
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     r.skip(tag, 0);
@@ -123,7 +132,10 @@ export function encodeEmptyResponse(x: EmptyResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeEmptyResponse(bytes: Uint8Array): EmptyResponse {
   return readEmptyResponse(new Reader(bytes));
 }
@@ -169,7 +181,10 @@ export function writeInternalAuthenticateRequest(w: Writer, x: InternalAuthentic
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readInternalAuthenticateRequest(r: Reader): InternalAuthenticateRequest {
   let name = "";
   let password = "";
@@ -203,7 +218,10 @@ export function encodeInternalAuthenticateRequest(x: InternalAuthenticateRequest
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeInternalAuthenticateRequest(bytes: Uint8Array): InternalAuthenticateRequest {
   return readInternalAuthenticateRequest(new Reader(bytes));
 }
@@ -634,7 +652,10 @@ export function writeInternalRaftRequest(w: Writer, x: InternalRaftRequest): voi
 
 const internalRaftRequestNumbers: readonly number[] = [1, 3, 4, 5, 6, 7, 8, 9, 10, 11, 100, 1000, 1011, 1012, 1013, 1100, 1101, 1102, 1103, 1104, 1105, 1106, 1107, 1200, 1201, 1202, 1203, 1204, 1300, 1301, 1302, 9900];
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readInternalRaftRequest(r: Reader): InternalRaftRequest {
   let header: RequestHeader | undefined;
   let ID = 0n;
@@ -848,7 +869,10 @@ export function encodeInternalRaftRequest(x: InternalRaftRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeInternalRaftRequest(bytes: Uint8Array): InternalRaftRequest {
   return readInternalRaftRequest(new Reader(bytes));
 }

@@ -83,7 +83,10 @@ export function writeEntry(w: Writer, x: Entry): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readEntry(r: Reader): Entry {
   let type: EntryType = 0;
   let term = 0;
@@ -127,7 +130,10 @@ export function encodeEntry(x: Entry): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeEntry(bytes: Uint8Array): Entry {
   return readEntry(new Reader(bytes));
 }
@@ -197,7 +203,10 @@ export function writeConfState(w: Writer, x: ConfState): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readConfState(r: Reader): ConfState {
   const voters: bigint[] = [];
   const learners: bigint[] = [];
@@ -268,7 +277,10 @@ export function encodeConfState(x: ConfState): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeConfState(bytes: Uint8Array): ConfState {
   return readConfState(new Reader(bytes));
 }
@@ -327,7 +339,10 @@ export function writeSnapshotMetadata(w: Writer, x: SnapshotMetadata): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readSnapshotMetadata(r: Reader): SnapshotMetadata {
   let confState: ConfState | undefined;
   let index = 0;
@@ -368,7 +383,10 @@ export function encodeSnapshotMetadata(x: SnapshotMetadata): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeSnapshotMetadata(bytes: Uint8Array): SnapshotMetadata {
   return readSnapshotMetadata(new Reader(bytes));
 }
@@ -411,7 +429,10 @@ export function writeSnapshot(w: Writer, x: Snapshot): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readSnapshot(r: Reader): Snapshot {
   let data: Uint8Array | undefined;
   let metadata: SnapshotMetadata | undefined;
@@ -443,7 +464,10 @@ export function encodeSnapshot(x: Snapshot): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeSnapshot(bytes: Uint8Array): Snapshot {
   return readSnapshot(new Reader(bytes));
 }
@@ -659,7 +683,10 @@ export function writeMessage(w: Writer, x: Message): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readMessage(r: Reader): Message {
   let type: MessageType = 0;
   let to = 0n;
@@ -769,7 +796,10 @@ export function encodeMessage(x: Message): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeMessage(bytes: Uint8Array): Message {
   return readMessage(new Reader(bytes));
 }
@@ -825,7 +855,10 @@ export function writeHardState(w: Writer, x: HardState): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readHardState(r: Reader): HardState {
   let term = 0;
   let vote = 0n;
@@ -864,7 +897,10 @@ export function encodeHardState(x: HardState): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeHardState(bytes: Uint8Array): HardState {
   return readHardState(new Reader(bytes));
 }
@@ -967,7 +1003,10 @@ export function writeConfChange(w: Writer, x: ConfChange): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readConfChange(r: Reader): ConfChange {
   let id = 0n;
   let type: ConfChangeType = 0;
@@ -1011,7 +1050,10 @@ export function encodeConfChange(x: ConfChange): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeConfChange(bytes: Uint8Array): ConfChange {
   return readConfChange(new Reader(bytes));
 }
@@ -1059,7 +1101,10 @@ export function writeConfChangeSingle(w: Writer, x: ConfChangeSingle): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readConfChangeSingle(r: Reader): ConfChangeSingle {
   let type: ConfChangeType = 0;
   let nodeId = 0n;
@@ -1092,7 +1137,10 @@ export function encodeConfChangeSingle(x: ConfChangeSingle): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeConfChangeSingle(bytes: Uint8Array): ConfChangeSingle {
   return readConfChangeSingle(new Reader(bytes));
 }
@@ -1150,7 +1198,10 @@ export function writeConfChangeV2(w: Writer, x: ConfChangeV2): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readConfChangeV2(r: Reader): ConfChangeV2 {
   let transition: ConfChangeTransition = 0;
   const changes: ConfChangeSingle[] = [];
@@ -1190,7 +1241,10 @@ export function encodeConfChangeV2(x: ConfChangeV2): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeConfChangeV2(bytes: Uint8Array): ConfChangeV2 {
   return readConfChangeV2(new Reader(bytes));
 }

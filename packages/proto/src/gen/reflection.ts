@@ -101,7 +101,10 @@ export function writeServerReflectionRequest(w: Writer, x: ServerReflectionReque
 
 const serverReflectionRequestNumbers: readonly number[] = [1, 3, 4, 5, 6, 7];
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readServerReflectionRequest(r: Reader): ServerReflectionRequest {
   let host = "";
   let messageRequest: ServerReflectionRequestMessageRequest | undefined;
@@ -145,7 +148,10 @@ export function encodeServerReflectionRequest(x: ServerReflectionRequest): Uint8
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeServerReflectionRequest(bytes: Uint8Array): ServerReflectionRequest {
   return readServerReflectionRequest(new Reader(bytes));
 }
@@ -183,7 +189,10 @@ export function writeExtensionRequest(w: Writer, x: ExtensionRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readExtensionRequest(r: Reader): ExtensionRequest {
   let containingType = "";
   let extensionNumber = 0;
@@ -212,7 +221,10 @@ export function encodeExtensionRequest(x: ExtensionRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeExtensionRequest(bytes: Uint8Array): ExtensionRequest {
   return readExtensionRequest(new Reader(bytes));
 }
@@ -319,7 +331,10 @@ export function writeServerReflectionResponse(w: Writer, x: ServerReflectionResp
 
 const serverReflectionResponseNumbers: readonly number[] = [1, 2, 4, 5, 6, 7];
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readServerReflectionResponse(r: Reader): ServerReflectionResponse {
   let validHost = "";
   let originalRequest: ServerReflectionRequest | undefined;
@@ -377,7 +392,10 @@ export function encodeServerReflectionResponse(x: ServerReflectionResponse): Uin
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeServerReflectionResponse(bytes: Uint8Array): ServerReflectionResponse {
   return readServerReflectionResponse(new Reader(bytes));
 }
@@ -409,7 +427,10 @@ export function writeFileDescriptorResponse(w: Writer, x: FileDescriptorResponse
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readFileDescriptorResponse(r: Reader): FileDescriptorResponse {
   const fileDescriptorProto: Uint8Array[] = [];
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -433,7 +454,10 @@ export function encodeFileDescriptorResponse(x: FileDescriptorResponse): Uint8Ar
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeFileDescriptorResponse(bytes: Uint8Array): FileDescriptorResponse {
   return readFileDescriptorResponse(new Reader(bytes));
 }
@@ -478,7 +502,10 @@ export function writeExtensionNumberResponse(w: Writer, x: ExtensionNumberRespon
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readExtensionNumberResponse(r: Reader): ExtensionNumberResponse {
   let baseTypeName = "";
   const extensionNumber: number[] = [];
@@ -513,7 +540,10 @@ export function encodeExtensionNumberResponse(x: ExtensionNumberResponse): Uint8
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeExtensionNumberResponse(bytes: Uint8Array): ExtensionNumberResponse {
   return readExtensionNumberResponse(new Reader(bytes));
 }
@@ -548,7 +578,10 @@ export function writeListServiceResponse(w: Writer, x: ListServiceResponse): voi
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readListServiceResponse(r: Reader): ListServiceResponse {
   const service: ServiceResponse[] = [];
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -575,7 +608,10 @@ export function encodeListServiceResponse(x: ListServiceResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeListServiceResponse(bytes: Uint8Array): ListServiceResponse {
   return readListServiceResponse(new Reader(bytes));
 }
@@ -606,7 +642,10 @@ export function writeServiceResponse(w: Writer, x: ServiceResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readServiceResponse(r: Reader): ServiceResponse {
   let name = "";
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -630,7 +669,10 @@ export function encodeServiceResponse(x: ServiceResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeServiceResponse(bytes: Uint8Array): ServiceResponse {
   return readServiceResponse(new Reader(bytes));
 }
@@ -669,7 +711,10 @@ export function writeErrorResponse(w: Writer, x: ErrorResponse): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readErrorResponse(r: Reader): ErrorResponse {
   let errorCode = 0;
   let errorMessage = "";
@@ -698,7 +743,10 @@ export function encodeErrorResponse(x: ErrorResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeErrorResponse(bytes: Uint8Array): ErrorResponse {
   return readErrorResponse(new Reader(bytes));
 }

@@ -47,7 +47,10 @@ export function writeSnapFile(w: Writer, x: SnapFile): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readSnapFile(r: Reader): SnapFile {
   let crc = 0;
   let data: Uint8Array | undefined;
@@ -79,7 +82,10 @@ export function encodeSnapFile(x: SnapFile): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeSnapFile(bytes: Uint8Array): SnapFile {
   return readSnapFile(new Reader(bytes));
 }

@@ -172,7 +172,10 @@ export function writeV2Request(w: Writer, x: V2Request): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readV2Request(r: Reader): V2Request {
   let ID = 0n;
   let method = "";
@@ -293,7 +296,10 @@ export function encodeV2Request(x: V2Request): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeV2Request(bytes: Uint8Array): V2Request {
   return readV2Request(new Reader(bytes));
 }

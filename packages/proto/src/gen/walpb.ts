@@ -56,7 +56,10 @@ export function writeRecord(w: Writer, x: Record): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readRecord(r: Reader): Record {
   let type = 0;
   let crc = 0;
@@ -94,7 +97,10 @@ export function encodeRecord(x: Record): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeRecord(bytes: Uint8Array): Record {
   return readRecord(new Reader(bytes));
 }
@@ -153,7 +159,10 @@ export function writeWalSnapshot(w: Writer, x: WalSnapshot): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readWalSnapshot(r: Reader): WalSnapshot {
   let index = 0;
   let term = 0;
@@ -194,7 +203,10 @@ export function encodeWalSnapshot(x: WalSnapshot): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeWalSnapshot(bytes: Uint8Array): WalSnapshot {
   return readWalSnapshot(new Reader(bytes));
 }
@@ -242,7 +254,10 @@ export function writeWalMetadata(w: Writer, x: WalMetadata): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readWalMetadata(r: Reader): WalMetadata {
   let nodeId = 0n;
   let clusterId = 0n;
@@ -275,7 +290,10 @@ export function encodeWalMetadata(x: WalMetadata): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeWalMetadata(bytes: Uint8Array): WalMetadata {
   return readWalMetadata(new Reader(bytes));
 }

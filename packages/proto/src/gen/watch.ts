@@ -79,7 +79,10 @@ export function writeWatchRequest(w: Writer, x: WatchRequest): void {
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readWatchRequest(r: Reader): WatchRequest {
   let requestUnion: WatchRequestRequestUnion | undefined;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -118,7 +121,10 @@ export function encodeWatchRequest(x: WatchRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeWatchRequest(bytes: Uint8Array): WatchRequest {
   return readWatchRequest(new Reader(bytes));
 }
@@ -249,7 +255,10 @@ export function writeWatchCreateRequest(w: Writer, x: WatchCreateRequest): void 
 
 const watchCreateRequestNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 1000, 1001];
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readWatchCreateRequest(r: Reader): WatchCreateRequest {
   let key: Uint8Array = EMPTY_BYTES;
   let rangeEnd: Uint8Array = EMPTY_BYTES;
@@ -327,7 +336,10 @@ export function encodeWatchCreateRequest(x: WatchCreateRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeWatchCreateRequest(bytes: Uint8Array): WatchCreateRequest {
   return readWatchCreateRequest(new Reader(bytes));
 }
@@ -358,7 +370,10 @@ export function writeWatchCancelRequest(w: Writer, x: WatchCancelRequest): void 
   }
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readWatchCancelRequest(r: Reader): WatchCancelRequest {
   let watchId = 0;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
@@ -382,7 +397,10 @@ export function encodeWatchCancelRequest(x: WatchCancelRequest): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeWatchCancelRequest(bytes: Uint8Array): WatchCancelRequest {
   return readWatchCancelRequest(new Reader(bytes));
 }
@@ -403,7 +421,10 @@ export function sizeWatchProgressRequest(_x: WatchProgressRequest): number {
 export function writeWatchProgressRequest(_w: Writer, _x: WatchProgressRequest): void {
 }
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readWatchProgressRequest(r: Reader): WatchProgressRequest {
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     r.skip(tag, 0);
@@ -418,7 +439,10 @@ export function encodeWatchProgressRequest(x: WatchProgressRequest): Uint8Array 
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeWatchProgressRequest(bytes: Uint8Array): WatchProgressRequest {
   return readWatchProgressRequest(new Reader(bytes));
 }
@@ -535,7 +559,10 @@ export function writeWatchResponse(w: Writer, x: WatchResponse): void {
 
 const watchResponseNumbers: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 11, 1000, 1001, 1002];
 
-/** Reads fields up to the reader's end. If a field appears twice, the last value wins. @throws ProtoError. */
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
 export function readWatchResponse(r: Reader): WatchResponse {
   let header: ResponseHeader | undefined;
   let watchId = 0;
@@ -615,7 +642,10 @@ export function encodeWatchResponse(x: WatchResponse): Uint8Array {
   return bytes;
 }
 
-/** Reads a whole message; its byte fields share memory with `bytes`. @throws ProtoError. */
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
 export function decodeWatchResponse(bytes: Uint8Array): WatchResponse {
   return readWatchResponse(new Reader(bytes));
 }

@@ -7,7 +7,10 @@ import { dumpOf, type Rows } from "./convergence-dump.ts";
 
 const bytes = bytesFromLatin1;
 
-/** A store with a short history. @param steps how many slices its compaction may take; enough by default. */
+/**
+ * A store with a short history.
+ * @param steps how many slices its compaction may take; enough by default.
+ */
 function filled(steps = 100): { readonly backend: MemoryBackend; readonly store: Store } {
   const backend = new MemoryBackend();
   const store = openStore(backend, noLeases);

@@ -7,7 +7,10 @@ import type { KeyValue } from "@quorate/proto";
 import { describeCall } from "../history/describe-call.ts";
 import type { History } from "../history/history.ts";
 
-/** Quotes bytes, with escapes for the unprintable ones. @param most longer input is truncated. */
+/**
+ * Quotes bytes, with escapes for the unprintable ones.
+ * @param most longer input is truncated.
+ */
 export function showBytes(bytes: Uint8Array, most = 32): string {
   const shown = bytes.subarray(0, most);
   const rest = bytes.length > shown.length ? `... (${bytes.length} bytes)` : "";
@@ -27,7 +30,10 @@ export function showKv(kv: KeyValue | undefined): string {
   return `${showBytes(kv.key)} = ${showBytes(kv.value)} (${revisions}${lease})`;
 }
 
-/** Describes an operation, as the subject of a sentence. @param at its index in the history. */
+/**
+ * Describes an operation, as the subject of a sentence.
+ * @param at its index in the history.
+ */
 export function nameOperation({ operations }: History, at: number): string {
   const { call, client, member, called, returned } = operations[at]!;
   const end = returned === undefined ? "and that never ended" : `and that ended at ${showMs(returned.ms)}`;

@@ -19,7 +19,8 @@ export class Findings {
   }
 
   /**
-   * @param operations the operations that show it. @param at when it shows; by default the end of the first of them.
+   * @param operations the operations that show it.
+   * @param at when it shows; by default the end of the first of them.
    */
   add(
     rule: string,

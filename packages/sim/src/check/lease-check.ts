@@ -154,7 +154,10 @@ class LeaseCheck {
     this.findings.add("late expiry", sentence, [], revoke?.committed);
   }
 
-  /** The lease must have existed at some point of the call. @param ttlSeconds the TTL in the response. */
+  /**
+   * The lease must have existed at some point of the call.
+   * @param ttlSeconds the TTL in the response.
+   */
   #found(at: number, { kind, request }: LeaseCall, ttlSeconds: number): boolean {
     const { called, returned } = this.#history.operations[at]!;
     const name = `lease ${hex(request.ID)}`;

@@ -87,7 +87,10 @@ export class RaftCheck {
       ?.pending.push({ snapshot, hardState: undefined, entries: [], mustSync: true, responses: [] });
   }
 
-  /** Call it after each step, before any of its effects is carried out. @param appends the appends of this step. */
+  /**
+   * Call it after each step, before any of its effects is carried out.
+   * @param appends the appends of this step.
+   */
   afterStep(id: bigint, view: RaftView, appends: readonly Append[]): void {
     this.#moment = undefined;
     const process = this.#running(id);

@@ -92,7 +92,10 @@ export class LogBook {
     this.#canonical.push(record);
   }
 
-  /** Decodes the committed log. @throws ProtoError if an entry is not a request. */
+  /**
+   * Decodes the committed log.
+   * @throws ProtoError if an entry is not a request.
+   */
   log(): LogEntry[] {
     return this.#canonical.slice(1).map((record) => toLogEntry(record!));
   }

@@ -46,7 +46,10 @@ export class RaftProcess {
   readonly votes: Map<number, bigint>;
   readonly given: Map<number, bigint>;
 
-  /** The images start empty after the snapshot, and the caller fills them. @param before the previous process. */
+  /**
+   * The images start empty after the snapshot, and the caller fills them.
+   * @param before the previous process.
+   */
   constructor(
     id: bigint,
     { hardState, snapshot, isExcused }: LoadedLog,
@@ -82,7 +85,10 @@ export class RaftProcess {
     for (const { index, term } of entries) if (index > durable.baseIndex) durable.append(index, term);
   }
 
-  /** Compares what the next process loaded with what this one left. @param last the end of the loaded log. */
+  /**
+   * Compares what the next process loaded with what this one left.
+   * @param last the end of the loaded log.
+   */
   checkRestart({ term, vote }: TermAndVote, last: { readonly index: number; readonly term: number }): void {
     const { saved, durable, pending } = this;
     if (term < saved.term) this.violate("term lost", `term ${saved.term} was durable, and it starts again in ${term}`);

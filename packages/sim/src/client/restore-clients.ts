@@ -68,7 +68,10 @@ export class RestoreClients {
     return this.holds.filter(({ session }) => session.isAlive);
   }
 
-  /** A new client. @param worldOf default: that of all clients. */
+  /**
+   * A new client.
+   * @param worldOf default: that of all clients.
+   */
   connect(worldOf: () => ClientWorld = () => this.world): ClientCore {
     const { world } = this;
     const clientId = this.#cores++;

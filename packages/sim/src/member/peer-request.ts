@@ -35,7 +35,10 @@ export function getRequest(path: string, limits?: PeerLimits): PeerRequest {
   return { method: "GET", path, contentType: "", body: EMPTY_BYTES, limits };
 }
 
-/** Adapts a peer client to control's port. @param members map peer URLs to ids. */
+/**
+ * Adapts a peer client to control's port.
+ * @param members map peer URLs to ids.
+ */
 export function peerGetOf(
   clusterId: bigint,
   members: () => readonly PeerAddress[],

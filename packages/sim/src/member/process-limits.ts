@@ -75,7 +75,10 @@ export class ProcessLimits extends Limits {
     this.#checkReleased("the member stopped");
   }
 
-  /** Describes a usage that differs from a recount. @param hasAlteredRows a fault has changed the sizes of values. */
+  /**
+   * Describes a usage that differs from a recount.
+   * @param hasAlteredRows a fault has changed the sizes of values.
+   */
   findMiscount(hasAlteredRows: boolean): string | undefined {
     const { index, rows } = this.#server.machine.parts.store;
     for (const { rule, usage } of this.stats()) {

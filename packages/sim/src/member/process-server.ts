@@ -103,7 +103,10 @@ export class ProcessServer extends ControlledMember<SimBackend, SimBackend> {
     return this.isLeaving || this.disk?.isSuspended === true || this.serving.state === "behind";
   }
 
-  /** Begins a call. Returns undefined for an unknown path. @param proposals receives the ids of its proposals. */
+  /**
+   * Begins a call. Returns undefined for an unknown path.
+   * @param proposals receives the ids of its proposals.
+   */
   open(path: string, sink: CallSink, proposals: bigint[], headers: CallHeaders): SimCall | undefined {
     const method = this.#registry.find(path);
     if (method === undefined) {

@@ -124,7 +124,10 @@ export class SimMember {
     return this.#running?.host.backend ?? this.#backend;
   }
 
-  /** Starts a process from the disk, as the server does. @throws StorageError, InvariantViolation */
+  /**
+   * Starts a process from the disk, as the server does.
+   * @throws StorageError, InvariantViolation
+   */
   start(): Running {
     assert(this.#running === undefined, "a member has one process at a time");
     this.starts++;
@@ -165,7 +168,10 @@ export class SimMember {
     return this.#running;
   }
 
-  /** Kills the process. @param loss decides which unsynced writes survive. */
+  /**
+   * Kills the process.
+   * @param loss decides which unsynced writes survive.
+   */
   crash(loss: Loss): void {
     const running = this.#running ?? fail("only a running member can crash");
     this.#running = undefined;

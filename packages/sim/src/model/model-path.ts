@@ -107,7 +107,10 @@ function doesHold(keyspace: Keyspace, revision: number, compare: Compare): boole
   return isTrueOf(compare, keyspace.within(intervalOf(compare.key, compare.rangeEnd), revision));
 }
 
-/** Whether a comparison holds. @param found the existing keys in its range. */
+/**
+ * Whether a comparison holds.
+ * @param found the existing keys in its range.
+ */
 export function isTrueOf(compare: Compare, found: readonly KeyValue[]): boolean {
   if (found.length > 0) return found.every((kv) => isInRelation(compare, kv));
   // A missing key compares as all zeros, except that a comparison of its value always fails.

@@ -105,7 +105,10 @@ export class ReferenceModel {
     return { ...response, header: newResponseHeader({ revision: atRevision }) };
   }
 
-  /** Returns undefined if the key does not exist at that revision. @param key a latin1 string. */
+  /**
+   * Returns undefined if the key does not exist at that revision.
+   * @param key a latin1 string.
+   */
   valueAt(key: string, revision: number): KeyValue | undefined {
     return this.#keyspace.at(key, revision);
   }

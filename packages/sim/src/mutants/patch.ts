@@ -6,7 +6,10 @@ export class PatchError extends Error {
   override readonly name = "PatchError";
 }
 
-/** The source with all patches in it. @throws PatchError if one does not occur exactly once. */
+/**
+ * The source with all patches in it.
+ * @throws PatchError if one does not occur exactly once.
+ */
 export function patched(source: string, patches: readonly Patch[]): string {
   let text = source;
   for (const { module, find, replace } of patches) {

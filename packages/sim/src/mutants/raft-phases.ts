@@ -36,7 +36,10 @@ type Chances = Readonly<
 
 type InFlight = { readonly from: bigint; readonly to: bigint; readonly bytes: Uint8Array };
 
-/** Runs the phases of a seed. @throws what testkit's oracle throws where a rule is broken. */
+/**
+ * Runs the phases of a seed.
+ * @throws what testkit's oracle throws where a rule is broken.
+ */
 export function runPhases(seed: number): void {
   new PhasedCluster(seed).run();
 }

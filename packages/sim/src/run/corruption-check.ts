@@ -90,7 +90,10 @@ export class CorruptionCheck {
     return true;
   }
 
-  /** Call repeatedly after the faults, until it returns true. Then no member has a divergence. @throws RuleBroken */
+  /**
+   * Call repeatedly after the faults, until it returns true. Then no member has a divergence.
+   * @throws RuleBroken
+   */
   settle(): boolean {
     const divergence = this.#divergence;
     if (divergence?.state === "hidden" && divergence.member.backend.alteredKey !== undefined) {

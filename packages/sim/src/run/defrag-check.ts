@@ -17,7 +17,10 @@ export class DefragCheck {
     this.#isMember = isMember;
   }
 
-  /** Returns the function that reports the end. @throws RuleBroken */
+  /**
+   * Returns the function that reports the end.
+   * @throws RuleBroken
+   */
   begin(member: SimMember): () => void {
     const learners = member.running?.host.member.confState.learners ?? [];
     for (const [other, run] of this.#active) {

@@ -40,7 +40,10 @@ const VOTERS = [
   [5, 35],
 ] as const;
 
-/** Returns undefined for a plan without lasting faults. @param share of the plans whose hint names none. */
+/**
+ * Returns undefined for a plan without lasting faults.
+ * @param share of the plans whose hint names none.
+ */
 export function drawLasting(prng: Prng, hint: PlanHint, share: number): Lasting | undefined {
   const named = [...(hint.favour ?? []), ...(hint.only ?? [])];
   const isDrawn = prng.chance(share);

@@ -88,7 +88,10 @@ export class Repairs {
     return true;
   }
 
-  /** Stops the member for a repair. @param isServing it has started fully, so it may have to transfer leadership. */
+  /**
+   * Stops the member for a repair.
+   * @param isServing it has started fully, so it may have to transfer leadership.
+   */
   begin(member: SimMember, request: RepairRequest, isServing: boolean): void {
     const { queue } = this.#cluster;
     const { running } = member;

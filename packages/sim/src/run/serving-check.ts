@@ -33,7 +33,10 @@ export class ServingCheck {
       this.#joinedAt.set(member, index);
   }
 
-  /** Call it before the policy has seen the step. @param isSameLeader the step has not changed the leader. */
+  /**
+   * Call it before the policy has seen the step.
+   * @param isSameLeader the step has not changed the leader.
+   */
   stepped(member: SimMember, isSameLeader: boolean): void {
     const server = member.running?.server;
     if (

@@ -18,7 +18,10 @@ const MAX_GAP_MS = 3_000;
 /** How often a supervisor starts a member that has exited. */
 const RESTART_MS = 1_000;
 
-/** Returns false if the cluster's state does not allow the fault. @throws RuleBroken */
+/**
+ * Returns false if the cluster's state does not allow the fault.
+ * @throws RuleBroken
+ */
 export function tryEmptyStart(cluster: Cluster, hasIds: boolean): boolean {
   const { current } = cluster;
   const leader = cluster.leader?.running?.host.machine.parts;

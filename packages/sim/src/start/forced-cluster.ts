@@ -34,7 +34,10 @@ const FORCED_ID = 0xf04cedn;
 const NEW_URL = "http://survivor:2380";
 const JOINER = newMember({ id: 0x10a1n, peerUrls: ["http://joiner:2380"] });
 
-/** Returns false if the member cannot be the survivor. @throws RuleBroken */
+/**
+ * Returns false if the member cannot be the survivor.
+ * @throws RuleBroken
+ */
 export function tryForcedCluster(cluster: Cluster, target: SimMember | undefined): boolean {
   const usable = cluster.current.filter(({ id, isUp, disk }) => isUp && disk.hasPower && !cluster.atlas.isDamaged(id));
   if (target === undefined || !usable.includes(target)) return false;

@@ -41,7 +41,10 @@ export class Histories {
     };
   }
 
-  /** The check before a restart. @throws StartError */
+  /**
+   * The check before a restart.
+   * @throws StartError
+   */
   checkStart(member: SimMember, { machine, log }: MemberStart, version: string): void {
     if (!this.#isOn || version === OLD_VERSION) return;
     const cluster = this.#cluster;

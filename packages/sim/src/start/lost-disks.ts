@@ -96,7 +96,10 @@ export class LostDisks {
     return true;
   }
 
-  /** Runs the checks of a start. @throws StartError, or an Error if the simulator does not let the member run. */
+  /**
+   * Runs the checks of a start.
+   * @throws StartError, or an Error if the simulator does not let the member run.
+   */
   checkStart(member: SimMember, start: MemberStart, isFirst: boolean): void {
     const peers = this.isOn ? this.#knownPeers(member, start, isFirst) : [];
     const barred = new Set(peers);

@@ -39,7 +39,10 @@ export function tryRestoreFrom(cluster: Cluster, disasters: number): true {
   return true;
 }
 
-/** Returns the plans that were carried out, with undefined for an empty cluster. @throws RuleBroken */
+/**
+ * Returns the plans that were carried out, with undefined for an empty cluster.
+ * @throws RuleBroken
+ */
 export function runDisasters(random: Prng, size: number, disasters: number): (RestorePlan | undefined)[] {
   const site = new DisasterSite(random, size);
   const plans = [site.recover()];

@@ -40,7 +40,10 @@ const QUEUE = newRangeRequest({
 });
 const RELEASED = new ClientError("Closed", "the lock was released");
 
-/** @param bump as `--bump-revision`. @throws RuleBroken */
+/**
+ * @param bump as `--bump-revision`.
+ * @throws RuleBroken
+ */
 export function tryRestore(cluster: Cluster, bump: number): void {
   cluster.trace(cluster.current[0]!, "member", "a cluster like this one is restored under running clients");
   new Restore(

@@ -22,7 +22,10 @@ export type Backup = { readonly rows: SimBackend; readonly revision: number };
 
 const TERM = 1;
 
-/** @param member a founder that has never started. @param bump as `--bump-revision`. */
+/**
+ * @param member a founder that has never started.
+ * @param bump as `--bump-revision`.
+ */
 export function restoredDisk(member: SimMember, backup: Backup, bump: number): DiskCopy {
   const { clusterId, bootstrap: founders = [], settings } = member.options;
   const revision = backup.revision + bump;

@@ -62,7 +62,10 @@ function putRows(backend: LmdbBackend, from: number, to: number): void {
   for (let i = from; i < to; i++) backend.put("key", rowKey(i), rowValue(i));
 }
 
-/** How many rows there are. @throws where one is not what was written. */
+/**
+ * How many rows there are.
+ * @throws where one is not what was written.
+ */
 function countRows(backend: LmdbBackend): number {
   let count = 0;
   backend.range("key", NOTHING, undefined, (key, value) => {

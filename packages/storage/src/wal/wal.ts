@@ -267,6 +267,11 @@ export class Wal {
     });
   }
 
+  /** @deprecated Use `needsPreallocation`. */
+  get wantsRoom(): boolean {
+    return this.needsPreallocation;
+  }
+
   /** Whether preallocated space is missing, and worth preparing. */
   get needsPreallocation(): boolean {
     if (this.#wasLastWriteLong) return false;

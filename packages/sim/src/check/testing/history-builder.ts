@@ -94,7 +94,10 @@ export class Pending {
     return this;
   }
 
-  /** Returns the correct response, modified by `forge`. @param as the revision that a read is served from. */
+  /**
+   * Returns the correct response, modified by `forge`.
+   * @param as the revision that a read is served from.
+   */
   answer({ forge, as }: { readonly forge?: Forge; readonly as?: number } = {}): Operation {
     const expected = this.#expected ?? this.#builder.read(this.operation.call, as ?? this.#builder.model.revision);
     const copy = structuredClone(expected);
