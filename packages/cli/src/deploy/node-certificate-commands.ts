@@ -64,6 +64,10 @@ export const revoke: Command = command({
       if (chosen.length === 0)
         throw usageError(`${name} has no old key: first run \`quorate deploy renew ${name} --new-key\``);
       await certificates.revoke(chosen);
+      if (oldKeys)
+        out.note(`To avoid an interruption, ${name} must have its new key before other machines get the list.`);
+      else if (name === "root" || name === "backup" || plan.members.some((member) => member.name === name))
+        out.note(`Warning: this cuts ${name} off. To keep using it, run: quorate deploy renew ${name} --new-key`);
       await folder.generate(plan);
       out.result(
         { serials: chosen.map(({ serialNumber }) => serialNumber) },

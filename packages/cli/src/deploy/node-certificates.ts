@@ -67,11 +67,10 @@ export class Certificates {
   /** Issues a certificate, unless the identity already has one for its key and all of its addresses. */
   async ensure(identity: Identity, options: IssueOptions): Promise<void> {
     const certificate = this.#current(identity);
-    const names = parseSubjectAltName(certificate?.subjectAltName);
     // A missing key is no reason to make a new one: the operator may have moved it to the machine that uses it.
     const fitsKey = (one: X509Certificate): boolean =>
       !existsSync(this.#path(identity, "key")) || this.#hasCurrentKey(identity, one);
-    if (certificate && fitsKey(certificate) && identity.addresses.every((address) => isNamed(names, address))) return;
+    if (certificate && fitsKey(certificate) && coversAddresses(certificate, identity)) return;
     await this.issue(identity, options);
   }
 
@@ -96,6 +95,13 @@ export class Certificates {
     }
     await write(certPath, certificate.toString(), PUBLIC);
     return Date.parse(certificate.validTo);
+  }
+
+  /** Returns true if the operator has supplied the current certificate, and it lists all of the identity's addresses. */
+  isSupplied(identity: Identity): boolean {
+    const certificate = this.#current(identity);
+    if (certificate === undefined || !coversAddresses(certificate, identity)) return false;
+    return !this.issuedTo(identity.name).some(({ raw }) => raw.equals(certificate.raw));
   }
 
   isRevoked(identity: Identity): boolean {
@@ -141,6 +147,11 @@ export class Certificates {
   #path({ folder, name }: Identity, extension: "crt" | "key"): string {
     return join(this.#dir, folder, `${name}.${extension}`);
   }
+}
+
+function coversAddresses({ subjectAltName }: X509Certificate, { addresses }: Identity): boolean {
+  const names = parseSubjectAltName(subjectAltName);
+  return addresses.every((address) => isNamed(names, address));
 }
 
 function generateKey(): string {

@@ -16,9 +16,10 @@ import { Certificates, CRL, type Identity, type IssueOptions } from "./node-cert
 import { namesIn, PRIVATE, PUBLIC, requireText, update, write } from "./node-files.ts";
 import { ARCHIVE_LINK, archiveFolder, PACKAGE } from "./node-program.ts";
 import { MEMBER_USER, membersLackingAddresses, type Plan, parseName, parsePlan, planText } from "./plan.ts";
-import { adminShell, BACKUP_UNIT, backupSettings, memberSettings, prometheusConfig } from "./settings.ts";
+import { adminShell, BACKUP_UNIT, backupSettings, memberSettings, prometheusConfig, STARTED } from "./settings.ts";
 
 const PLAN = "cluster.json";
+const STARTED_TEXT = "The cluster has started, so a newly installed member must not form an empty cluster.\n";
 /** Applications rotate through this many ranks. With a rank each, certificate lifetimes would grow without bound. */
 const APPLICATION_RANKS = 4;
 
@@ -51,6 +52,11 @@ export class ClusterFolder {
 
   plan(): Plan {
     return parsePlan(requireText(this.path(PLAN)), this.path(PLAN));
+  }
+
+  async markStarted(): Promise<void> {
+    await write(this.path(STARTED), STARTED_TEXT, PUBLIC);
+    await this.generate(this.plan());
   }
 
   savePlan(plan: Plan): Promise<void> {
@@ -119,13 +125,17 @@ export class ClusterFolder {
       await this.certificates.ensure(identity, options);
       if (identity.folder !== ".") await this.#update(join(identity.folder, "ca.crt"), cas);
     }
+    const crl = readFileSync(this.path(CRL));
     const unit = requireText(join(PACKAGE, "contrib/quorate.service"));
     for (const member of plan.members) {
       const folder = join("machines", member.name);
       await this.#update(join(folder, "quorate.env"), memberSettings(plan, member), mergeVariables, PRIVATE);
       await this.#update(join(folder, "quorate.service"), unit.slice(unit.indexOf("[Unit]")));
-      await write(this.path(folder, CRL), readFileSync(this.path(CRL)), PUBLIC);
+      await write(this.path(folder, CRL), crl, PUBLIC);
+      if (existsSync(this.path(STARTED))) await write(this.path(folder, STARTED), STARTED_TEXT, PUBLIC);
     }
+    // The backup does not read the list, but `deploy install` needs it to refuse a revoked key.
+    await write(this.path("machines/admin", CRL), crl, PUBLIC);
     await this.#update("machines/admin/quorate-backup.env", backupSettings(plan), mergeVariables, PRIVATE);
     await this.#update("machines/admin/quorate-backup.service", BACKUP_UNIT);
     await this.#update("env.sh", adminShell(plan, this.dir), mergeVariables, PRIVATE);

@@ -16,7 +16,8 @@ import {
   type MachineFolder,
   readMachineFolder,
 } from "./node-machine-folder.ts";
-import { checkSystem, ensureAccount, ensureProgram, isOwnAddress, isRunning, systemctl } from "./node-system.ts";
+import { checkSystem, ensureAccount, ensureProgram, isOwnAddress, runIdOf, systemctl } from "./node-system.ts";
+import { JOIN_ONLY } from "./settings.ts";
 
 /** With the set-group-ID bit, a new key belongs to the service's group from the moment that it is created. */
 const ETC_MODE = 0o2750;
@@ -49,8 +50,8 @@ export const install: Command = command({
     mkdirSync(paths.etc, { recursive: true, mode: 0o700 });
     chownSync(paths.etc, 0, account.gid);
     chmodSync(paths.etc, ETC_MODE);
-    const needsRestart = await installFiles(folder, paths, GROUP_READABLE, out);
-    out.result({ service: folder.service }, `Installed ${folder.name}. ${start(folder, needsRestart)}`);
+    const hasChanged = await installFiles(folder, paths, GROUP_READABLE, out);
+    out.result({ service: folder.service }, `Installed ${folder.name}. ${await start(folder, paths, hasChanged)}`);
   },
 });
 
@@ -81,11 +82,18 @@ async function installFiles(
     mkdirSync(dirname(path), { recursive: true });
     return update({ path, basePath: join(paths.bases, basename(path)), merge, mode }, text, out);
   };
+  // If all machines are replaced, they would otherwise form an empty cluster, in which auth is disabled. The setting is
+  // added like an operator's edit, so that it does not come back after the operator has removed it for a restore.
+  if (oldSettings === "" && folder.hasClusterStarted) {
+    mkdirSync(dirname(paths.settings), { recursive: true });
+    await write(paths.settings, folder.settings + JOIN_ONLY, PRIVATE);
+    out.note(`${name} waits to join the existing cluster. If all members are lost, see the end of ${paths.settings}.`);
+  }
   await editable(join(paths.etc, "ca.crt"), folder.ca, mergeWhole, PUBLIC);
   await write(join(paths.etc, `${name}.key`), pair.key, keyMode);
   await write(join(paths.etc, `${name}.crt`), `${pair.cert}\n`, PUBLIC);
   // Write the revocation list after the new certificate, because the list may revoke the old certificate.
-  if (crl !== undefined) await write(join(paths.etc, CRL), crl, PUBLIC);
+  await write(join(paths.etc, CRL), crl, PUBLIC);
   // The settings file is private, because operators add secrets to it, such as the credentials of a bucket.
   await editable(paths.settings, folder.settings, mergeVariables, PRIVATE);
   await editable(paths.unit, folder.unit, mergeWhole, PUBLIC);
@@ -94,14 +102,18 @@ async function installFiles(
 }
 
 /** Enables and starts the service, and returns a sentence about its state. */
-function start({ service }: MachineFolder, needsRestart: boolean): string {
+async function start({ service }: MachineFolder, { bases }: InstalledPaths, hasChanged: boolean): Promise<string> {
   systemctl("daemon-reload");
   systemctl("enable", service);
-  if (!isRunning(service)) {
+  const runId = runIdOf(service);
+  if (runId === undefined) {
     systemctl("start", "--no-block", service);
     return `The service is starting, and \`sudo journalctl -u ${service}\` shows its log.`;
   }
-  if (!needsRestart) return "The service is running, and needs no restart.";
+  // This file names the run that has outdated settings, so that later installations still ask for the restart.
+  const outdated = join(bases, `${service}.outdated`);
+  if (hasChanged) await write(outdated, runId, PRIVATE);
+  if (readText(outdated) !== runId) return "The service is running, and needs no restart.";
   if (service === "quorate")
     return "To apply the new settings, run `sudo systemctl restart quorate` on one member at a time.";
   systemctl("restart", "--no-block", service);

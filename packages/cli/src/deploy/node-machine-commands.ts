@@ -126,8 +126,9 @@ async function setMember(
     : [...before.members, given];
   const plan = checkPlan({ ...before, members });
   const identity = folder.identity(plan, name);
+  const newKey = certificates.isRevoked(identity) || (replace && !certificates.isSupplied(identity));
   // The plan is saved after the certificate, so that it never lists a member for which the CA could not sign.
-  if (hasMoved || certificates.isRevoked(identity)) await certificates.issue(identity, { days, newKey: true });
+  if (newKey) await certificates.issue(identity, { days, newKey });
   else await certificates.ensure(identity, { days });
   await folder.savePlan(plan);
   await folder.generate(plan);

@@ -11,7 +11,7 @@ import { changedVariables, variablesOf } from "./merge.ts";
 import { CRL } from "./node-certificates.ts";
 import { readRevoked, readText, requirePair, requireText } from "./node-files.ts";
 import { parseName } from "./plan.ts";
-import { ETC } from "./settings.ts";
+import { ETC, STARTED } from "./settings.ts";
 
 export type MachineFolder = {
   readonly dir: string;
@@ -22,8 +22,8 @@ export type MachineFolder = {
   readonly unit: string;
   readonly ca: string;
   readonly pair: KeyPair;
-  /** Only members have a revocation list. */
-  readonly crl: Uint8Array | undefined;
+  readonly crl: Uint8Array;
+  readonly hasClusterStarted: boolean;
 };
 
 export type InstalledPaths = Readonly<Record<"etc" | "bases" | "settings" | "unit", string>>;
@@ -53,7 +53,8 @@ export function readMachineFolder(dir: string): MachineFolder {
     unit: requireText(join(dir, `${service}.service`)),
     ca: requireText(join(dir, "ca.crt")),
     pair: requirePair(join(dir, name)),
-    crl: service === "quorate" ? readFileSync(join(dir, CRL)) : undefined,
+    crl: readFileSync(join(dir, CRL)),
+    hasClusterStarted: existsSync(join(dir, STARTED)),
   };
 }
 
@@ -83,12 +84,11 @@ function settingsProblem({ dir, service, name, settings }: MachineFolder, paths:
   return `${paths.settings} was written by hand, and differs in ${conflicts.join(", ")}: edit the folder's ${service}.env to match, or move that file away`;
 }
 
-function certificateProblem({ dir, name, pair, crl }: MachineFolder, { etc }: InstalledPaths): string | undefined {
+function certificateProblem({ dir, name, pair }: MachineFolder, { etc }: InstalledPaths): string | undefined {
   const { validFrom, validTo, serialNumber } = new X509Certificate(pair.cert);
   if (Date.parse(validFrom) > Date.now()) return `${name}.crt is not valid before ${validFrom}: check the clocks`;
   if (Date.parse(validTo) < Date.now())
     return `${name}.crt has expired: run \`quorate deploy renew\`, and copy the folder again`;
-  if (crl === undefined) return undefined;
   const revoked = readRevoked(join(dir, CRL));
   if (revoked.has(serialOf(serialNumber)))
     return `${name}.crt is revoked: run \`quorate deploy renew ${name} --new-key\`, and copy the folder again`;

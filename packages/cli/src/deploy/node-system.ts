@@ -76,8 +76,10 @@ async function link(target: string, path: string): Promise<void> {
   await syncPath(dirname(path));
 }
 
-export function isRunning(service: string): boolean {
-  return /^[1-9]/.test(systemctl("show", "--property=MainPID", "--value", service));
+/** Returns systemd's ID for the current run of a service, or undefined if the service has no process. */
+export function runIdOf(service: string): string | undefined {
+  const property = (name: string): string => systemctl("show", `--property=${name}`, "--value", service);
+  return Number(property("MainPID")) > 0 ? property("InvocationID") : undefined;
 }
 
 export function systemctl(...args: string[]): string {

@@ -22,6 +22,7 @@ export const auth: Command = command({
   async run(context, _, flags) {
     const folder = ClusterFolder.existing(flags.dir, context.out);
     await asRoot(context, folder, enableAuth);
+    await folder.locked(() => folder.markStarted());
     context.out.result(
       { users: SYSTEM_USERS },
       `Auth is enabled, with the users ${SYSTEM_USERS.join(", ")}.`,

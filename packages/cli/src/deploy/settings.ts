@@ -5,6 +5,14 @@ import { endpointsOf, hostPort, kindOf, MEMBER_USER, type Member, type Plan, vot
 /** Certificates and keys are installed in this directory. */
 export const ETC = "/etc/quorate";
 
+/** If a folder has a file of this name, the cluster already exists. */
+export const STARTED = "cluster-started";
+/** A machine that is installed after the cluster has started gets this setting too. */
+export const JOIN_ONLY = `
+# This member never forms a new cluster. Remove the next line to restore a backup, or to start again without data.
+ETCD_INITIAL_CLUSTER_STATE=existing
+`;
+
 export function memberSettings(plan: Plan, { name, addresses: [address], isReplica }: Member): string {
   const { client, peer, metrics } = plan.ports;
   const listen = listenAddress(address);

@@ -99,7 +99,9 @@ describe("cli/process-deploy", { skip }, () => {
     assert.equal(read("root.key"), key);
     assert.notEqual(read("root.crt"), cert);
     await ok("revoke root");
-    await ok("revoke m2");
+    assert.match(await ok("revoke m2"), /cuts m2 off/);
+    await ok("member m1=10.0.0.1 --replace");
+    assert.notEqual(publicKey(), delivered);
     assert.equal(shell(`${VERIFY} issued/root/*.crt 2>&1 | grep -c 'certificate revoked'`), "2\n");
     assert.match(await ok("renew --new-key"), /root is revoked/);
     await refuses(/--new-key/, "renew root");
@@ -135,6 +137,8 @@ describe("cli/process-deploy", { skip }, () => {
     await refuses(/another cluster/, install, staging.path("machines/m1"));
     await refuses(/is for m2/, install, path("machines/m2"));
     await refuses(/lacks a revocation/, install, path("old"));
+    await ok("revoke backup");
+    await refuses(/is revoked/, install, path("machines/admin"));
   });
 
   it("signs with the operator's own CA, and keeps its key out of the machines' folders", async () => {
@@ -146,6 +150,13 @@ describe("cli/process-deploy", { skip }, () => {
     shell(`${VERIFY} machines/m1/m1.crt`);
     assert.doesNotMatch(read("machines/m1/ca.crt"), /PRIVATE/);
     assert.match(await ok("renew m1"), /expires early/);
+
+    rmSync(path("ca.key"));
+    const { cert, key } = selfSignedPair("elsewhere", ["10.0.0.7"], Date.now() + 3_600_000);
+    writeFileSync(path("machines/m1/m1.crt"), cert);
+    writeFileSync(path("machines/m1/m1.key"), key);
+    await ok("member m1=10.0.0.7 --replace");
+    assert.equal(read("machines/m1/m1.crt"), cert);
   });
 
   const SERVERS = [
@@ -180,6 +191,13 @@ describe("cli/process-deploy", { skip }, () => {
       await ok("app shop");
       assert.equal((await shop.run("put", "shop/a", "1", "--dial-timeout=30s")).out, "OK\n");
       if (name === "Quorate") {
+        const settings = join(root, "etc/default/quorate");
+        await ok(`install --root ${root}`, path("machines/m1"));
+        assert.match(readFileSync(settings, "utf8"), /^ETCD_INITIAL_CLUSTER_STATE=existing$/m);
+        writeFileSync(settings, read("machines/m1/quorate.env"));
+        await ok(`install --root ${root}`, path("machines/m1"));
+        assert.doesNotMatch(readFileSync(settings, "utf8"), /CLUSTER_STATE/);
+
         await ok("auth");
         await ok("app shop --access read");
         assert.match(await ok("app shop"), /has read access/);

@@ -5,6 +5,7 @@ deploy_cluster
 scrape() { curl --silent --fail --noproxy '*' --output metrics.txt "http://$1/metrics"; }
 has_snapshot() { scrape "127.0.0.9:$METRICS" && grep -q '^quorate_backup_snapshot_age_seconds [0-9]' metrics.txt; }
 await has_snapshot
+quorate backup verify "$MACHINE/var/lib/quorate-backup"
 block "Check the cluster"
 block "Add an application"
 failing "Add an application" 2
