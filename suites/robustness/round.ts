@@ -1,7 +1,8 @@
 /** One round: etcd's traffic runs against a fresh cluster under faults, and then its checker validates the history. */
 import { setTimeout as delay } from "node:timers/promises";
 import { messageOf, type Prng } from "@quorate/base";
-import type { LabCluster } from "@quorate/harness";
+import { type LabCluster, put } from "@quorate/harness";
+import { KVService } from "@quorate/proto";
 import { type Running, startTraffic, validate } from "./checker.ts";
 import { FaultyCluster, type Plan } from "./faulty-cluster.ts";
 import { type ProgramOutput, verdictOf } from "./verdict.ts";
@@ -44,10 +45,21 @@ async function recordHistory(cluster: FaultyCluster, prng: Prng): Promise<{ faul
   const faults: string[] = [];
   try {
     while (await awaitWrites(cluster.lab, traffic)) faults.push(await cluster.injectFault(prng));
+    await writeLastKey(cluster.lab);
     return { faults, output: await traffic.output };
   } finally {
     await traffic.stop();
   }
+}
+
+/**
+ * `traffic` exits once each member's watch has reported the last revision. If that revision was compacted while a member
+ * was away, its watch continues after it, and gets no response until the next write. The same would happen with etcd.
+ */
+function writeLastKey(lab: LabCluster): Promise<unknown> {
+  const write = async (): Promise<unknown> =>
+    (await lab.members[0]!.client.call(KVService.put, put("end", "1"))).response;
+  return lab.wait("a write succeeds after the faults", write);
 }
 
 /**
