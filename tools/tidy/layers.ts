@@ -79,7 +79,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   proxy: ["base", "proto", "client", "tls", "grpc", "flags", "telemetry", "http", "fronts"],
   dashboard: ["base", "proto", "protojson", "decode", "raft", "flags", "client"],
-  backup: ["base", "proto", "mvcc", "control", "storage", "telemetry", "client"],
+  backup: ["base", "files", "proto", "mvcc", "control", "storage", "telemetry", "client"],
   cli: [
     "base",
     "proto",

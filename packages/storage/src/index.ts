@@ -1,6 +1,5 @@
 /** Public surface of storage: the log and snapshots in etcd's format, the backend in LMDB, and bbolt images. */
 
-export { nearestExisting, renameDurably, syncPath } from "@quorate/files";
 export {
   BackendMaintenance,
   /** @deprecated Use `BackendMaintenance`. */

@@ -6,7 +6,7 @@ import { randomBytes } from "node:crypto";
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { assert, hasCode, messageOf } from "@quorate/base";
-import { syncPath } from "@quorate/storage";
+import { syncPath } from "@quorate/files";
 import type { Encryption } from "../age/node-keys.ts";
 import { BackupError } from "../errors.ts";
 import { type Block, type Change, extend, fingerprintOf, NO_FINGERPRINT, shapeFingerprintOf } from "../folder/block.ts";

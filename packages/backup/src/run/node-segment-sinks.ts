@@ -4,7 +4,7 @@
  */
 import { type FileHandle, open, rename, stat, truncate } from "node:fs/promises";
 import { concatBytes } from "@quorate/base";
-import { syncPath } from "@quorate/storage";
+import { syncPath } from "@quorate/files";
 import { type Extent, openSegmentName, type Segment, segmentName } from "../folder/names.ts";
 import { FILE_MODE } from "../store/node-folder-store.ts";
 import type { Store } from "../store/store.ts";

@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { rm, stat } from "node:fs/promises";
 import { saveSnapshot } from "@quorate/client";
-import { renameDurably } from "@quorate/storage";
+import { renameDurably } from "@quorate/files";
 import type { Cipher } from "../age/node-keys.ts";
 import { digestProblem } from "../folder/node-snapshot-image.ts";
 import { LARGE_PART_NAME, readFileChunks, writeFileChunks } from "../store/node-folder-store.ts";

@@ -2,7 +2,7 @@
 import { createReadStream } from "node:fs";
 import { open, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { renameDurably } from "@quorate/storage";
+import { renameDurably } from "@quorate/files";
 import type { Chunks, OpenStore } from "./store.ts";
 
 /** Only the owner may read the files, because they contain all values, and snapshots also contain password hashes. */

@@ -4,6 +4,7 @@
  */
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { platformOf, REPLACE_MEMBER, StartError } from "@quorate/base";
+import { nearestExisting } from "@quorate/files";
 import { OWN_CERTIFICATES } from "@quorate/flags";
 import {
   createNodeDisk,
@@ -12,7 +13,6 @@ import {
   freeBytes,
   hasWal,
   LOCK_NAME,
-  nearestExisting,
   SEGMENT_SIZE_BYTES,
 } from "@quorate/storage";
 import { type EtcdBackend, findEtcdBackend } from "../etcd-backend/node-etcd-data.ts";

@@ -201,8 +201,8 @@ async function tryRestoreFlag(
   return restoreOrJoin({ ...options, restore }, founders, dir, { ...deps, backups });
 }
 
-function planAdmitted({ id, clusterId, members, version }: Admission, dir: DataDir): StartPlan {
-  writeJoinRecord(dir, members);
+async function planAdmitted({ id, clusterId, members, version }: Admission, dir: DataDir): Promise<StartPlan> {
+  await writeJoinRecord(dir, members);
   return { first: { id, clusterId, bootstrap: undefined }, peers: members, version };
 }
 

@@ -3,7 +3,7 @@
  * claim is recorded in `member/restored-version` for later starts. The first start that skips no version removes the
  * file.
  */
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import {
   type ClusterVersion,
   claimVersion,
@@ -12,7 +12,8 @@ import {
   QUICK_REQUEST,
   skipsVersion,
 } from "@quorate/control";
-import { createNodeDisk, type DataDir, readStoredLog } from "@quorate/storage";
+import { replaceFile } from "@quorate/files";
+import { type DataDir, readStoredLog } from "@quorate/storage";
 import type { PeerClient } from "../peers/node-peer-client.ts";
 import { askVersion } from "./node-join.ts";
 
@@ -42,9 +43,6 @@ export async function claimInDirectory(
   const peerClaims = responses.flatMap((response) => response?.server ?? []);
   const maySkip = maySkipVersions({ claim: given, isFreshRestore, earlierClaim, peerClaims });
   const claim = claimVersion(given, { peerClaims, ...cluster, maySkip });
-  if (isFreshRestore) {
-    writeFileSync(path, `${claim}\n`, { mode: 0o600, flush: true });
-    createNodeDisk().syncDir(`${dir.root}/member`);
-  }
+  if (isFreshRestore) await replaceFile(path, `${claim}\n`, 0o600);
   return claim;
 }

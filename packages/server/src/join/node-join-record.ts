@@ -3,14 +3,13 @@
  * voter or a ready replica. It distinguishes a learner of --join from a learner that an operator added. It also lists
  * the peers, which an empty backend does not know.
  */
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { replaceFile } from "@quorate/files";
 import { type ClusterMember, formatMember, parseMembers } from "@quorate/machine";
 import type { DataDir } from "@quorate/storage";
 
-/** Writes the record. Its directory is synced later, when the WAL is created. */
-export function writeJoinRecord(dir: DataDir, members: readonly ClusterMember[]): void {
-  mkdirSync(`${dir.root}/member`, { recursive: true, mode: 0o700 });
-  writeFileSync(pathOf(dir), `[${members.map((member) => formatMember(member)).join(",")}]\n`, { flush: true });
+export function writeJoinRecord(dir: DataDir, members: readonly ClusterMember[]): Promise<void> {
+  return replaceFile(pathOf(dir), `[${members.map((member) => formatMember(member)).join(",")}]\n`, 0o600);
 }
 
 /** Returns the members at the time of the join, or undefined if there is no unfinished join. */

@@ -2,9 +2,10 @@
  * Carries out --rejoin-token. `member/rejoin.json` has the token with which the member last had a leader. A removed
  * member that runs with another token moves its data aside, so that its next start joins. See docs/adr/0019.
  */
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { messageOf, StartError } from "@quorate/base";
 import { confirmRemoval, type RemovedMember } from "@quorate/control";
+import { replaceFile } from "@quorate/files";
 import { createNodeDisk, type DataDir, lockDataDir } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { JoinConfig } from "../config/config.ts";
@@ -16,7 +17,8 @@ export class Rejoin {
   readonly #join: JoinConfig;
   readonly #logger: StructuredLogger;
   readonly #record: { readonly path: string; readonly text: string };
-  #hasSeenLeader = false;
+  /** The write of the record. It is undefined until this process has seen a leader. */
+  #recording: Promise<void> | undefined;
 
   constructor({ root }: DataDir, join: JoinConfig, logger: StructuredLogger) {
     this.#root = root;
@@ -31,14 +33,9 @@ export class Rejoin {
    * was in use, and must not cause a rejoin.
    */
   sawLeader(): void {
-    if (this.#hasSeenLeader) return;
-    this.#hasSeenLeader = true;
-    try {
-      // A sync would stall the event loop. After a power loss, the member at worst joins once more.
-      writeFileSync(this.#record.path, this.#record.text, { mode: 0o600 });
-    } catch (error) {
-      this.#logger.warn("cannot record --rejoin-token", { error: messageOf(error) });
-    }
+    this.#recording ??= replaceFile(this.#record.path, this.#record.text, 0o600).catch((error: unknown) =>
+      this.#logger.warn("cannot record --rejoin-token", { error: messageOf(error) }),
+    );
   }
 
   /**
@@ -47,7 +44,9 @@ export class Rejoin {
    */
   async afterRemoval(member: RemovedMember): Promise<ServerEnd> {
     const { path, text } = this.#record;
-    if (this.#hasSeenLeader || (existsSync(path) && readFileSync(path, "utf8") === text)) return { kind: "removed" };
+    await this.#recording;
+    if (this.#recording !== undefined || (existsSync(path) && readFileSync(path, "utf8") === text))
+      return { kind: "removed" };
     const lock = await lockDataDir(this.#root);
     try {
       const doubt = await withJoinRuntime<string | undefined>(

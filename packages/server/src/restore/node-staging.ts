@@ -11,7 +11,8 @@ import { copyFile, mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { assert, idToHex } from "@quorate/base";
 import type { Staged } from "@quorate/control";
-import { createNodeDisk, type DataDir, dataDir, hasWal, renameDurably } from "@quorate/storage";
+import { renameDurably } from "@quorate/files";
+import { createNodeDisk, type DataDir, dataDir, hasWal } from "@quorate/storage";
 import { removeHistoryRecord } from "../bootstrap/node-history-file.ts";
 import { removeJoinRecord } from "../join/node-join-record.ts";
 

@@ -5,8 +5,8 @@
 import { dirname, resolve } from "node:path";
 import { formatTime, readSnapshotAuth } from "@quorate/backup";
 import { platformOf } from "@quorate/base";
+import { nearestExisting } from "@quorate/files";
 import { AlarmType } from "@quorate/proto";
-import { nearestExisting } from "@quorate/storage";
 import type { Output } from "../../ctl/output.ts";
 import { tempDirs } from "../../node-temp-file.ts";
 import type { RestoreRequest } from "../../snapshot/command.ts";
