@@ -1,6 +1,6 @@
 /** Decides which program a command line is for. Every start runs this, so it imports nothing. */
 
-/** `quorate export` is export-main.ts, and so on. */
+/** The commands that are separate programs. For example, `quorate export` runs export-main.ts. */
 export const PROGRAMS: readonly string[] = [
   "snapshot",
   "deploy",
@@ -13,7 +13,7 @@ export const PROGRAMS: readonly string[] = [
   "ui",
 ];
 
-/** The flags that may come before a client command (ctl/global-flags.ts), without and with a value. */
+/** These patterns match the global flags of ctl/global-flags.ts: first the boolean flags, then those with a value. */
 const SWITCH = /^--(json|hex|debug|insecure-(transport|discovery|skip-tls-verify))(=|$)/;
 const VALUE_FLAG =
   /^(-[dw]|--(endpoints|user|password|auth-jwt-token|cacert|cert|key|write-out|(dial|command|keepalive)-timeout|keepalive-time|discovery-srv(-name)?)(?==|$))/;
@@ -38,7 +38,8 @@ export function dispatch(given: readonly string[], { command, writeOut = "" }: S
   if (isEtcdctl(command) && isOffline(given)) return dispatchEtcdutl(given);
   const { program, words } = dispatchQuorate(given);
   if (!isEtcdctl(command)) {
-    // A false match, such as a key named "fields", is harmless, because the etcdctl program can run every ctl command.
+    // Only the etcdctl program prints `-w fields`. A false match, such as a key named "fields", is harmless, because
+    // that program can run every client command.
     const isFields = [...words, writeOut].some((word) => /fields\W*$/i.test(word));
     const isOther = program === "ctl" && (isFields || words.includes("endpoint") || words.includes("check"));
     return { program: isOther ? "etcdctl" : program, words };
@@ -48,7 +49,7 @@ export function dispatch(given: readonly string[], { command, writeOut = "" }: S
   return { program: "etcdctl", words: words.every((word) => word === "--help" || word === "-h") ? ["help"] : words };
 }
 
-/** etcdctl 3.5 also has these commands of etcdutl, which work on files. */
+/** Returns true for the etcdutl commands that etcdctl 3.5 also offers. They work on files, without a cluster. */
 function isOffline(given: readonly string[]): boolean {
   const [first, second] = commandFirst(given);
   if (first === "snapshot") return second === "restore" || second === "status";
@@ -62,7 +63,7 @@ function dispatchEtcdutl(given: readonly string[]): Dispatch {
     : { program: "etcdutl", words: ["etcdutl", ...words] };
 }
 
-/** etcd's tools accept a command's flags before its name, as in `etcdutl --data-dir DIR snapshot restore FILE`. */
+/** Moves the command before its flags, because etcd's tools accept `etcdutl --data-dir DIR snapshot restore FILE`. */
 function commandFirst(words: readonly string[]): string[] {
   let at = 0;
   while (/^-(?!-$)/.test(words[at] ?? "")) {
@@ -102,7 +103,7 @@ function dispatchQuorate(words: readonly string[]): Dispatch {
   return { program: word, words: [...words.slice(at), ...words.slice(0, at)] };
 }
 
-/** The index of the first word, from `start` on, that is neither a client flag nor its value. */
+/** Skips client flags and their values, beginning at index `start`. Returns the index of the next other word. */
 export function skipClientFlags(words: readonly string[], start: number): number {
   let at = start;
   while (isClientFlag(words[at] ?? "")) at += lengthOfFlag(words[at]!);
@@ -115,7 +116,7 @@ function lengthOfFlag(word: string): number {
 }
 
 function isClientFlag(word: string): boolean {
-  // Go's flags may have one dash, so `-data-dir` is not `-d ata-dir`.
+  // A member's long flags may have a single dash, so `-data-dir` must not be read as `-d` with the value `ata-dir`.
   if (/^-[dw][^=]/.test(word)) return /^-w(json|table|simple|fields)$/.test(word);
   return SWITCH.test(word) || VALUE_FLAG.test(word);
 }

@@ -50,7 +50,7 @@ async function runPrograms(folder: string): Promise<void> {
   }
 }
 
-/** Every user may read the copies, and only their owner may write them, whatever the umask is. */
+/** Copies the saved caches into the package, readable by all users and writable only by the owner, with any umask. */
 function keepCaches(saved: string): void {
   mkdirSync(SHIPPED, { recursive: true });
   chmodSync(SHIPPED, 0o755);

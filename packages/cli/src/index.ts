@@ -18,5 +18,5 @@ export { PROGRAMS } from "./dispatch.ts";
 
 /** The separate programs that work like client commands. */
 export const PROGRAM_COMMANDS: readonly Command[] = [deploy, backup, ui];
-/** The commands of the other programs. */
+/** The help of the separate programs that parse their flags with `@quorate/flags`. */
 export const PROGRAM_HELPS: readonly Help[] = [RESTORE, STATUS, GATEWAY_START, PROXY_START, CHECK, EXPORT, AUDIT];

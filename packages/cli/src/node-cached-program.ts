@@ -18,8 +18,9 @@ type Program = (
 ) => Promise<void> | undefined;
 
 /**
- * Determines when the code cache is saved. A member saves it on becoming ready, and a client command on exit. The cache
- * of a failed or untypical command is marked as incomplete, and the next successful typical command replaces it.
+ * Determines when the code cache is saved: a member saves it on becoming ready, and a client command on exit. A command
+ * that fails or never connects, such as --help, compiles little code. Its cache is marked as incomplete, and the next
+ * successful typical command replaces it.
  */
 export type RunKind = "member" | "typical command" | "other command";
 
@@ -30,8 +31,8 @@ export async function runCached(file: string, kind: RunKind): Promise<void> {
   const source = { text: readFileSync(file), ownerId: statSync(file).uid };
   const name = `${basename(file, ".script.js")}-${process.version}-${process.arch}.cache`;
   const folder = userCacheFolder();
-  // Prefer the user's cache. If there is also a shipped cache, the user's was saved because V8 rejected the shipped
-  // one, for example under different flags.
+  // Prefer the user's cache to the cache shipped with the release. If both exist, the user's cache was saved because V8
+  // rejected the shipped cache, for example under different flags.
   const found =
     (folder === undefined ? undefined : readCodeCache(join(folder, name), source)) ??
     readCodeCache(join(dirname(file), SHIPPED_CACHE_FOLDER, name), source);
@@ -48,7 +49,7 @@ export async function runCached(file: string, kind: RunKind): Promise<void> {
   return (script.runInThisContext() as Program)(meta, load);
 }
 
-/** Lets the launcher save the member's cache. Call it before V8's flags change, or the next start rejects the cache. */
+/** Tells the launcher to save V8's code cache. Call this before changing V8's flags, or the cache will be unusable. */
 export function reportMemberReady(dataDir: string): void {
   (process as EventEmitter).emit(MEMBER_READY, dataDir);
 }
@@ -62,7 +63,7 @@ function whenWorthSaving(kind: RunKind, folder: string, save: (isComplete: boole
   });
 }
 
-/** Compares inodes, since either path may lead through a link. `path` need not exist. */
+/** Returns true if `path`, which need not exist, is inside `folder`. It compares inodes because of symbolic links. */
 function isInside(path: string, folder: string): boolean {
   try {
     const [one, other] = [statSync(path), statSync(folder)];

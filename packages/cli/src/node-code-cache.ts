@@ -55,7 +55,7 @@ export function readCodeCache(path: string, source: CachedSource): CodeCache | u
   }
 }
 
-/** The file is not synced: after a power cut, its checksum shows whether it is whole. */
+/** Writes a cache file without fsync. If a power cut damages the file, its checksum fails and it is ignored. */
 export function writeCodeCache(path: string, source: CachedSource, create: () => CodeCache): void {
   const temporary = `${path}.${process.pid}`;
   try {
@@ -71,7 +71,7 @@ export function writeCodeCache(path: string, source: CachedSource, create: () =>
       rmSync(temporary, { force: true });
     }
   } catch {
-    // The file system is read-only or full.
+    // The file system may be read-only or full. The program also works without a cache.
   }
 }
 
@@ -83,7 +83,7 @@ function checksumsOf({ text }: CachedSource, body: Uint8Array): Buffer {
   return checksums;
 }
 
-/** Checks the open file, so that it cannot be replaced after the check. */
+/** Reads a file if it passes `isTrusted`. The open file is checked, so it cannot be swapped after the check. */
 function readIf(isTrusted: (stats: Stats) => boolean, path: string): Buffer | undefined {
   const descriptor = openSync(path, "r");
   try {

@@ -13,7 +13,7 @@ const SEMI_SPACE_IGNORED_V8 = 13;
  */
 export function resetHeapFlags(): void {
   const flags = ["--initial-old-space-size=128"];
-  // Resetting this flag does not affect worker threads, because 16 MB is the default of these V8 versions.
+  // Before Node 24, this flag must be reset too. Worker threads are not affected, because their default is also 16 MB.
   if (Number.parseInt(process.versions.v8, 10) < SEMI_SPACE_IGNORED_V8) flags.push("--max-semi-space-size=16");
   for (const flag of flags.filter((one) => process.execArgv.includes(one)))
     process.getBuiltinModule("node:v8").setFlagsFromString(flag.replace(/\d+$/, "0"));

@@ -1,4 +1,4 @@
-/** Reads, as a bbolt image, the state that a member's WAL continues from. It never writes to the member's directory. */
+/** Reads a member's database as a bbolt file, without replaying its WAL. It never writes to the member's directory. */
 import { createReadStream, existsSync } from "node:fs";
 import { writeEtcdBackend } from "@quorate/server";
 import {
@@ -32,7 +32,7 @@ export async function openMemberImage(dir: DataDir, logStart: number): Promise<M
   return received === findNativeImage(dir, logStart) ? imageOfBackend(received) : imageOfBbolt(received, logStart);
 }
 
-/** Writes an image as `snap/db` of `to`, and closes it. Returns the path. */
+/** Writes a bbolt image to `snap/db` in the given data directory, closes the image, and returns the file's path. */
 export async function saveImage(image: Image, to: DataDir, onWritten?: (bytes: number) => void): Promise<string> {
   try {
     return await writeEtcdBackend(image, to, onWritten);

@@ -4,14 +4,14 @@ import { basename } from "node:path";
 
 export function nameProcess(): void {
   const [, command = "", ...args] = process.argv;
-  // Started as `node quorate.js`, not as a command.
+  // Keep the process name if the program was started as `node quorate.js`.
   if (command.endsWith(".js")) return;
   process.title = [command, ...args].join(" ");
   try {
     // Setting the title has also set the kernel's short process name to the title's first 15 bytes, so correct it.
     writeFileSync("/proc/self/comm", basename(command));
   } catch {
-    // Only Linux has this file, and a sandbox may protect it. The first word of the title is the name then.
+    // Only Linux has this file, and a sandbox may protect it. Instead, begin the title with the short name.
     process.title = [basename(command), ...args].join(" ");
   }
 }

@@ -6,7 +6,7 @@ import { endBySignal, type NodeLog, StopSignals } from "@quorate/telemetry";
 const EXIT_FAILED = 1;
 const CALLER = "server/node-run.ts";
 
-/** The process's log, and `exit`, which only a main file may implement. */
+/** The process's log and its exit function. `exit` is passed in because only main files may call `process.exit`. */
 export type ProcessHost = { readonly log: NodeLog; readonly exit: (code: number) => never };
 
 /** Go's names for these signals, as they appear in etcd's log. */
@@ -45,7 +45,10 @@ export function failOnUncaught({ log: { logger }, exit }: ProcessHost): void {
   });
 }
 
-/** Until `runToEnd` is called, a signal ends the process at once. So does a second signal afterwards. */
+/**
+ * Handles SIGINT and SIGTERM. During startup a signal ends the process at once. After `runToEnd` has been called, the
+ * first signal stops the member gracefully, and a second signal ends the process at once.
+ */
 export function exitOnSignals({ log, exit }: ProcessHost): StopSignals {
   return new StopSignals((signal) => {
     log.flush();

@@ -23,7 +23,10 @@ export function isUnusedDir(root: string, unfinished: string): boolean {
   return statSync(root).isDirectory() && readdirSync(root).every((name) => nothing.includes(name));
 }
 
-/** `fill` durably writes everything under `member`. If it throws or a signal ends it, nothing is left behind. */
+/**
+ * Creates a member's data directory. `fill` must write and sync its files. If `fill` throws, or a signal stops the
+ * process, the partial directory is removed.
+ */
 export async function createMemberDir<T>(
   { root, unfinished, walDir }: MemberDirs,
   fill: (dir: DataDir) => Promise<T>,

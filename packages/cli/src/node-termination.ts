@@ -12,7 +12,8 @@ export function exitOnUnhandledSignals(): () => void {
     if (process.listeners(signal).every((other) => "isFallback" in other))
       process.exit(128 + (signal === "SIGINT" ? SIGNAL_NUMBERS.SIGINT : SIGNAL_NUMBERS.SIGTERM));
   };
-  // Fallback listeners are marked by a property, because the launcher and each bundle have a copy of this module.
+  // The launcher and each bundle have their own copy of this module. This property lets the copies tell each other's
+  // listeners from the program's listeners.
   const listener = Object.assign(exit, { isFallback: true });
   const signals = ["SIGINT", "SIGTERM"] as const;
   // This listener must run first. Otherwise a `once` listener of the program would be gone before the check.
@@ -22,7 +23,7 @@ export function exitOnUnhandledSignals(): () => void {
   };
 }
 
-/** Calls `cleanUp` if the process exits while `work` runs. The threads that use LMDB are parked by then. */
+/** Calls `cleanUp` if the process exits while `work` runs. By then, worker threads have stopped using LMDB. */
 export async function withCleanUpOnExit<T>(cleanUp: () => void, work: () => Promise<T>): Promise<T> {
   const endHandling = exitOnUnhandledSignals();
   process.on("exit", cleanUp);

@@ -1,4 +1,4 @@
-/** Decides whether the installed command replaces its process, and with which of Node's flags. */
+/** Decides whether the installed `quorate` command re-executes itself with additional Node flags, and with which. */
 
 export type Launched = {
   readonly execArgv: readonly string[];

@@ -64,7 +64,7 @@ async function main(): Promise<void> {
     });
     server = await notifySystemd(starting, { logger, env: process.env });
   } catch (error) {
-    // The configuration helps to diagnose the failure.
+    // Log the configuration if that has not happened yet, because it helps to diagnose the failure.
     if (!isLogged) claimed("not_decided");
     logger.fatal("failed to start quorate", { error: messageOf(error) });
     process.exit(EXIT_FAILED);

@@ -5,17 +5,20 @@
 import type { AuditRecord } from "@quorate/api";
 import { isInPeriod, type Period } from "./search.ts";
 
-/** A filtered file has a gap after nearly every line. If a run has more gaps than this, they are reported as one. */
+/**
+ * A log that was filtered, as with grep, has a gap after nearly every line. So if one run of a member (from its start
+ * to its stop) has more gaps than this, they are reported as a single gap.
+ */
 const MAX_GAPS_OF_RUN = 20;
 /** These records explain why a member's revision has jumped. */
 const JUMPS: readonly string[] = ["Member.Restore", "Member.ForceNewCluster", "Member.Repair"];
 
-/** A span is consecutive lines of a run, with the times of the first and the last. */
+/** A sequence of consecutively numbered records, with the number and time of its first and its last record. */
 type Span = { first: number; last: number; since: string; until: string };
 type Gap = { readonly since?: string; readonly time: string; readonly gap: string };
 
 export class Coverage {
-  /** Holds the runs of each member by their IDs, in the order of time. */
+  /** Each member's runs (from a start of the member to its stop), keyed by run ID, oldest first. */
   readonly #members = new Map<string, Map<string, Run>>();
 
   /** Returns false if the record was added before, as from a copy of its file. */
@@ -28,7 +31,7 @@ export class Coverage {
     return run.add(Number(serial), record);
   }
 
-  /** Returns a record for each gap that reaches into the period. */
+  /** Returns an `Audit.Gap` record for each gap in the logs that overlaps `period`. */
   gaps(period: Period): AuditRecord[] {
     return [...this.#members]
       .flatMap(([member, runs]) =>
@@ -51,13 +54,13 @@ export class Coverage {
 }
 
 class Run {
-  /** The spans are in the order of their numbers. A run has at least one. */
+  /** The ranges of record numbers that were found, in ascending order. There is always at least one range. */
   readonly spans: Span[] = [];
   start: AuditRecord | undefined = undefined;
   stop: AuditRecord | undefined = undefined;
   isFiltered = false;
   explainsJump = false;
-  /** These are the lowest and the highest revision that the run's calls have created. */
+  /** The lowest and the highest revision that calls to the member created between its start and its stop. */
   minRevision = Number.POSITIVE_INFINITY;
   maxRevision = 0;
 

@@ -6,7 +6,7 @@ import { createGunzip } from "node:zlib";
 
 const MAGIC_BYTES = 4;
 const GZIP = "1f8b";
-/** Node.js 20 cannot decompress these formats, but a machine that has made such a file has the program. */
+/** External programs for the formats that Node.js 20 cannot decompress, by each format's first bytes. */
 const PROGRAMS = [
   ["28b52ffd", "zstd"],
   ["fd377a58", "xz"],

@@ -1,4 +1,4 @@
-/** Reads the records of one audit log, a chunk at a time. Lines that are no records are skipped and counted. */
+/** Reads the records of one audit log, a chunk at a time. Lines that are not records are skipped and counted. */
 import type { AuditRecord } from "@quorate/api";
 import { hasCode, messageOf } from "@quorate/base";
 import { readText } from "./node-file-text.ts";
@@ -45,7 +45,7 @@ export class LogFile {
     this.#entries.pop();
   }
 
-  /** Reads up to the next record. A file that cannot be read, or is no audit log, ends with a `failure`. */
+  /** Reads until a record is available. Sets `failure` if the file cannot be read or is not an audit log. */
   async fill(): Promise<void> {
     try {
       while (this.#entries.length === 0 && !this.#isAtEnd) await this.#readChunk();

@@ -17,7 +17,7 @@ export function withRotated(paths: readonly string[]): string[] {
   return [...new Map(all.map((path) => [resolve(path), path])).values()];
 }
 
-/** A compressed file may be incomplete for as long as its original exists. */
+/** Returns true if `path` may still be being compressed, which is the case while its uncompressed original exists. */
 export function mayBeIncomplete(path: string, paths: readonly string[]): boolean {
   return COMPRESSED.test(path) && paths.includes(path.replace(COMPRESSED, ""));
 }

@@ -1,4 +1,4 @@
-/** Parses the lines of an audit log, and prints records for people. Files are not trusted to be ours. */
+/** Parses and validates the lines of an audit log, and formats records as readable text. */
 import type { AuditKey, AuditRecord } from "@quorate/api";
 import { printable } from "@quorate/flags";
 import type { Match } from "./search.ts";

@@ -1,4 +1,7 @@
-/** Decides which records answer a query. It must see all records, in the order of time, because it follows leases. */
+/**
+ * Decides which audit records match a query. It must be given all records in chronological order, because it tracks the
+ * leases of the queried keys, to see whether a later revocation deleted them.
+ */
 import { type AuditKey, type AuditRecord, keyFromText } from "@quorate/api";
 import type { KeyRange } from "@quorate/mvcc";
 import { type Touch, touchOf } from "./touch.ts";
@@ -45,7 +48,7 @@ export class Search {
   /** Returns undefined if the record does not match. */
   match(record: AuditRecord): Match | undefined {
     const isInTime = isInPeriod(this.#query, record.since ?? record.time, record.time);
-    // Any of the missing records may have matched.
+    // This record reports missing records. Show it for any query, because the missing records may have matched.
     if (record.dropped !== undefined || record.gap !== undefined) return isInTime ? { keys: [] } : undefined;
     const touched = (record.keys ?? []).filter((key) => this.#touchOf(key) !== "no");
     const match = isInTime && this.#isSelected(record) ? this.#matchKeys(record, touched) : undefined;
@@ -77,11 +80,11 @@ export class Search {
     return keys.some((key) => this.#touchOf(key) === "yes") ? { keys } : { keys, maybe: INCOMPLETE };
   }
 
-  /** Says why a record may concern a wanted key that it does not list; undefined if it cannot. */
+  /** Returns the reason why a record may affect a queried key without listing it, or undefined if it cannot. */
   #unlistedKeys(record: AuditRecord): string | undefined {
     const isCut = record.omittedKeys !== undefined;
     if (!REVOCATIONS.includes(record.method)) {
-      // A transaction lists its changes first, so a listed read proves that no change is left out.
+      // A transaction's record lists writes before reads. So if a truncated list still has a read, it has all writes.
       const hasAllChanges = record.keys?.some(({ op }) => op === "get" || op === "compare");
       return isCut && !(this.#query.isDeletions && hasAllChanges) ? INCOMPLETE : undefined;
     }
@@ -97,7 +100,8 @@ export class Search {
     for (const key of touched) {
       const { op, lease } = key;
       if (op === "put") this.#hasSeenPut = true;
-      // Only a deletion or a put with a lease surely ends the key's old attachment. Another put may use ignore_lease.
+      // Forget the key's earlier leases only after a deletion, or after a put with a lease. A put without a lease may
+      // have used ignore_lease, which keeps the old lease.
       const endsLease = (op === "delete" || lease !== undefined) && this.#touchOf(key) === "yes";
       if (endsLease && this.#query.keys?.single && record.outcome === "ok") this.#leases.clear();
       if (lease !== undefined) this.#leases.add(lease);

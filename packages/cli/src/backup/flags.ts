@@ -8,7 +8,7 @@ export const READ_FLAGS: { readonly [Name in keyof ReadFlags]: Flag<string | und
   history: option("NAME", "an earlier series, as `backup list` names it", text),
 };
 
-/** Reads QUORATE_BACKUP_<name>. An empty value counts as unset, because Compose and Kubernetes often pass one. */
+/** Reads QUORATE_BACKUP_<name>. An empty value, which Compose and Kubernetes often pass, counts as unset. */
 export function variable(name: "TO" | "ENCRYPT_TO" | "IDENTITY"): string | undefined {
   return process.env[`QUORATE_BACKUP_${name}`]?.trim() || undefined;
 }

@@ -36,7 +36,7 @@ export async function testRestore(source: Source): Promise<Digest | undefined> {
   }
 }
 
-/** Runs `backup verify --revision`. `flags` name the history and the revision. */
+/** Runs `backup verify --revision` in a child process. `flags` select the backup series and the revision. */
 export function testRestoreInChild(
   location: string,
   flags: readonly string[],

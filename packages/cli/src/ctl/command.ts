@@ -10,15 +10,16 @@ export type Context = {
   connect(options?: { readonly follow?: boolean }): Promise<Client>;
   /** Returns the options from the connection flags, for a command that creates its own clients. */
   connectOptions(): Promise<ConnectOptions & { readonly endpoints: readonly string[] }>;
-  /** Reads the files of the TLS flags again, for a command that outlives its certificates. */
+  /** Reads the TLS files again, so that a long-running command can use renewed certificates. */
   readTls(): TlsOptions | undefined;
-  /** The connection and output flags of the command line, without those from variables. */
+  /** The connection and output flags that were given on the command line. Environment variables are not included. */
   readonly givenFlags: Partial<Globals>;
-  /** `--command-timeout`, if it was given. Clients apply it already; long calls use it to replace their own limit. */
+  /** The value of --command-timeout, if given. Clients already use it. Slow calls use it instead of their own limit. */
   readonly timeoutMs: number | undefined;
   /**
-   * From this call on, Ctrl-C, SIGTERM, SIGHUP and a closed output fire the signal instead of killing the process, so
-   * that the command can clean up. Its `reason` is an `Interruption`. A second Ctrl-C kills the process.
+   * Returns an AbortSignal, so that the command can clean up before it exits. After this call, Ctrl-C, SIGTERM, SIGHUP
+   * and a closed output abort it instead of killing the process. After a process signal, its `reason` is an
+   * `Interruption`. A second Ctrl-C kills the process.
    */
   interruption(): AbortSignal;
   /** Whether standard input is a terminal. */
@@ -43,14 +44,14 @@ type Named = {
 };
 
 type Runnable<F extends Flags> = Named & {
-  /** In commander's syntax: `<key> [end]`, `[command...]`. */
+  /** The positional arguments in commander's syntax, such as `<key> [end]` or `[command...]`. */
   readonly args?: string;
   readonly flags?: F;
   /** True if an argument may be a password. All arguments are then hidden from `ps`. */
   readonly hasSecretArgs?: boolean;
   /** True if the command always uses etcdctl's output, exit codes and timeouts. */
   readonly isEtcdctl?: boolean;
-  /** Resolves to the exit code, or to nothing for 0. Required arguments are present. */
+  /** Runs the command once its required arguments have been checked. Resolves to the exit code; undefined means 0. */
   run(context: Context, args: readonly string[], flags: ValuesOf<F>): Promise<number | undefined> | Promise<void>;
 };
 

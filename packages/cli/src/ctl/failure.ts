@@ -32,7 +32,7 @@ export class ArgumentCountError extends Failure {}
 
 /** No endpoint could be used. */
 export class ConnectFailure extends Failure {
-  /** This has the last problem of each endpoint that failed. */
+  /** The last error of each endpoint that failed. */
   readonly problems: readonly string[];
 
   constructor(message: string, problems: readonly string[]) {

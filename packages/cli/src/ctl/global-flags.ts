@@ -48,7 +48,7 @@ export function globalsOfEnvironment(env: Environment): Partial<Globals> {
   const entries = Object.entries(GLOBAL_FLAGS).flatMap(([key, { parse }]) => {
     const variable = environmentName("ETCDCTL", flagName(key));
     const given = env[variable] ?? "";
-    // Spaces and quotes may be part of a password.
+    // Strip surrounding spaces and quotes, except where they may be part of a password.
     const value = key === "user" || key === "password" ? given : bareText(given);
     return value === "" ? [] : [[key, parse(value, variable)]];
   });
@@ -63,7 +63,7 @@ export function mergeGlobals(flags: Partial<Globals>, variables: Partial<Globals
   return { ...initial, ...Object.fromEntries(kept), ...flags } as Globals;
 }
 
-/** Returns the other flags whose variables are ignored, because they would contradict the given flags. */
+/** Returns the flags whose environment variables must be ignored, because they conflict with the command line. */
 export function overriddenBy(flags: Partial<Globals>): readonly (keyof Globals)[] {
   const isPlain = flags.endpoints?.every((url) => /^(http|unix):/.test(url)) === true;
   return [

@@ -9,7 +9,7 @@ const NAME_COLUMNS = 12;
 const CELL_COLUMNS = 39;
 const FLAG_COLUMNS = 32;
 
-/** `others` are listed by name only. */
+/** Formats the output of `quorate help`. The commands in `others` are listed without their summaries. */
 export function overview(sections: Sections, others: readonly Command[]): string {
   return [
     "Usage: quorate COMMAND [ARGUMENTS] [--endpoints HOST:PORT] [--json]",

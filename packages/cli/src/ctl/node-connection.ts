@@ -42,7 +42,7 @@ function endpointsOf(globals: Globals): Promise<ConnectOptions> {
   return resolveSrv({ endpoints, srv, tls: tlsOf(globals), connectTimeoutMs: globals.dialTimeout });
 }
 
-/** Without --dial-timeout, gives up as soon as every endpoint has failed once. */
+/** Connects, or throws an error with advice. Without --dial-timeout, it gives up once every endpoint has failed. */
 export async function connectOrExplain(options: Options): Promise<Client> {
   const problems = new Map<string, string>();
   const allDown = new AbortController();

@@ -9,7 +9,7 @@ import { type Flags, flagName, list } from "./values.ts";
 export type Invocation = {
   readonly kind: "run";
   readonly leaf: Leaf;
-  /** Such as `lease grant`. */
+  /** The full name of the command, such as `lease grant`. */
   readonly path: string;
   readonly args: readonly string[];
   readonly flags: Readonly<Record<string, unknown>>;
@@ -101,7 +101,7 @@ function addCommands(
   }
 }
 
-/** Returns the object that receives the values of the given flags. */
+/** Registers flags with commander. Returns an object that is filled with their values during parsing. */
 function addFlags(target: commander.Command, flags: Flags): Record<string, unknown> {
   const values: Record<string, unknown> = {};
   for (const [key, { about, value, parse, short, isHidden }] of Object.entries(flags)) {
@@ -135,7 +135,7 @@ function withPlainSwitches(words: readonly string[], flags: Flags): string[] {
 }
 
 function explain({ code, message }: commander.CommanderError, path: string): string {
-  // The value of a misspelt flag may be a password.
+  // Remove the value of an unknown flag from the message, because it may be a password.
   const problem = message.replace(/^error: /, "").replace(/^(unknown option '[^=]*)=.*'/s, "$1'");
   const isUnknown = code === "commander.unknownOption" && !problem.includes("Did you mean");
   const dashes = isUnknown ? "Put -- before arguments that start with a dash.\n" : "";

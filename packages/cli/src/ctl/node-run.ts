@@ -101,7 +101,7 @@ async function run(line: Invocation, words: readonly string[], host: Process): P
     return (await (variant?.run(context) ?? leaf.run(context, args, flags))) ?? 0;
   } finally {
     out.endProgress();
-    // Releases locks and sessions.
+    // Closing the client releases its locks and sessions.
     await (await client?.catch(() => undefined))?.close();
   }
 }

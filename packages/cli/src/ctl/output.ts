@@ -61,7 +61,7 @@ export class Output {
     this.#progressAtMs = options.now();
   }
 
-  /** One line, with tabs between the cells. On a terminal, a line break in a cell is escaped. */
+  /** Prints one line, with tabs between the cells. On a terminal, a line break in a cell is escaped. */
   line(...cells: readonly Cell[]): void {
     cells.forEach((cell, i) => {
       if (i > 0) this.#write("\t");
@@ -70,7 +70,7 @@ export class Output {
     this.#write("\n");
   }
 
-  /** A value or a text that may have several lines. With `isExact`, a pipe gets no final line break. */
+  /** Prints a value that may have several lines. With `isExact`, no final line break is added to piped output. */
   value(cell: Cell, isExact = false): void {
     const data = this.#data(cell);
     if (this.isTerminal) this.#write(`${shownLines(data).replace(/\n$/, "")}\n`);
@@ -91,12 +91,14 @@ export class Output {
     else for (const line of lines) this.line(line);
   }
 
-  /** Aligned columns under a heading if `isTable`, and otherwise a `line` for each row. */
+  /**
+   * Prints aligned columns under a heading. If `isTable` is false, it prints only the rows, with tabs between cells.
+   */
   table(heading: readonly string[], rows: readonly (readonly Cell[])[]): void {
     this.pagedTable(heading)(rows);
   }
 
-  /** Returns a function that prints more rows of one table. Columns only grow. */
+  /** Returns a function that appends rows to one table. Later rows can widen a column, but never narrow it. */
   pagedTable(heading: readonly string[]): (rows: readonly (readonly Cell[])[]) => void {
     const widths: number[] = [];
     return (rows) => {
@@ -111,12 +113,12 @@ export class Output {
     this.#stderr.write(`${printableLines(message)}\n`);
   }
 
-  /** A `note` that only a terminal gets. */
+  /** Prints a message to standard error, but only if that is a terminal. */
   hint(message: string): void {
     if (this.#stderr.isTerminal) this.note(message);
   }
 
-  /** Call it often during long work. A terminal gets one updated line, and a log a line every few seconds. */
+  /** Shows progress, and can be called often. It updates one line on a terminal, or logs a line every few seconds. */
   progress(message: string): void {
     const { isTerminal, columns } = this.#stderr;
     const nowMs = this.#options.now();

@@ -16,7 +16,7 @@ export function utf8Of(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** One line for a terminal. In binary data, every byte that is not printable ASCII is written as `\xNN`. */
+/** Escapes data as one line for a terminal. In binary data, bytes other than printable ASCII become `\xNN`. */
 export function shown(data: string | Uint8Array): string {
   if (typeof data === "string") return printable(data);
   const text = utf8Of(data);
@@ -42,7 +42,7 @@ export function base64Of(bytes: Uint8Array): string {
   return base64Encode(bytes).padEnd(Math.ceil(bytes.length / 3) * 4, "=");
 }
 
-/** Bytes are written as `jsonBytes`, and ids as hexadecimal strings. */
+/** Formats a value as JSON. Byte arrays are converted by `jsonBytes`, and IDs become hexadecimal strings. */
 export function jsonOf(value: unknown): string {
   // Read the original value from `this`, because `converted` has already been through `toJSON`, as for a Buffer.
   return JSON.stringify(value, function (this: Record<string, unknown>, name: string, converted: unknown) {

@@ -11,7 +11,7 @@ export type Parse<T> = (text: string, name: string) => T;
 
 export type Flag<T = unknown> = {
   readonly about: string;
-  /** The placeholder of its value, such as `N`. A switch has none. */
+  /** The placeholder for the flag's value in the help, such as `N`. Undefined for a boolean flag. */
   readonly value: string | undefined;
   readonly parse: Parse<T>;
   readonly initial: T;
@@ -42,7 +42,7 @@ export function option<T>(value: string, about: string, parse: Parse<T>, extras:
   return { about, value, parse, initial: undefined, ...extras };
 }
 
-/** One of `choices`, which are lower case. The value may have any case. */
+/** Defines a flag whose value is one of `choices`, ignoring case. The choices must be in lower case. */
 export function choice<const T extends string>(
   choices: readonly T[],
   about: string,
@@ -60,7 +60,7 @@ export function text(given: string): string {
   return given;
 }
 
-/** A list with commas. A flag with this parser may be repeated. */
+/** Parses a comma-separated list. A flag with this parser may be repeated. */
 export function list(given: string): string[] {
   return given.split(",").flatMap((item) => item.trim() || []);
 }
@@ -93,7 +93,7 @@ export function hexId(given: string, name: string): bigint {
   return id;
 }
 
-/** Lease ids are signed. */
+/** Parses a hexadecimal lease ID as a signed 64-bit integer, which is its type in etcd's API. */
 export function leaseId(given: string, name: string): bigint {
   return BigInt.asIntN(64, hexId(given, name));
 }

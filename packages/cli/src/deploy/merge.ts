@@ -11,7 +11,7 @@ export type Versions = {
   readonly next: string;
 };
 
-/** `conflicts` names the parts that both sides have changed. */
+/** The result of a merge. `conflicts` names the parts that both the operator and the generator have changed. */
 export type Merged = { readonly text: string; readonly conflicts: readonly string[] };
 export type Merge = (versions: Versions) => Merged;
 

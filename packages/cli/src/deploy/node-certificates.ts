@@ -18,7 +18,7 @@ import {
 import { Failure } from "../ctl/failure.ts";
 import { namesIn, PRIVATE, PUBLIC, readRevoked, readText, requirePair, requireText, write } from "./node-files.ts";
 
-/** A member, an application, root or the backup. */
+/** The owner of a certificate: a member, an application, the root user or the backup service. */
 export type Identity = {
   readonly name: string;
   readonly commonName: string;
@@ -26,7 +26,9 @@ export type Identity = {
   readonly addresses: readonly string[];
   /** The folder that has `NAME.crt` and `NAME.key`, relative to the cluster's folder. */
   readonly folder: string;
-  /** A certificate with a higher rank expires later, so that a forgotten renewal does not stop everything at once. */
+  /**
+   * Staggers expiry: a higher rank gives a longer lifetime, so a forgotten renewal does not stop everything at once.
+   */
   readonly rank: number;
 };
 
@@ -67,7 +69,7 @@ export class Certificates {
   /** Issues a certificate, unless the identity already has one for its key and all of its addresses. */
   async ensure(identity: Identity, options: IssueOptions): Promise<void> {
     const certificate = this.#current(identity);
-    // A missing key is no reason to make a new one: the operator may have moved it to the machine that uses it.
+    // Keep a certificate whose key file is missing, as the operator may have moved the key to the machine that uses it.
     const fitsKey = (one: X509Certificate): boolean =>
       !existsSync(this.#path(identity, "key")) || this.#hasCurrentKey(identity, one);
     if (certificate && fitsKey(certificate) && coversAddresses(certificate, identity)) return;
@@ -81,7 +83,7 @@ export class Certificates {
     if (!newKey && this.isRevoked(identity))
       throw new Failure(`the key of ${name} is revoked: run \`quorate deploy renew ${name} --new-key\``);
     const [oldKey, oldCertificate] = [readText(keyPath), this.#current(identity)];
-    // Signing needs only the public key, which the old certificate has too.
+    // If the key file is missing, use the old certificate instead. It has the public key, which is all the CA needs.
     const kept = newKey ? undefined : (oldKey ?? oldCertificate?.toString());
     const key = kept ?? generateKey();
     const untilMs = Date.now() + days * DAY_MS * (1 + rank * LIFETIME_PER_RANK);
@@ -124,7 +126,7 @@ export class Certificates {
 
   async revoke(certificates: readonly X509Certificate[]): Promise<void> {
     const path = join(this.#dir, CRL);
-    // Starting a new list would make all earlier revoked certificates valid again.
+    // Never recreate a missing revocation list, because all revoked certificates would become valid again.
     if (!existsSync(path)) throw new Failure(`${path} is missing: copy it back from a member's folder`);
     const serials = new Set([...readRevoked(path), ...certificates.map((one) => serialOf(one.serialNumber))]);
     await write(path, this.ca().revoke([...serials]), PUBLIC);

@@ -1,6 +1,7 @@
 /**
- * A cluster's folder on the admin machine. It has the plan, the CA, and a folder for each machine and each application.
- * Everything but the keys follows from the plan, so a command that was interrupted can simply be run again.
+ * A cluster's folder on the admin machine. It holds cluster.json (the machines and ports), the CA, and a folder for
+ * each machine and application. Everything but the keys is generated from cluster.json, so an interrupted command can
+ * simply be run again.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
@@ -20,7 +21,10 @@ import { adminShell, BACKUP_UNIT, backupSettings, memberSettings, prometheusConf
 
 const PLAN = "cluster.json";
 const STARTED_TEXT = "The cluster has started, so a newly installed member must not form an empty cluster.\n";
-/** Applications rotate through this many ranks. With a rank each, certificate lifetimes would grow without bound. */
+/**
+ * Certificates get staggered lifetimes, so that they do not all expire at once. Applications cycle through this many
+ * lifetimes, because giving each a longer lifetime than the last would make them grow without bound.
+ */
 const APPLICATION_RANKS = 4;
 
 export class ClusterFolder {
@@ -67,7 +71,7 @@ export class ClusterFolder {
     return write(this.path(PLAN), planText(plan), PUBLIC);
   }
 
-  /** Keeps other commands out during `work`, because two at once could lose a key or a revocation. */
+  /** Runs `work` with the folder locked, because two concurrent commands could lose a key or a revocation. */
   async locked(work: () => Promise<void>): Promise<void> {
     const lock = await lockDataDir(this.dir).catch((error: unknown) => {
       throw hasCode(error, "Locked") ? new Failure(`another command is using ${this.dir}: try again`) : error;
@@ -80,8 +84,8 @@ export class ClusterFolder {
   }
 
   /**
-   * Lists the owners of all certificates. Members get the lowest ranks, so that their certificates expire first. Only
-   * the members' certificates raise expiry alerts.
+   * Lists the owners of all certificates. `rank` orders their expiry. The members' certificates expire first, because
+   * only they raise expiry alerts.
    */
   identities(plan: Plan, applications: readonly string[] = this.applications()): Identity[] {
     const client = (name: string, folder: string, offset: number): Identity => {
@@ -108,7 +112,7 @@ export class ClusterFolder {
     return namesIn(this.path("apps")).filter((name) => existsSync(this.path("apps", name, `${name}.crt`)));
   }
 
-  /** Members and applications are renewed and revoked by name, so no two of them may share one. */
+  /** Throws if another member or application has this name, because certificates are renewed and revoked by name. */
   checkNameIsFree(kind: "machines" | "apps", name: string): void {
     for (const other of ["machines", "apps"]) {
       const taken = namesIn(this.path(other)).find((one) => one.toLowerCase() === name.toLowerCase());
@@ -134,7 +138,7 @@ export class ClusterFolder {
       await write(this.path(folder, CRL), crl, PUBLIC);
       if (existsSync(this.path(STARTED))) await write(this.path(folder, STARTED), STARTED_TEXT, PUBLIC);
     }
-    // The backup does not read the list, but `deploy install` needs it to refuse a revoked key.
+    // The backup service does not read the revocation list, but `deploy install` needs it to refuse a revoked key.
     await write(this.path("machines/admin", CRL), crl, PUBLIC);
     await this.#update("machines/admin/quorate-backup.env", backupSettings(plan), mergeVariables, PRIVATE);
     await this.#update("machines/admin/quorate-backup.service", BACKUP_UNIT);

@@ -82,8 +82,9 @@ async function installFiles(
     mkdirSync(dirname(path), { recursive: true });
     return update({ path, basePath: join(paths.bases, basename(path)), merge, mode }, text, out);
   };
-  // If all machines are replaced, they would otherwise form an empty cluster, in which auth is disabled. The setting is
-  // added like an operator's edit, so that it does not come back after the operator has removed it for a restore.
+  // A new machine of an existing cluster must only join. Otherwise, if all machines were replaced, they would form an
+  // empty cluster without auth. The setting is appended outside the generated text, so that a later installation does
+  // not bring it back after the operator has removed it for a restore.
   if (oldSettings === "" && folder.hasClusterStarted) {
     mkdirSync(dirname(paths.settings), { recursive: true });
     await write(paths.settings, folder.settings + JOIN_ONLY, PRIVATE);
@@ -110,7 +111,8 @@ async function start({ service }: MachineFolder, { bases }: InstalledPaths, hasC
     systemctl("start", "--no-block", service);
     return `The service is starting, and \`sudo journalctl -u ${service}\` shows its log.`;
   }
-  // This file names the run that has outdated settings, so that later installations still ask for the restart.
+  // If the settings changed, save systemd's ID of the running process in a file. Later installations then keep asking
+  // for a restart until that ID changes.
   const outdated = join(bases, `${service}.outdated`);
   if (hasChanged) await write(outdated, runId, PRIVATE);
   if (readText(outdated) !== runId) return "The service is running, and needs no restart.";

@@ -1,4 +1,4 @@
-/** `deploy init` and `deploy member`, which change the plan and write the machines' folders. They use no network. */
+/** `deploy init` and `deploy member`, which update cluster.json and the machines' folders. They use no network. */
 import { existsSync } from "node:fs";
 import { type Command, command } from "../ctl/command.ts";
 import { usageError } from "../ctl/failure.ts";
@@ -127,7 +127,7 @@ async function setMember(
   const plan = checkPlan({ ...before, members });
   const identity = folder.identity(plan, name);
   const newKey = certificates.isRevoked(identity) || (replace && !certificates.isSupplied(identity));
-  // The plan is saved after the certificate, so that it never lists a member for which the CA could not sign.
+  // Issue the certificate before saving cluster.json, so that the file never lists a member without a certificate.
   if (newKey) await certificates.issue(identity, { days, newKey });
   else await certificates.ensure(identity, { days });
   await folder.savePlan(plan);

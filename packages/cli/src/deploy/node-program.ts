@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 /** The root of the npm package. This code runs from a bundle in its folder `dist`. */
 export const PACKAGE: string = join(import.meta.dirname, "..");
-/** This link points to the current archive, so that an upgrade changes no other path. */
+/** This link points to the unpacked release in use, so that an upgrade has to change only the link. */
 export const ARCHIVE_LINK = "/opt/quorate";
 
 /** Returns the folder of the unpacked archive, or undefined if Quorate was installed with npm. */

@@ -15,7 +15,7 @@ const USER = "quorate";
 /** systemd looks for a service's program in these folders. */
 const PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 const COMMAND_LINK = "/usr/local/bin/quorate";
-/** The sandbox of the member's unit hides these folders. */
+/** The member's systemd sandbox hides these folders, so the program must not be installed in them. */
 const HIDDEN = /^\/(home|root|tmp|var\/tmp|run\/user)\//;
 
 export function checkSystem(): void {
@@ -45,7 +45,7 @@ export function ensureAccount(): Account {
   return { uid: Number(run(["id", "-u", USER])), gid: Number(run(["id", "-g", USER])) };
 }
 
-/** Makes the command `quorate` available to services. An existing command stays, so this never upgrades a member. */
+/** Puts `quorate` on the PATH of services. An installed command is never replaced, so this never upgrades a member. */
 export async function ensureProgram(account: Account): Promise<void> {
   const archive = archiveFolder();
   const installed = PATH.split(":")

@@ -72,7 +72,7 @@ export const app: Command = command({
       const access = await asRoot(context, folder, (api) =>
         addUser(api, { name, prefix, access: flags.access, isNew }),
       );
-      // The certificate comes last, so that a refused application never has one.
+      // Issue the certificate last, so that an application gets none if its user could not be created.
       await certificates.ensure(identity, flags);
       await folder.generate(plan);
       const [path, endpoints] = [folder.path(identity.folder), endpointsOf(plan)];
@@ -88,7 +88,10 @@ export const app: Command = command({
 
 type Application = Readonly<{ name: string; prefix: string; access: Access | undefined; isNew: boolean }>;
 
-/** Returns the access to the prefix. An existing permission changes only if `access` is given. */
+/**
+ * Creates the application's user and role if needed, and returns their access to the prefix. An existing permission
+ * changes only if `access` is given.
+ */
 async function addUser(api: Auth, { name, prefix, access, isNew }: Application): Promise<Access> {
   if (!(await api.status()).enabled)
     throw new Failure("auth is disabled, so any certificate gives full access: first run `quorate deploy auth`");

@@ -5,7 +5,7 @@ import { endpointsOf, hostPort, kindOf, MEMBER_USER, type Member, type Plan, vot
 /** Certificates and keys are installed in this directory. */
 export const ETC = "/etc/quorate";
 
-/** If a folder has a file of this name, the cluster already exists. */
+/** `deploy auth` creates a marker file with this name, to record that the cluster has started. */
 export const STARTED = "cluster-started";
 /** A machine that is installed after the cluster has started gets this setting too. */
 export const JOIN_ONLY = `

@@ -82,7 +82,7 @@ function checkLayout(ports: Ports, layout: Layout, dir: string): void {
   );
 }
 
-/** Each member gets a client port, and the next one for its peers. */
+/** Assigns two consecutive ports to each member: first its client port, then its peer port. */
 function consecutive(basePort: number, members: number): Ports {
   if (basePort + 2 * members - 1 > MAX_PORT)
     throw new Error(`the ${2 * members} ports from ${basePort} on exceed ${MAX_PORT}: choose a lower --port`);

@@ -8,7 +8,10 @@ import type { Recipe } from "./node-supervisor.ts";
 
 const PROBE_TIMEOUT_MS = 10_000;
 
-/** `command` is how the user calls `quorate`. Each member also gets `flags`. */
+/**
+ * @param command the command that starts `quorate`, for the printed examples.
+ * @param flags extra flags for every member.
+ */
 export function serverRecipe(root: string, command: string, flags: readonly string[]): Recipe {
   return {
     preferred: { client: [2379, 22379, 32379], peer: [2380, 22380, 32380] },

@@ -27,11 +27,11 @@ const STOP_ON_DISCONNECT = `--import=data:text/javascript,${encodeURIComponent(`
   if (process.send) process.once("disconnect", stop).channel.unref();`)}`;
 
 export type Recipe = {
-  /** Tried first, unless the user chooses ports. */
+  /** The ports to try first, unless the user has chosen ports. */
   readonly preferred: Ports;
   /** The command line of member `i`, which begins with Node. */
   readonly command: (i: number, ports: Ports, dataDir: string) => string[];
-  /** Whether the member with this client port serves and knows a leader. Rejects while it does not listen. */
+  /** Resolves to true if the member on this client port is serving and has a leader. Rejects if it is not listening. */
   readonly isReady: (port: number) => Promise<boolean>;
   /** Returns the example commands that are printed when the cluster is ready. */
   readonly welcome: (ports: Ports) => string;
@@ -83,7 +83,7 @@ function startMember(recipe: Recipe, dataDir: string, ports: Ports, i: number): 
   const log = openSync(`${memberDir}.log`, "a");
   const [program = "", ...args] = recipe.command(i, ports, memberDir);
   const { spawn } = process.getBuiltinModule("node:child_process");
-  // In a process group of its own, so that Ctrl-C reaches only the supervisor.
+  // Each member gets its own process group, so that Ctrl-C reaches only the supervisor.
   const child = hasSignals
     ? spawn(program, args, { stdio: ["ignore", log, log], detached: true })
     : spawn(program, [STOP_ON_DISCONNECT, ...args], { stdio: ["ignore", log, log, "ipc"], detached: true });

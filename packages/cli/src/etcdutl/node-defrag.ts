@@ -39,8 +39,8 @@ export async function defragmentDirectory(root: string): Promise<string> {
   const lock = await lockDataDir(root);
   try {
     const [ours, etcds] = [findBackend(dir), findEtcdBackend(dir)?.path];
-    // etcd has run after Quorate, so etcd's file has the newer data. Rewriting that file would hide that etcd has
-    // changed it, and the next start would use our older backend.
+    // If both files are found, etcd has run after Quorate and its file is newer. Leave that file alone: after a
+    // rewrite, Quorate's next start would not notice etcd's changes, and would use its own older backend.
     if (ours !== undefined && etcds !== undefined)
       return `left ${etcds} unchanged: etcd has run after Quorate, whose next start imports it without its free space`;
     if (ours !== undefined) return await replaceFile(ours, () => defragmentLmdb(ours));
@@ -79,7 +79,7 @@ async function defragmentLmdb(file: string): Promise<void> {
 async function defragmentBbolt(file: string, dir: DataDir): Promise<void> {
   const source = openFileSource(file);
   try {
-    // The new file gets a new checksum, which must not cover up damage in the old one.
+    // Verify the old file first, because the new file's fresh checksum would hide any damage.
     checkCopy(file, source, { say: () => {}, report: () => {} });
     const planner = new ImagePlanner();
     for (const { name, pairs } of bucketsOf(source)) {

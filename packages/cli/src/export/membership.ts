@@ -40,7 +40,9 @@ export function clusterAfter(rows: MemoryBackend, entries: readonly Entry[]): Me
   return { members: cluster.list(), version: cluster.version };
 }
 
-/** etcd 3.5 publishes a member's name and the cluster version with v2 requests. */
+/**
+ * Returns true if an entry may set a member's attributes or the cluster version. etcd 3.5 uses v2 requests for both.
+ */
 function isAboutCluster(data: Uint8Array): boolean {
   if (isV2Request(data)) return true;
   const kind = decodeInternalRaftRequest(data).body?.kind;

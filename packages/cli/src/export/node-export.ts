@@ -131,7 +131,7 @@ function checkReachesLog({ root }: DataDir, index: number, { snapshot, lastIndex
     throw badData(`${root} is damaged: its log starts after entry ${snapshot?.index}, the backend ends at ${index}`);
 }
 
-/** Reads the result back, which verifies it before it is renamed. */
+/** Reads the exported directory back for the summary. This also verifies it before it gets its final name. */
 function describe(dir: DataDir, log: LogSource, progress: Progress): Exported {
   const { nodeId, clusterId } = decodeWalMetadata(log.metadata);
   const backend = readEtcdBackend(dir);

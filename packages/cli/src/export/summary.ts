@@ -5,7 +5,7 @@ import { type ClusterMember, parseVersion } from "@quorate/machine";
 import type { ExportRequest } from "./command.ts";
 import type { Exported } from "./node-export.ts";
 
-/** Ends in a newline. */
+/** Formats the summary of an export, including a final newline. */
 export function formatSummary({ dataDir, to }: ExportRequest, exported: Exported): string {
   const { member, memberCount, clusterId, version, revision, keys, behind } = exported;
   const agreed = version === undefined ? "which has not agreed on a version yet" : `version ${version}`;
@@ -34,7 +34,7 @@ function etcdOf(version: string | undefined): string {
   return parsed === undefined ? "etcd" : `etcd ${parsed.major}.${parsed.minor}`;
 }
 
-/** One command on several lines. The data has only advertised URLs, so the listen URLs are derived from them. */
+/** Formats the command that starts etcd. Listen URLs are not stored, so they are derived from the advertised URLs. */
 function startCommand(dataDir: string, { name, peerUrls, clientUrls }: ClusterMember): string {
   const flags: readonly (readonly [flag: string, value: string])[] = [
     ["--name", name],

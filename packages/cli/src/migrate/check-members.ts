@@ -10,7 +10,7 @@ const OLDEST: Version = { major: 3, minor: 5, patch: 0 };
 const NEWEST: Version = { major: 3, minor: 7, patch: 0 };
 /** The first 3.5 release whose data stays consistent when a member is killed. */
 const FIRST_SAFE_PATCH = 3;
-/** A leader keeps this many entries for slow followers. One that is further behind needs a snapshot. */
+/** A leader keeps this many entries for slow followers. A follower that is further behind needs a snapshot. */
 const MAX_BEHIND = 5_000;
 /** etcd warns about clock drift from this value on. */
 const CLOCKS_APART_MS = 1_000;
@@ -145,7 +145,7 @@ function checkLag(cluster: ClusterView): Finding[] {
   return [ok(`revision ${revision}, index ${last}; no member is far behind`)];
 }
 
-/** The Date header has a resolution of one second, so only a difference beyond that counts. */
+/** Compares the members' clocks by their HTTP Date headers, which are accurate only to one second. */
 function checkClocks(cluster: ClusterView): Finding[] {
   const { ok, look } = about("clocks");
   const clocks = reachableIn(cluster).flatMap(({ member, http }) =>

@@ -15,14 +15,14 @@ export type HttpInfo = {
   /** True if the member runs Quorate and not etcd. */
   readonly isQuorate: boolean | undefined;
   readonly quotaBytes: number | undefined;
-  /** Its command line, without the program name. */
+  /** The member's command line, without the program name. */
   readonly flags: readonly string[] | undefined;
   /** The state of the deprecated v2 API. */
   readonly v2: "off" | "empty" | "keys";
 };
 
 export type MemberState = {
-  /** The URL at which it responded. */
+  /** The URL at which the member responded. */
   readonly url: string;
   readonly status: StatusResponse;
   /** The result of a linearizable read. "refused" means that there is a quorum, but this client lacks permission. */

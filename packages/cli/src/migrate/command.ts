@@ -43,7 +43,7 @@ export type CheckRequest = {
   readonly srv: SrvOptions | undefined;
   readonly connection: Connection;
   readonly user: User | undefined;
-  /** The value of `--auth-jwt-token`. A user takes precedence. */
+  /** The value of `--auth-jwt-token`. It is ignored if `user` is set. */
   readonly token: string | undefined;
   readonly format: "simple" | "json";
   readonly isBack: boolean;
@@ -105,7 +105,10 @@ export const CHECK: Command = {
 };
 
 const TLS_FLAGS = ["cacert", "cert", "key", "insecure-transport", "insecure-skip-tls-verify"];
-/** The printed commands repeat only these flags. They use the endpoints that were found, and never show a secret. */
+/**
+ * The flags that are passed on to the printed etcdctl commands. Secrets are left out, and so is --endpoints, because
+ * those commands use the endpoints that the check has discovered.
+ */
 const PRINTED = [...TLS_FLAGS, "user"];
 
 /** Reads the arguments after `migrate`. */
@@ -153,7 +156,7 @@ function readWithVariables(argv: readonly string[], env: Environment): ParsedFla
   if (line.kind !== "flags") return line;
   const given = SHARED.filter(([key]) => line.given.has(flagName(key)));
   const overridden = overriddenBy(Object.fromEntries(given.map(([key]) => [key, line.values.get(flagName(key))])));
-  // The TLS files always apply, because members that are not among the endpoints may need them.
+  // Keep the TLS variables even if --endpoints has only http URLs, because other members may still need TLS.
   const ignored = [...line.given.keys(), ...overridden.map(flagName).filter((name) => !TLS_FLAGS.includes(name))];
   const fromVariables = CONNECTION_FLAGS.flatMap(({ name }) => {
     const text = env[environmentName("ETCDCTL", name)];

@@ -15,7 +15,7 @@ const MAX_BYTES = 1024 * 1024 * 1024;
 const TIMEOUT_MS = 60_000;
 /** The comparison is retried, because a compaction between two requests makes the hashes incomparable. */
 const TRIES = 3;
-/** From the first key to the end. */
+/** The range that covers all keys. */
 const ALL_KEYS = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
 
 export async function compareData(members: readonly MemberClient[]): Promise<Comparison> {

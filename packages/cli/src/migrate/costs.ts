@@ -5,7 +5,7 @@ import { type ClusterView, reachableIn } from "./cluster-view.ts";
 export const MAX_COPIED_BYTES: number = 256 * 1024 * 1024;
 /** The size of our backend relative to etcd's, for the same rows. */
 const BACKEND_FACTOR = 1.25;
-/** The WAL, and the space that a member keeps free. */
+/** The extra disk space for the WAL, and for the reserve that a member keeps free. */
 const SPARE_BYTES = 256 * 1024 * 1024;
 /** The time that a member needs to stop, start and rejoin the cluster. */
 const RESTART_SECONDS = 5;

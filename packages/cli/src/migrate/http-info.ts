@@ -5,7 +5,7 @@ export { quotaIn } from "../metrics-text.ts";
 
 /** Only Quorate has metrics with this prefix. */
 const OURS = /^quorate_/m;
-/** The arguments before a member's flags: the program and, for Quorate, node. */
+/** The number of words before the flags in a member's command line: `etcd`, or `node` and Quorate's script. */
 const PROGRAM_WORDS = { etcd: 1, quorate: 2 } as const;
 
 export function clusterVersionIn(versionBody: string): string | undefined {

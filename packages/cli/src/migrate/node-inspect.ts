@@ -110,7 +110,9 @@ class Inspector {
     return "value" in status ? { value: { client, status: status.value } } : status;
   }
 
-  /** Uses the given endpoint of the member, or else the first of its client URLs that responds. */
+  /**
+   * Connects to a member. Reuses the user's endpoint if that leads to the member, and otherwise tries its client URLs.
+   */
   async #find(member: Member, contacted: readonly Contacted[]): Promise<Result<Contacted>> {
     const known = contacted.find(({ status }) => status.header?.memberId === member.ID);
     if (known !== undefined) return { value: known };
@@ -209,7 +211,7 @@ async function viewOf(member: Member, found: Result<Contacted>): Promise<MemberV
   return { member, seen: { value: { url: client.url.text, status: status.value, read, http } } };
 }
 
-/** A learner serves only serializable reads. */
+/** Tests a read on a member. The read is linearizable, except on a learner, which serves only serializable reads. */
 async function readAt({ client, status }: Contacted): Promise<MemberState["read"]> {
   const result = await client.call(
     KVService.range,

@@ -52,7 +52,7 @@ export class MemberClient {
     });
   }
 
-  /** Undefined if the request fails. */
+  /** Sends an HTTP GET to the member. Resolves to undefined if the request fails. */
   async get(path: string): Promise<HttpResponse | undefined> {
     const sentMs = Date.now();
     const reply = await httpGet(this.url, path, { tls: this.#tls, timeoutMs: this.#connection.commandTimeoutMs });

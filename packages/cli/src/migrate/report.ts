@@ -44,7 +44,7 @@ function describeMembers(cluster: ClusterView): string {
   return `${counted(cluster.members.length, "member")}. ${groups.join("; ")}`;
 }
 
-/** The program may be unknown, because only HTTP endpoints identify it, and they may be served on another port. */
+/** Names the program that a member runs. Only /metrics reveals that, and it may not be served on the client port. */
 function programOf({ http: { isQuorate } }: MemberState): string {
   if (isQuorate === undefined) return "etcd or Quorate";
   return isQuorate ? "Quorate" : "etcd";

@@ -17,7 +17,7 @@ export type Step = {
 /** The placeholder for a data directory that the flags do not name. */
 const UNKNOWN_DIR = "DATA-DIR";
 
-/** Back to etcd if requested, or if all members already run Quorate. */
+/** Migrates back to etcd if --back was given or all members already run Quorate, and otherwise to Quorate. */
 export function directionOf(cluster: ClusterView, isBack: boolean): Direction {
   return isBack || reachableIn(cluster).every(({ http }) => http.isQuorate === true) ? "to-etcd" : "to-quorate";
 }
@@ -113,7 +113,7 @@ function toEtcd({ http: { flags = [] }, status }: ReachableMember): string[] {
   ];
 }
 
-/** Omits the discovery credentials, which a member with data does not use. */
+/** Formats a shell command. It omits discovery credentials, which a member does not need once it has data. */
 function commandOf(program: string, flags: readonly string[]): string {
   return [program, ...without(flags, isCredentialFlag).map(shellWord)].join(" ");
 }

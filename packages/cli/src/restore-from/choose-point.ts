@@ -5,16 +5,19 @@ import type { BackupPort } from "@quorate/server";
 
 export type BackupPoint = NonNullable<Awaited<ReturnType<BackupPort["findLatest"]>>>;
 
-/** A backup history begins with a snapshot. If its changes span this long without one, the file is probably lost. */
+/**
+ * Each series of backup files begins with a snapshot, which takes time to save. If a series has changes for this long
+ * but no snapshot, the snapshot has probably been lost.
+ */
 const FIRST_SNAPSHOT_MS = 60 * 60_000;
 /** A cluster in which nothing has been written has this revision. */
 const FIRST_REVISION = 1;
 
 /**
- * Returns the newest point of the backup, or undefined if nothing has ever been saved.
- * @param histories the backup's histories, newest first.
+ * Returns the newest snapshot and revision to restore, or undefined if nothing has ever been saved.
+ * @param histories the backup's series of files, newest first. Each restore of the cluster begins a new series.
  * @param name the value of --restore-history.
- * @throws if it is unclear which history is current, or if the newest revision cannot be restored.
+ * @throws if it is unclear which series is current, or if the newest revision cannot be restored.
  */
 export function choosePoint(
   histories: readonly Catalog[],
@@ -37,7 +40,10 @@ export function choosePoint(
   throw new Error(`${histories[0]!.dir} has changes but no snapshot; to start an empty cluster, use a new location`);
 }
 
-/** Returns the chosen history and its ancestors. Empty histories are included, as their files may have been lost. */
+/**
+ * Returns the chosen backup series and the earlier series that it continues. Empty series are included too, because
+ * their files may have been lost.
+ */
 function candidatesOf(histories: readonly Catalog[], name: string | undefined): Catalog[] {
   const choice = chooseForRestore(histories, name);
   if (choice.kind === "chosen")

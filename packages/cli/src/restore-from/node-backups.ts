@@ -21,7 +21,7 @@ export async function findLatest(
   const histories = scans.map(({ catalog }) => catalog);
   const point = choosePoint(histories, (line) => log("warn", line), history);
   const chosen = scans.find(({ catalog }) => catalog.history === point?.history);
-  // The catalog stops before a damaged file, so restoring from it would silently drop the later revisions.
+  // Fail if a file is damaged. The list of restorable revisions ends before it, so later writes would be lost silently.
   if (chosen?.damage[0] !== undefined) throw chosen.damage[0];
   if (chosen?.catalog.recipients !== undefined && access.decrypt === undefined)
     throw new Error(`${needsIdentity(location).message}; give it as --restore-identity`);
@@ -36,7 +36,8 @@ export async function restorePlan(request: MemberRestore, log: Log): Promise<Ids
   const snapshot = catalog?.snapshots.find(({ name }) => name === plan.snapshot);
   if (catalog === undefined || snapshot === undefined) throw new Error(`${location} lacks ${plan.snapshot}`);
   const out = loggedOutput(log);
-  // Ignore files saved after the plan was made. Otherwise members could restore different users and lease TTLs.
+  // Ignore backup files that were saved after the members chose what to restore. Otherwise they could restore different
+  // users and lease TTLs.
   const source = Source.pinned(catalog, snapshot, { revision: plan.revision, observation }, out);
   const savedMs = savedMsOf(catalog, source);
   log("warn", `restoring the state of ${formatTime(savedMs)}, which is ${formatAge(savedMs, Date.now())} old`);
@@ -48,14 +49,14 @@ export async function restorePlan(request: MemberRestore, log: Log): Promise<Ids
 }
 
 /**
- * Returns the last time at which the backup saw the restored revision as current. If the backup has grown since the
- * plan was made, it returns the end time of the file that holds that revision.
+ * Returns the last time at which the backup saw the cluster at the restored revision. If the backup has saved later
+ * revisions meanwhile, it returns the end time of the file that holds the restored revision.
  */
 function savedMsOf({ ranges }: Catalog, { plan }: Source): number {
   return (ranges.findLast(({ last }) => last === plan.revision) ?? plan.segments.at(-1))?.toMs ?? plan.snapshot.timeMs;
 }
 
-/** Logs the progress and the warnings. The other notes are advice for a restore by hand. */
+/** Sends a restore's progress and warnings to the member's log. Other notes are dropped, as they advise an operator. */
 function loggedOutput(log: Log): Pick<Output, "progress" | "note" | "result"> {
   const write = (text: unknown): void => log("info", String(text).trim());
   const sink = { isTerminal: false, columns: 0, write, flush: () => Promise.resolve() };

@@ -9,12 +9,15 @@ export type Bump = {
   readonly bump: number;
   /** The revision that the bump is added to. */
   readonly base: number;
-  /** The highest revision that the cluster is known to have had, in any of its histories. */
+  /** The highest revision that the cluster is known to have reached, including before earlier restores. */
   readonly highestRevision: number;
   readonly nowMs: number;
 };
 
-/** The suggested bump grows with time. It causes no warning for this long, so that all members can use one value. */
+/**
+ * The suggested --bump-revision is derived from the clock, so it keeps growing. A suggested value is accepted without a
+ * warning for this long, so that the operator can restore all members with the same value.
+ */
 const ADVICE_LASTS_MS = 24 * 60 * 60_000;
 
 /**

@@ -26,11 +26,11 @@ export type RestoreRequest = {
   readonly skipHashCheck: boolean;
   /** This is added to the revision, and all earlier revisions are marked as compacted. With 0, neither happens. */
   readonly bumpRevision: number;
-  /** Throws to refuse the restore. `base` is what the bump is added to, and `saved` is the revision of the data. */
+  /** Can throw to refuse the restore. --bump-revision is added to `base`, and `saved` is the snapshot's revision. */
   readonly checkRevision?: (base: number, saved: number) => void;
-  /** The time of the restored state, for the history record. */
+  /** When the restored data was saved. This is recorded in the new data directory. */
   readonly savedMs?: number;
-  /** Describes the backup that the data comes from. It is stored in the new cluster's history record. */
+  /** Says when the backup last saw the original cluster running. This is recorded in the new data directory. */
   readonly source?: LogObservation | undefined;
 };
 

@@ -58,7 +58,7 @@ export function describeSize(sizeBytes: number, savedBytes: number): string {
   return `Warning: etcd's format stores this data in about ${formatBytes(savedBytes)}, but the database has ${size}: ${remedy}`;
 }
 
-/** What an alarm of the old cluster means for the restored one, which starts without it. */
+/** Returns advice about an alarm that the snapshot contains. The restored cluster starts without alarms. */
 export function adviceOnAlarm(alarm: AlarmType): string {
   if (alarm === AlarmType.NOSPACE)
     return "; if the database is still at its quota, raise the quota, or run `quorate compact` and `quorate defrag`";

@@ -1,4 +1,4 @@
-/** Finds the highest revision that a backup has seen, in any of its histories. */
+/** Finds the highest revision in a backup, including the files from before earlier restores of the cluster. */
 import { basename, dirname, resolve } from "node:path";
 import { openBackups } from "@quorate/backup";
 
@@ -12,7 +12,10 @@ export async function highestRevisionIn(location: string): Promise<number> {
   return Math.max(0, ...ends.map((end) => end ?? 0));
 }
 
-/** Returns 0 unless the snapshot is in a backup's folder. Damage to the other files must not prevent its restore. */
+/**
+ * Returns the highest revision of the backup that contains this snapshot file. Returns 0 if the file is not part of a
+ * backup, or if the backup cannot be read, which must not prevent restoring the snapshot.
+ */
 export async function highestRevisionBeside(file: string): Promise<number> {
   if (!/^snapshot-[\da-f]+-\d+-/.test(basename(file))) return 0;
   const folder = dirname(resolve(file));

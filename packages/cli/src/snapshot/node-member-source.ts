@@ -20,10 +20,13 @@ import { openMemberImage, saveImage } from "../node-member-image.ts";
 import { replayOf, type Source } from "./node-replay.ts";
 import { BadFileError, type Reporter } from "./node-saved-file.ts";
 
-/** The lock is tried several times. A concurrent restore holds it only briefly, but a running member keeps it. */
+/**
+ * To detect a running member, its directory's lock is tried this many times. One attempt is not enough, because a
+ * concurrent restore also takes the lock briefly.
+ */
 const LOCK_PROBES = 10;
 const LOCK_PROBE_PAUSE_MS = 50;
-/** A running member may reuse pages while we read them. Checksums detect that, and the read is tried this often. */
+/** A running member may overwrite pages while we read them. Checksums detect that, and we try this many times. */
 const RUNNING_ATTEMPTS = 3;
 
 /** `file` is the path that the user gave. */
@@ -66,7 +69,7 @@ function hasMoreThan({ dir, backend }: MemberSource, etcdIndex: number): boolean
   return (log.entries.at(-1)?.index ?? own) > etcdIndex;
 }
 
-/** Returns -1 if the backend is damaged, so that etcd's file is preferred. */
+/** Returns the applied index of Quorate's backend, or -1 if it is damaged, so that etcd's bbolt file is preferred. */
 function appliedIndexOf(backend: string): number {
   try {
     const pages = new PinnedPages(backend, undefined);
@@ -102,7 +105,8 @@ export async function readMember(member: MemberSource, staging: DataDir, progres
 }
 
 async function readOnce(dir: DataDir, staging: DataDir, progress: Reporter): Promise<Source> {
-  // Read the log before the backend. Otherwise a running member's log could start after our copy of its backend.
+  // Read the WAL before the backend. In the other order, a running member could take a snapshot in between, which would
+  // leave a gap between our copy of the backend and the start of the WAL.
   const log = tryReadLog(dir);
   const logStart = typeof log === "string" ? 0 : logStartOf(log);
   const state = await openMemberImage(dir, logStart);

@@ -10,14 +10,14 @@ import type { Reporter } from "./node-saved-file.ts";
 /** Replayed changes are committed when they take this much memory. */
 const REPLAY_COMMIT_BYTES = 64 * 1024 * 1024;
 
-/** A temporary backend that no member will run on needs no position in a log. */
+/** A placeholder raft index and term, for a temporary backend that no member will run on. */
 export const NO_POSITION: BackendOrigin["position"] = { index: 0, term: 0, confState: "{}" };
 
 /** Changes that are applied on top of a snapshot. */
 export type Replay = {
   /** An estimate of the bytes that the changes add to the backend. */
   readonly bytes: number;
-  /** True if `run` also writes the snapshot's keys that are to be kept. The key bucket is then not imported. */
+  /** True if `run` itself writes all keys, including those from the snapshot, whose key bucket is then not imported. */
   readonly writesAllKeys?: boolean;
   /** Applies the changes, and resolves to the resulting revision. It must await `pace` regularly to bound memory. */
   run(backend: HostBackend, pace: () => Promise<void> | undefined): Promise<number>;
@@ -26,7 +26,10 @@ export type Replay = {
 /** `image` is a bbolt file. */
 export type Source = { readonly image: string; readonly replay: Replay | undefined };
 
-/** Calls `use` with the open backend and the revision of its last row. The last changes are not committed yet. */
+/**
+ * Imports the snapshot into a new backend and replays the later changes. Then calls `use` with the open backend and its
+ * last revision. The most recent writes to the backend are not committed yet.
+ */
 export async function withReplayed<T>(
   { image, replay }: Source,
   origin: Pick<BackendOrigin, "dir" | "position" | "without">,

@@ -95,7 +95,7 @@ export function describeMember({ id, members, clusterId }: ClusterPlan): string 
   return `member ${idToHex(id)} of ${members.length} in cluster ${idToHex(clusterId)}`;
 }
 
-/** Never overwrites existing data. The rule and the messages are etcd's. */
+/** Throws if the restore would overwrite existing data. The checks and messages are the same as in etcd. */
 export function checkDirs({ dataDir: root, walDir }: RestoreRequest): void {
   if (!isUnusedDir(root, UNFINISHED_RESTORE)) {
     throw new StartError("BadData", `data-dir ${quote(root)} not empty or could not be read`);
@@ -115,7 +115,8 @@ async function fill(dir: DataDir, plan: ClusterPlan, source: Source, { request, 
   const origin = { dir, position: positionOf(metadata), without: ["members", "members_removed"] } as const;
   return withReplayed(source, origin, progress, async (backend, replayed) => {
     const { isAuthEnabled, compactRevision } = contentsOf((bucket) => rowsOf(backend, bucket));
-    // A compaction may have removed the rows of the last revisions. The bump counts from the last row, as in etcdutl.
+    // As in etcdutl, --bump-revision is added to the revision of the last stored row. The compacted revision may be
+    // higher, because a compaction can remove the last rows.
     const revision = Math.max(replayed + request.bumpRevision, compactRevision, FIRST_REVISION);
     request.checkRevision?.(replayed, Math.max(replayed, compactRevision));
     const data = addMembers(backend, plan, request.file);

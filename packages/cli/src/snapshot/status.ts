@@ -55,7 +55,7 @@ function versionOf(image: BboltImage): string | undefined {
 export const STATUS_FORMATS = ["simple", "fields", "json", "table"] as const;
 export type StatusFormat = (typeof STATUS_FORMATS)[number];
 
-/** Ends in a newline. */
+/** Formats the output of `snapshot status`, including a final newline. */
 export function formatStatus(status: SnapshotStatus, format: StatusFormat): string {
   const { hash, revision, totalKeys: totalKey, totalBytes: totalSize } = status;
   const version = status.version && printable(status.version);

@@ -25,7 +25,7 @@ export type UiDeps = RelayDeps & {
 const MAX_REQUEST_BYTES = 64 * 1024 * 1024;
 const MAX_CALLS = 256;
 const NO_CODE = textLine(401, "the request lacks the access code that quorate ui has printed");
-/** A page that opens the dashboard gets no handle on its window. */
+/** This header denies other web pages access to the dashboard's window, even if they opened it. */
 const ISOLATION: Header = ["Cross-Origin-Opener-Policy", "same-origin"];
 const PRIVATE: readonly Header[] = [["Cache-Control", "no-store"], NO_SNIFF];
 

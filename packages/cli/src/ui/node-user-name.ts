@@ -6,7 +6,7 @@ import { X509Certificate } from "node:crypto";
 import type { ConnectOptions } from "@quorate/client";
 import { commonNameOf } from "@quorate/tls";
 
-/** Undefined without credentials, and for a token that is not a JWT. */
+/** Returns the user name from --user, a JWT or the client certificate, or undefined if it cannot be determined. */
 export function userNameOf({ user, token, tls }: ConnectOptions): string | undefined {
   if (user !== undefined) return user;
   if (typeof token === "string") return nameInToken(token);

@@ -39,7 +39,7 @@ export function relayedMethods(deps: RelayDeps): GatewayMethods {
     if (definition === undefined) return undefined;
     if (path === WatchService.watch.path)
       return { definition, onRequest: undefined, onCall: (call) => relayWatch(deps.upstream.member.core, call) };
-    // The other client-streaming method is LeaseKeepAlive, which the dashboard never calls.
+    // Apart from Watch, the only client-streaming method is LeaseKeepAlive, which the dashboard never calls.
     if (definition.isClientStreaming) return undefined;
     return { definition, onCall: undefined, onRequest: (request, call) => relay(deps, definition, request, call) };
   };

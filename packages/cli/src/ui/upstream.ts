@@ -5,13 +5,13 @@
 import { type Client, ClientError } from "@quorate/client";
 import { DashboardService } from "@quorate/proto";
 
-/** What the page needs to know of its member. */
+/** What the dashboard needs to know about the member that serves its requests. */
 export type MemberFacts = {
   readonly endpoint: string;
   readonly hasLeader: boolean;
   /** Whether the member has the report service that the dashboard's Cluster and Raft views need. etcd does not. */
   readonly hasReports: boolean;
-  /** Undefined while auth is disabled, or if the name is not known. */
+  /** The logged-in user's name. Undefined if auth is disabled or the name is unknown. */
   readonly user: string | undefined;
 };
 
@@ -35,7 +35,7 @@ export class Upstream {
     this.#url = cluster.endpoints[0]!.url;
   }
 
-  /** A client of only the current endpoint. */
+  /** A client that is connected only to the endpoint in use. If that endpoint is not ready, another is chosen. */
   get member(): Client {
     const ready = this.#cluster.endpoints.filter(({ state, isLearner }) => state === "ready" && !isLearner);
     if (!ready.some(({ url }) => url === this.#url)) this.#url = ready[0]?.url ?? this.#url;

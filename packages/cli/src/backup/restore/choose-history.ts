@@ -4,7 +4,8 @@ import { ancestryOf, chooseForRestore } from "@quorate/control";
 import { Failure } from "../../ctl/failure.ts";
 
 /**
- * Returns the history that the cluster had at `timeMs`, or without a time the newest restorable history.
+ * Chooses the series of backup files to restore. A backup starts a new series whenever its cluster is restored. Returns
+ * the series in use at `timeMs`, or the newest restorable series if no time is given.
  * @throws Failure if the choice is ambiguous.
  */
 export function defaultHistory(histories: readonly Catalog[], timeMs: number | undefined): string | undefined {
@@ -15,7 +16,7 @@ export function defaultHistory(histories: readonly Catalog[], timeMs: number | u
   return (restorable.find(hadBegun) ?? restorable.at(-1))?.history;
 }
 
-/** A revision may be in several histories, so the user must see which one is used. */
+/** Tells the user which backup series was chosen and lists the others, because several may have the same revision. */
 export function describeChoice(chosen: Catalog, histories: readonly Catalog[]): string {
   const ancestry = ancestryOf(histories.find(({ history }) => history === chosen.history) ?? chosen, histories);
   const others = histories

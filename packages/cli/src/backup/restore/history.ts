@@ -21,7 +21,7 @@ export type HistorySizes = {
 
 export type HistoryOptions = {
   readonly keepHistory: boolean;
-  /** With --mark-compacted, nobody can read the history. */
+  /** True with --mark-compacted, after which clients cannot read older revisions anyway. */
   readonly isMarkedCompacted: boolean;
   /** The snapshot has a NOSPACE alarm, so the source cluster had already exceeded its quota. */
   readonly hadNoSpace: boolean;

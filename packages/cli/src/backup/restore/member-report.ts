@@ -15,7 +15,7 @@ export type MemberReport = {
   readonly peers: readonly Snapshot[];
   /** The value of --time. */
   readonly timeMs: number | undefined;
-  /** See `Source.seriesFlag`. */
+  /** The --history flag to append to suggested commands, or "" if they need no such flag. */
   readonly seriesFlag: string;
   readonly contents: Contents;
   /** The snapshot that follows `plan.snapshot`, with its auth state. */
@@ -80,8 +80,9 @@ function savedBytes({ plan: { snapshot }, sizes, isCompacted }: MemberReport): n
 }
 
 /**
- * Returns the flags that restore the same state on the other members. --revision selects the last snapshot up to that
- * revision. If --time may have excluded that snapshot, the other members need --time too.
+ * Returns the flags that restore the same state on the other members. Usually --revision is enough, and starts from the
+ * last snapshot up to that revision. If --time may have made this restore start from an earlier snapshot, the other
+ * members need the same --time instead.
  */
 function sameFlags({ plan, timeMs, seriesFlag, next, options }: MemberReport): string {
   const needsTime = timeMs !== undefined && (next === undefined || next.snapshot.revision <= plan.revision);

@@ -18,9 +18,7 @@ export class CurrentRows {
   /** The rows that a compaction keeps, sorted by their encoded revision. */
   readonly #byRevision: KeySorter;
 
-  /**
-   * @param dirs for temporary files, which hold all keys but no values.
-   */
+  /** @param dirs the directories to try for temporary files. Those files hold all keys, but no values. */
   constructor(dirs: readonly string[]) {
     this.#dirs = dirs;
     this.#byRevision = new KeySorter({ dirs });

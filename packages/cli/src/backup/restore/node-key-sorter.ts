@@ -2,7 +2,7 @@
 import { appendRecord, type KeyRecord, readRecords, type Span, Spool } from "./node-spool.ts";
 
 const RUN_BYTES = 32 * 1024 * 1024;
-/** The memory of a record besides its key. */
+/** The estimated memory that one record uses, not counting its key. */
 const RECORD_BYTES = 160;
 
 type Records = Generator<KeyRecord, void>;

@@ -1,6 +1,6 @@
 /**
- * Writes planned steps to a cluster. Each applies only if its key is still as the preview saw it, so a transaction
- * can be repeated, and never overwrites a newer write.
+ * Writes the keys of `backup restore --prefix` to a cluster. Each put or delete applies only if its key is unchanged
+ * since the restore's preview. So a transaction can safely be retried, and never overwrites a newer write.
  */
 import { bytesFromLatin1 } from "@quorate/base";
 import { type Client, compare, op } from "@quorate/client";
@@ -11,8 +11,8 @@ import type { PrefixLeases } from "./node-prefix-leases.ts";
 import type { KeyRecord, Spool } from "./node-spool.ts";
 
 /**
- * --max-txn-ops defaults to 128. A nested transaction may have that many operations minus those of the outer
- * transaction, and each step is a nested transaction of one operation.
+ * The maximum number of keys in one transaction. Each key is written by a nested transaction with one operation. That
+ * operation and all outer operations together must fit --max-txn-ops, which defaults to 128.
  */
 const BATCH_STEPS = 127;
 /** A transaction is tried at most this many times if its outcome is unknown or one of its leases has expired. */
@@ -41,7 +41,7 @@ export class KeyWriter {
     let batch: KeyRecord[] = [];
     let bytes = 0;
     for (const step of steps) {
-      // The key is in the comparison and in both branches.
+      // The request contains the key three times: in the comparison, and in the success and failure branches.
       const size = 3 * step.key.length + (step.value?.length ?? 0);
       if (batch.length >= this.#maxSteps || bytes + size > BATCH_BYTES) {
         await this.#write(batch);

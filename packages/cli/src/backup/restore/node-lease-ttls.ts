@@ -15,8 +15,8 @@ export const UNKNOWN_TTL_SECONDS = 60;
 const LISTED_LEASES = 10;
 
 /**
- * Searches the puts up to the next snapshot, and then that snapshot. A lease's granted TTL never changes, so any record
- * of the lease will do.
+ * Looks for the granted TTLs of `leases`, first in the puts up to the backup's next snapshot, and then in that
+ * snapshot. A lease's granted TTL never changes, so a record from after the restored revision is just as good.
  */
 export async function findTtls(source: Source, leases: ReadonlySet<bigint>): Promise<Map<bigint, number>> {
   const found = new Map<bigint, number>();

@@ -15,7 +15,7 @@ export type MemberRowsOptions = {
   readonly current: CurrentRows;
   /** Writes only what a compaction at the restored revision keeps. */
   readonly isCompacted: boolean;
-  /** The size of the changes' rows. */
+  /** The total size of the backend rows for the changes after the snapshot. */
   readonly bytes: number;
   readonly unknownTtl: number;
 };
@@ -23,7 +23,7 @@ export type MemberRowsOptions = {
 export class MemberRows implements Replay {
   readonly bytes: number;
   readonly writesAllKeys: boolean;
-  /** After `run`, the leases that got `unknownTtl`. */
+  /** The leases whose TTL is not in the backup, and which get the value of --unknown-ttl. `run` fills this set. */
   readonly withoutTtl: Set<bigint> = new Set();
   readonly #source: Source;
   readonly #options: MemberRowsOptions;
@@ -61,7 +61,7 @@ export class MemberRows implements Replay {
     const matches = current.matcher();
     const visit = ({ revision, isDelete, kv, stored, ttl }: Row): void => {
       const isCurrent = matches(revision);
-      // As in a compaction, the revision itself keeps all its events, so that a watch can start there.
+      // Even a compacted restore keeps all events of the restored revision, so that a watch can start there.
       if (isCurrent || !isCompacted || revision.main === this.#source.plan.revision)
         backend.put("key", encodeRevision(revision, isDelete), stored ?? encodeKeyValue(kv));
       // A lease granted after the snapshot is restored only if it still has a key. Otherwise it has most likely ended,

@@ -26,8 +26,8 @@ type Printer = Pick<Output, "note" | "result">;
 export async function restoreMember(source: Source, request: Request, out: Printer): Promise<Restored> {
   checkDirs(request);
   const current = new CurrentRows([nearestExisting(request.dataDir), ...tempDirs()]);
-  // The data directory must stay empty. On Linux the temporary copy of the snapshot has no file name, so it can be in
-  // that directory. On other systems it goes into the parent directory.
+  // Choose a directory for the temporary copy of the snapshot. The data directory must stay empty. On Linux the copy
+  // has no file name, so it can still go there. On other systems it goes into the parent directory.
   const volume = nearestExisting(
     platformOf(process.platform).isLinux ? request.dataDir : dirname(resolve(request.dataDir)),
   );
@@ -65,7 +65,8 @@ export async function restoreMember(source: Source, request: Request, out: Print
 function createMember(source: Source, request: Request, rows: MemberRows, out: Printer): Promise<Restored> {
   const { snapshot, revision } = source.plan;
   const { cluster, bumpRevision } = request;
-  // Members with different data must not form a cluster. With this token they get different cluster ids.
+  // Members that were restored with different data must not form a cluster. So the cluster token, from which the
+  // cluster ID is derived, is extended with a description of the data.
   const data = [snapshot.name, revision, bumpRevision, ...(rows.writesAllKeys ? ["compacted"] : [])];
   const initialClusterToken = [cluster.initialClusterToken, ...data].join("/");
   return restoreSnapshot(

@@ -14,9 +14,12 @@ const RENEW_SHARE = 1 / 3;
 const MAX_CALLS = 128;
 
 type Group = {
-  /** Keys that are still to be written. */
+  /** The number of this lease's keys that are still to be written. */
   pending: number;
-  /** A different lease found on one of the group's unchanged keys. An interrupted restore may have granted it. */
+  /**
+   * A lease that may be reusable as the replacement. One of these keys is already attached to it in the cluster, so an
+   * interrupted earlier restore may have granted it.
+   */
   candidate: bigint | undefined;
   /** The lease in the cluster that the keys are written with. Undefined if a new lease must be granted. */
   target: bigint | undefined;
@@ -42,7 +45,7 @@ export class PrefixLeases {
     this.#ttlOf = ttlOf;
   }
 
-  /** Call it for each step of the preview. */
+  /** Records the planned action for one key. Call it for every key before `plan`. */
   add({ action, lease, currentLease }: Step): void {
     if (lease === 0n || action === "keep") return;
     const group = this.#groups.get(lease) ?? { pending: 0, candidate: undefined, target: undefined };
@@ -79,7 +82,7 @@ export class PrefixLeases {
     return (lease) => this.#groups.get(lease)?.target;
   }
 
-  /** After `LeaseNotFound`: the next `prepare` replaces the leases that have ended. */
+  /** Forgets the batch's leases that have expired or were revoked, so that the next `prepare` grants new leases. */
   async dropEnded(batch: readonly KeyRecord[]): Promise<void> {
     await inBatches(leasesOf(batch), async (lease) => {
       const { target } = this.#group(lease);
@@ -87,12 +90,15 @@ export class PrefixLeases {
     });
   }
 
-  /** Call it for each key that was written or skipped. */
+  /** Records that a key was written or skipped. After a lease's last key, that lease is no longer renewed. */
   done({ lease }: KeyRecord): void {
     if (lease !== 0n && --this.#group(lease).pending === 0) this.#renewalsMs.delete(lease);
   }
 
-  /** Uses `candidate` as the replacement of `lease`, if it has the same TTL and serves no other lease of the backup. */
+  /**
+   * Reuses the cluster's lease `candidate` in place of the backup's ended `lease`. It does so only if their TTLs are
+   * equal, and `candidate` is not already used for another lease of the backup.
+   */
   async #adopt(lease: bigint, candidate: bigint, taken: Set<bigint>): Promise<void> {
     const ttl = (await this.#db.leases.get(candidate))?.grantedTtl;
     if (ttl !== this.#ttlOf(lease) || taken.has(candidate) || this.#groups.has(candidate)) return;

@@ -46,7 +46,7 @@ type Work = {
 export async function restorePrefix(context: Context, source: Source, options: PrefixOptions): Promise<number> {
   const { out } = context;
   const db = await context.connect({ follow: true });
-  // A missing permission is reported before the long read.
+  // Query the prefix first, so that a missing permission is reported before the slow read of the backup.
   await db.count({ prefix: options.prefix });
   const dirs = [...tempDirs(), ...source.localDirs];
   await source.fetch({ tempDirs: dirs, skipHashCheck: options.skipHashCheck });

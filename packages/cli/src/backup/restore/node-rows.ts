@@ -15,9 +15,9 @@ export type Row = {
   readonly revision: Revision;
   readonly isDelete: boolean;
   readonly kv: KeyValue;
-  /** The bytes of a snapshot's row. Undefined for a change. */
+  /** The encoded row as the snapshot stores it. Undefined if the row comes from a change after the snapshot. */
   readonly stored: Uint8Array | undefined;
-  /** The granted TTL of a change's lease, if the backup saved it. */
+  /** For a put after the snapshot, the granted TTL of the key's lease, if the backup saved it. */
   readonly ttl: number | undefined;
 };
 

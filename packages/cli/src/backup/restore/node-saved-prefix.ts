@@ -15,9 +15,7 @@ export class SavedPrefix {
   readonly #sorter: KeySorter;
   readonly #ttls = new Map<bigint, number | undefined>();
 
-  /**
-   * @param dirs for temporary files.
-   */
+  /** @param dirs the directories to try for temporary files. */
   constructor(prefix: Uint8Array, dirs: readonly string[]) {
     this.values = new Spool(dirs);
     this.#prefix = prefix;

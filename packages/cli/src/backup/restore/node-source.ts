@@ -45,12 +45,13 @@ export class Source {
   /** The value of --time. */
   readonly timeMs: number | undefined;
   /**
-   * The restored cluster stores this record of its origin, so that a backup can later tell if the cluster is a fork.
+   * Says when the backup last saw the original cluster running. The restored cluster stores this record, so that a
+   * later `backup run` can tell whether the original kept running after the restore.
    */
   readonly observation: LogObservation | undefined;
   /**
-   * The --history flag that messages append when they suggest `--revision N`. Without it, that revision could be taken
-   * from a later series of the backup. It is empty for the default series.
+   * The --history flag that messages append when they suggest `--revision N`, or "" if it is not needed. A backup has a
+   * separate series of files after each restore, and the same revision may occur in several series.
    */
   readonly seriesFlag: string;
   readonly #catalog: Catalog;
@@ -126,7 +127,10 @@ export class Source {
     return this.#catalog.recipients === undefined || this.plan.access.decrypt !== undefined;
   }
 
-  /** The backup's folder, as a last resort for temporary files. An encrypted backup's folder must get no plaintext. */
+  /**
+   * The backup's folder, as a last resort for temporary files. The list is empty for a bucket, and for an encrypted
+   * backup, because decrypted data must not be written to its folder.
+   */
   get localDirs(): string[] {
     return this.plan.access.store.kind === "folder" && this.#catalog.recipients === undefined ? [this.plan.dir] : [];
   }
@@ -166,7 +170,7 @@ export class Source {
     return this.#read(this.plan);
   }
 
-  /** Like `changes`, but continues past the revision, up to the next snapshot or as far as the log goes. */
+  /** Like `changes`, but continues past the restored revision, up to the next snapshot or the last saved change. */
   changesToNextSnapshot(): AsyncIterable<readonly Change[]> {
     if (this.#endsAtRevision) return this.changes();
     const { revision } = this.plan;

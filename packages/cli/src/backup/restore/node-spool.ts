@@ -4,13 +4,13 @@ import { assert, messageOf } from "@quorate/base";
 import { Failure } from "../../ctl/failure.ts";
 import { openTempFile } from "../../node-temp-file.ts";
 
-/** A range of a spool. */
+/** A range of bytes in a temporary file. */
 export type Span = { readonly at: number; readonly length: number };
 
 export type KeyRecord = {
   /** The key as a latin1 string, which sorts in the same order as its bytes. */
   readonly key: string;
-  /** Undefined for a deletion. */
+  /** The location of the value in a temporary file, or undefined for a deletion. */
   readonly value: Span | undefined;
   /** The lease ID, or 0n if the key has no lease. */
   readonly lease: bigint;

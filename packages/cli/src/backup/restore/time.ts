@@ -48,7 +48,7 @@ function absolute(text: string, clock: LocalClock): Parsed<Moment> {
   const [, date, minute, second = ":00", fraction = "", zone = ""] = ABSOLUTE.exec(text) ?? [];
   const wall = `${date}T${minute}${second}.${fraction.padEnd(3, "0").slice(0, 3)}`;
   const wallMs = Date.parse(`${wall}Z`);
-  // Date.parse turns February 30 into a day of March.
+  // Format the date again and compare, because Date.parse accepts February 30 and turns it into a day of March.
   if (Number.isNaN(wallMs) || formatTime(wallMs) !== `${wall}Z`) return { problem: `is not a time: ${EXAMPLES}` };
   const offset = zone === "" ? impliedOffset(wall.replace(/\.000$/, ""), wallMs, clock) : parseOffset(zone);
   return "problem" in offset ? offset : { value: { ms: wallMs - offset.value * MINUTE_MS, isRelative: false } };
@@ -56,7 +56,7 @@ function absolute(text: string, clock: LocalClock): Parsed<Moment> {
 
 function parseOffset(zone: string): Parsed<number> {
   if (["z", "utc", "gmt"].includes(zone)) return { value: 0 };
-  // Go prints the zone's name after the offset.
+  // Allow a zone name after the offset, as in "+0100 CET", because Go prints times that way.
   const [, sign, hours, minutes = "0"] = /^([+-])([01]\d)(?::?([0-5]\d))?(?: [a-z]{3,5})?$/.exec(zone) ?? [];
   if (sign !== undefined) return { value: Number(`${sign}1`) * (60 * Number(hours) + Number(minutes)) };
   const problem = /^[a-z]{3,5}$/.test(zone)

@@ -201,7 +201,7 @@ export const role: Command = {
 
 type Role = { readonly name: string; readonly permissions: readonly Permission[] };
 
-/** The role root has full access, and can be granted without being added. */
+/** Returns a role's permissions. The root role is not looked up: it has full access even if it was never created. */
 async function permissionsOf({ roles }: Auth, name: string): Promise<Role> {
   return name === "root" ? { name, permissions: [{ access: "readwrite", keys: { prefix: "" } }] } : roles.get(name);
 }

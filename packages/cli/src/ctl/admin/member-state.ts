@@ -22,9 +22,9 @@ export type RaftFacts = {
   /** The IDs of all members that this member knows, learners included. Empty if its metrics do not list them. */
   readonly memberIds: readonly bigint[];
   readonly replicaIds: readonly bigint[];
-  /** The peers to which it has a connection. */
+  /** The peers to which this member is connected. */
   readonly connected: readonly bigint[];
-  /** The members that its CORRUPT alarms name. */
+  /** The members that have a CORRUPT alarm, according to this member. */
   readonly corruptIds: readonly bigint[];
 };
 

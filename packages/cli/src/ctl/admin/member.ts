@@ -90,7 +90,7 @@ const remove = command({
   run: (context, [word = ""], { yes }) =>
     change(context, word, "removed", async (db, member) => {
       if (!yes) await context.confirm(`Remove ${memberLabel(member)} from the cluster for good?`);
-      // A member that removes itself may stop before it responds.
+      // Prefer to send the request to another member, because the removed member may stop before it responds.
       await via(db, await healthyEndpoint(db, member.id), (other) => other.cluster.remove(member.id));
     }),
 });

@@ -49,7 +49,10 @@ export function statusAt(db: Client, url: string): Promise<MemberStatus> {
   return firstOf(db, [url], () => undefined).then(({ status }) => status);
 }
 
-/** One of the given endpoints whose member is a voter or a read replica with a leader, and is not `except`. */
+/**
+ * Returns one of the user's endpoints whose member has a leader and is a voter or a read replica, if there is any.
+ * @param except the ID of a member to exclude.
+ */
 export function healthyEndpoint(db: Client, except?: bigint): Promise<string | undefined> {
   const objection = ({ isLearner, isReplica, leader, memberId }: MemberStatus): string | undefined =>
     (isLearner && !isReplica) || leader === undefined || memberId === except ? "it is not suitable" : undefined;
@@ -115,7 +118,7 @@ export async function via<T>(db: Client, url: string | undefined, work: (client:
   }
 }
 
-/** Does nothing if the member leads already. */
+/** Transfers leadership to the member whose name or ID is `word`, unless that member is already the leader. */
 export async function transferLeadership(db: Client, word: string): Promise<Record<"from" | "to", Member>> {
   const members = await db.cluster.members();
   const to = findMember(members, word);

@@ -25,8 +25,8 @@ export const auth: Command = {
       flags: ENABLE_FLAGS,
       async run({ connect, out }, _, { rootPasswordFile: password }) {
         const api = (await connect()).auth;
-        // Changing root's password invalidates this command's own token. If auth is enabled, that must be the last
-        // call.
+        // Changing root's password invalidates this command's own token. So check first whether auth is already
+        // enabled, and in that case make no further call after the change.
         const isDone = password !== undefined && (await api.status()).enabled;
         if (password !== undefined) await setRootPassword(api, password);
         if (!isDone) await enable(api);

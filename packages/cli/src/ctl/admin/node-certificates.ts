@@ -44,7 +44,7 @@ export function clientCertificateOf({ cert }: ConnectionOptions): ObservedCertif
 
 function chainOf(leaf: DetailedPeerCertificate): Uint8Array[] {
   const chain = new Set<DetailedPeerCertificate>();
-  // A root is its own issuer.
+  // Stop at the first repeated certificate, because a root certificate is its own issuer.
   for (let link = leaf; link?.raw !== undefined && !chain.has(link); link = link.issuerCertificate) chain.add(link);
   return [...chain].map(({ raw }) => raw);
 }

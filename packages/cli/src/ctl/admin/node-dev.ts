@@ -31,7 +31,7 @@ export const dev: Command = command({
     if (members === 0 || (members ?? 0) > MAX_MEMBERS) throw usageError(`--members must be 1 to ${MAX_MEMBERS}`);
     if ((replicas ?? 0) > MAX_MEMBERS) throw usageError(`--replicas must be 0 to ${MAX_MEMBERS}`);
     if (port === 0) throw usageError("--port must not be 0; leave it out to get free ports");
-    // This file is bundled into dist/.
+    // At run time this code is in dist/, so the parent directory is the package's root.
     const root = join(import.meta.dirname, "..");
     const recipe = serverRecipe(root, commandName(root), retentionFlags(autoCompactionRetention));
     await runCluster(recipe, dir ?? dataDir ?? "data", {

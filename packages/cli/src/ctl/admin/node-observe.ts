@@ -26,14 +26,14 @@ type Survey = {
   readonly probes: readonly Probe[];
   /** Endpoints that still have the data from before the cluster was restored. They are not included in `probes`. */
   readonly superseded: readonly Probe[];
-  /** Has an entry for each of `members`. */
+  /** The certificates of each member's peer ports, in the same order as `members`. */
   readonly peerCertificates: readonly ObservedCertificate[][];
 };
 
 const DEFAULT_TIMEOUT_MS = 5_000;
 /**
- * The timeout of a second attempt after a slow login. A password login takes several round trips, both to the cluster
- * and between members.
+ * If the login timed out although the cluster seems healthy, `status` tries again with this longer timeout. A password
+ * login takes several round trips, both to the cluster and between members.
  */
 const DISTANT_TIMEOUT_MS = 20_000;
 
@@ -151,8 +151,8 @@ async function surveyCurrent(db: Client, members: Survey["members"], dialing: Di
   const led = first.probes.filter((one) => identify(one)?.state.hasLeader && !isSupersededIn(one.metrics));
   const current = led.find((one) => identify(one)?.isLearner === false);
   if (current === undefined || led.some(({ identity }) => differ(identity, current.identity))) return first;
-  // A member of release 0.2.0 does not report that it is superseded. It is recognized by having the current cluster ID
-  // but a different history.
+  // Find the members that still have their data from before a restore. Most report that in a metric. Release 0.2.0 does
+  // not, so its members are recognized by having the current cluster ID but a different history ID.
   const superseded = first.probes.filter(
     ({ identity, metrics }) =>
       differ(identity, current.identity) &&
@@ -179,7 +179,7 @@ function raftOf(members: readonly ObservedMember[], probes: readonly Probe[]): P
     const id = identify(one)?.id;
     return id !== undefined && members.some((member) => member.id === id) ? [{ id, ...one }] : [];
   });
-  // Match by URL and not by ID, because a restored member's ID differs from the ID in an old member list.
+  // Find the listed members by URL and not by ID, because a member that was restored has a new ID.
   const atListedUrls = probes.filter(({ url }) => members.some(({ endpoint }) => endpoint === url));
   return {
     raft: new Map(responding.map(({ id, status, metrics }) => [id, raftFactsOf(status, metrics)])),

@@ -29,17 +29,17 @@ export type Reported = Identified & {
 export type Probe = {
   readonly url: string;
   readonly connection: Direct;
-  /** Returns undefined unless the request succeeds. */
+  /** Sends an HTTP GET to the endpoint. Resolves to undefined unless the response has status 200. */
   readonly get: (path: string) => Promise<HttpReply | undefined>;
   readonly servesGrpc: boolean;
   readonly isDiskLow: true | undefined;
-  /** The member's cluster ID and history ID. Unlike `status`, they are available without a login. */
+  /** The member's cluster ID and history ID (which changes at each restore). Unlike `status`, they need no login. */
   readonly identity: Identity;
   readonly certificates: readonly ObservedCertificate[];
   readonly error: unknown;
   readonly tested: MemberState["tested"];
   status: MemberStatus | undefined;
-  /** The member's own report. etcd and releases before 0.4.0 have none. */
+  /** The state that the member reports about itself over HTTP. Undefined for etcd, and for releases before 0.4.0. */
   reported: Reported | undefined;
   metrics: string;
   /** When the metrics first arrived. */
@@ -48,7 +48,7 @@ export type Probe = {
   silent?: readonly bigint[];
 };
 
-/** Limits each test, because the client retries a failed read until its timeout, which may be set to minutes. */
+/** The time limit of the read and commit tests. Without it, they would wait for the user's timeout, however long. */
 const MAX_TEST_MS = 10_000;
 /** A follower counts as silent only after this time, in which it should have answered several heartbeats. */
 const MIN_SILENCE_MS = 1_000;
@@ -89,7 +89,8 @@ export function identify(one: Probe): Identified | undefined {
   const isAway = (isDiskLow && !servesGrpc && !found.state.isCatchingUp) || undefined;
   const connected = found.state.connected?.filter((id) => !silent?.includes(id));
   const state = { isDiskLow, isAway, ...found.state, tested, connected };
-  // A member that serves HTTP but no gRPC is of no use to a client, and counts as unreachable, unless it says why.
+  // A member that serves HTTP but not gRPC counts as unreachable, unless it reports the reason: a repair, catching up,
+  // or a full disk.
   const saysWhy = state.repair?.isInProgress || state.isCatchingUp || state.isAway;
   return servesGrpc || saysWhy ? { ...found, state } : undefined;
 }
@@ -119,7 +120,7 @@ export async function resample(probes: readonly Probe[]): Promise<void> {
   await Promise.all(responding.filter((one) => !leaders.includes(one)).map(refresh));
 }
 
-/** Tests reads and commits on a member that looks healthy. Learners other than read replicas refuse such a read. */
+/** Tests reads and commits on a member that looks healthy. Ordinary learners are skipped, as they refuse the read. */
 async function test(one: Probe, timeoutMs: number): Promise<Probe["tested"]> {
   const { state, isLearner, isReplica } = identify(one)!;
   if (!one.servesGrpc || !state.hasLeader || state.isCatchingUp) return undefined;
@@ -177,7 +178,7 @@ function reportIn(reply: HttpReply | undefined): Reported | undefined {
   try {
     return reportedOf(decodeReportedMember(reply.body));
   } catch {
-    // Another kind of server may respond to any path.
+    // The body is not a state report. The endpoint may be another kind of server, which responds to any path.
     return undefined;
   }
 }

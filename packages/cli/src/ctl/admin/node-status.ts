@@ -107,7 +107,7 @@ function roleOf(member: ObservedMember, cluster: Observations): string {
   return condition ?? (member.isLearner ? "learner" : "follower");
 }
 
-/** Returns undefined for a member that follows the leader normally. */
+/** Describes a member's condition for the ROLE column. Returns undefined if the member follows the leader normally. */
 function conditionOf(member: ObservedMember, cluster: Observations): string | undefined {
   const { state, endpoint } = member;
   if (state === undefined) return endpoint === undefined ? "unstarted" : "unreachable";

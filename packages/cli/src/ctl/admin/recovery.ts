@@ -7,7 +7,7 @@ import type { RaftFacts, Restored } from "./member-state.ts";
 export type Observed = Observations & {
   /** Holds the raft state of each member that has responded, by its ID. */
   readonly raft: ReadonlyMap<bigint, RaftFacts>;
-  /** Whether these members are of one cluster and one history. */
+  /** False if the responding members belong to different clusters, or if some have data from before a restore. */
   readonly isOneHistory: boolean;
   readonly restored: Restored | undefined;
 };
@@ -157,7 +157,7 @@ function namesOf(ids: readonly bigint[], cluster: Observed): string {
   return ids.map((id) => describe(id, cluster).name).join(", ");
 }
 
-/** A member without a known name is called by its id and endpoint. */
+/** Looks up a member by ID. If its name is unknown, its ID and endpoint are used as the name. */
 function describe(id: bigint, { members }: Observed): Partial<ObservedMember> & { readonly name: string } {
   const member = members.find((one) => one.id === id);
   const place = member?.endpoint === undefined ? "" : ` at ${member.endpoint}`;

@@ -1,4 +1,4 @@
-/** `member shrink` observes the cluster, and carries out the steps that `control` chooses. */
+/** `member shrink` removes the highest-numbered members one at a time. `@quorate/control` chooses each step. */
 import { idToHex, messageOf } from "@quorate/base";
 import type { Client, Member } from "@quorate/client";
 import {
@@ -15,7 +15,7 @@ import type { Output } from "../output.ts";
 import { toggle, whole } from "../values.ts";
 import { givenUrls, locate, memberLabel, transferLeadership, via } from "./members.ts";
 
-/** Attempts fail during an election, and until the members have been connected for five seconds. */
+/** A removal is retried, because it fails during an election and until members have been connected for five seconds. */
 const MAX_FAILURES = 10;
 const PAUSE_MS = 1_000;
 /** Matches the connection errors which mean that no server answered. Other errors may come from a running member. */

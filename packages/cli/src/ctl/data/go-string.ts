@@ -13,7 +13,7 @@ export function goQuote(bytes: Uint8Array): string {
   return text === undefined ? `"${shown(bytes).replaceAll('"', '\\"')}"` : printable(quote(text));
 }
 
-/** `body` is what is between the double quotes. */
+/** Decodes the escapes in a Go string literal. `body` is the text between the double quotes. */
 export function goUnquote(body: string): Uint8Array {
   return concatBytes(
     Array.from(body.matchAll(PART), ([part]) => (part[0] === "\\" ? unescaped(part) : encodeUtf8(part))),

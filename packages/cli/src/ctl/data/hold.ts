@@ -2,7 +2,7 @@
 import { messageOf } from "@quorate/base";
 import { EXIT, Failure } from "../failure.ts";
 
-/** Resolves at Ctrl-C, which is the regular end. Rejects if `what` is lost first. */
+/** Resolves when the user interrupts the command. Rejects if the lock, leadership or lease is lost first. */
 export function holdUntilInterrupted(what: string, loss: AbortSignal, interruption: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const check = (): void => {

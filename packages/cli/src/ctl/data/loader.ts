@@ -25,7 +25,7 @@ export async function survey(rows: AsyncIterable<Row>, onProgress: (count: numbe
   return { count, extremes: [...new Set([largest, first, last])].flatMap((row) => row ?? []) };
 }
 
-/** Lets the cluster check a row's size and permission, in the branch of a transaction that is never taken. */
+/** Has the cluster check a row's size and permission without writing it. The put is in a branch that never runs. */
 export async function probe(db: Client, { key, value, line }: Row): Promise<void> {
   try {
     await db.txn({ failure: [op.put(key, value)] });
@@ -35,7 +35,7 @@ export async function probe(db: Client, { key, value, line }: Row): Promise<void
   }
 }
 
-/** Writes rows in order, so the last line of a key wins. */
+/** Writes rows in order, so if a key occurs on several lines, the last line wins. */
 export class Loader {
   readonly #db: Client;
   #maxRows = BATCH_ROWS;
@@ -48,7 +48,7 @@ export class Loader {
   }
 
   async load(rows: AsyncIterable<Row>, onProgress: () => void): Promise<void> {
-    // A transaction must not put a key twice.
+    // etcd rejects a transaction that puts a key twice, so a repeated key starts a new batch.
     const batch = new Map<string, Row>();
     let bytes = 0;
     for await (const row of rows) {
@@ -93,7 +93,7 @@ export class Loader {
   }
 }
 
-/** The transaction exceeds the members' --max-txn-ops. */
+/** Returns true if a transaction was rejected for exceeding --max-txn-ops. */
 export function isTooManyOps(error: unknown): boolean {
   return hasCode(error, "InvalidArgument") && error.message.includes("too many operations");
 }

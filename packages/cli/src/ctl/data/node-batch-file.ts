@@ -24,7 +24,7 @@ export function batchCommand(name: string, args: readonly string[], env: NodeJS.
   if (args.some((arg) => /[\r\n]/.test(arg))) throw new Error("an argument of a batch file cannot have a line break");
   return {
     file: join(env["SystemRoot"] ?? "C:\\Windows", "System32", "cmd.exe"),
-    // No AutoRun commands, and no expansion of !NAME!.
+    // /d disables AutoRun commands, and /v:off disables the expansion of !NAME!.
     args: ["/d", "/v:off", "/s", "/c", `"%${VARIABLE}%"`],
     env: { [VARIABLE]: [`"${script}"`, ...args.map(quoted)].join(" ") },
   };

@@ -12,7 +12,7 @@ import { Loader, probe, survey } from "./loader.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 
-/** `first` must be read to its end before `again`. */
+/** An input that can be read twice. Read `first` to its end before calling `again`. */
 type Input = { readonly first: AsyncIterable<Uint8Array>; readonly again: () => AsyncIterable<Uint8Array> };
 
 export const load: Command = command({

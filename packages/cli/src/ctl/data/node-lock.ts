@@ -11,8 +11,8 @@ import { runLocked } from "./node-locked-program.ts";
 import { stopAbandoned } from "./node-watchdog.ts";
 
 /**
- * A lock reports its loss a tenth of the TTL before its lease can expire. The program gets half of that time to stop,
- * which is 50 ms for each second of the TTL.
+ * The time between SIGTERM and SIGKILL when the lock is lost, for each second of the TTL. A lock reports its loss a
+ * tenth of the TTL before its lease can expire, and the program gets half of that time to stop.
  */
 const GRACE_MS_PER_SECOND = 50;
 const WAIT_NOTICE_MS = 1_000;

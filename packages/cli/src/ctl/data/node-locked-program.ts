@@ -8,7 +8,7 @@ import { startWatchdog, type Watchdog } from "./node-watchdog.ts";
 import type { ProcessRow } from "./process-tree.ts";
 
 export type LockedOptions = Pick<ProgramOptions, "env"> & {
-  /** When it fires, the program and its descendants get SIGTERM, and SIGKILL after `graceMs`. */
+  /** Fires when the lock is lost. The program and its descendants then get SIGTERM, and SIGKILL after `graceMs`. */
   readonly loss: AbortSignal;
   readonly graceMs: number;
   /** Called once, if descendants keep running after the program. */
@@ -77,7 +77,7 @@ class LockedRun {
     loss.addEventListener("abort", onLoss);
     if (this.#reap !== undefined) process.on("SIGCHLD", this.#reapSoon);
     try {
-      // A program that cannot be killed must not keep this process from reporting the loss.
+      // Also stop waiting once the attempts to kill the program end, so that a lost lock is always reported.
       const exitCode = await Promise.race([program.exited, stopped.then(() => 1)]);
       await this.#awaitDescendants(program);
       if (loss.aborted) await stopped;

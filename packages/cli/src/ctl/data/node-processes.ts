@@ -29,7 +29,7 @@ const WNOHANG = 1;
 type NativeFunction = (...args: (number | null)[]) => number;
 type Koffi = { readonly load: (name: string) => { readonly func: (prototype: string) => NativeFunction } };
 
-/** All processes, or one. Empty on Windows. */
+/** Lists all processes, or just the process whose pid is given. The list is empty on Windows. */
 export function listProcesses(only?: number): ProcessRow[] {
   if (!hasSignals) return [];
   if (!isLinux) {
@@ -42,7 +42,7 @@ export function listProcesses(only?: number): ProcessRow[] {
     .flatMap((pid) => orElse(() => [parseProcStat(readFileSync(`/proc/${pid}/stat`, "latin1"))], []));
 }
 
-/** Whether the process has `mark` in its environment. Always false on systems other than Linux. */
+/** Returns true if the process's environment contains the lock ID `mark`. Always false outside Linux. */
 export function isMarked(pid: number, mark: string): boolean {
   return isLinux && orElse(() => readFileSync(`/proc/${pid}/environ`).includes(mark), false);
 }
@@ -78,14 +78,14 @@ export async function stopAll(running: () => readonly number[], graceMs: number)
   signalAll(running(), "SIGTERM");
   while (performance.now() < killAtMs && running().length > 0)
     await pause(Math.min(POLL_MS, killAtMs - performance.now()));
-  // A process may fork between the listing and the signal.
+  // Repeat until no process is left, because a process may fork between being listed and being killed.
   for (let round = 0, left = running(); round < KILL_ROUNDS && left.length > 0; round++, left = running()) {
     signalAll(left, "SIGKILL");
     await pause(POLL_MS);
   }
 }
 
-/** Repeats an empty process listing once. A listing can miss a process whose parent forks it and exits meanwhile. */
+/** Lists processes, and tries again if none is found. A listing can miss a child whose parent forks and then exits. */
 export function confirmed<T>(list: () => T[]): T[] {
   const first = list();
   return first.length > 0 ? first : list();

@@ -73,7 +73,7 @@ export class Program {
     return this.#tree.update(listProcesses());
   }
 
-  /** Returns the process IDs of `members`, and the program's own even if processes cannot be listed. */
+  /** Returns the pids of the program and its descendants. The program is included even if `ps` or /proc is missing. */
   pids(): number[] {
     return [...new Set([this.pid ?? [], this.members().map(({ pid }) => pid)].flat())];
   }
@@ -101,13 +101,13 @@ function start(name: string, args: readonly string[], { env, input }: ProgramOpt
   const [file, ...words] =
     binary.length === 0 ? [name, ...args] : ["/bin/sh", "-c", `${script.join("")}exec "$@"`, "quorate", name, ...args];
   const batch = platformOf(process.platform).shell === "cmd" ? batchCommand(name, args, process.env) : undefined;
-  // Loaded here, because other commands must start quickly.
+  // child_process is loaded only here, so that it does not slow down the start of other commands.
   const child = process.getBuiltinModule("node:child_process").spawn(batch?.file ?? file, batch?.args ?? words, {
     env: { ...process.env, ...Object.fromEntries(escaped), ...env, ...batch?.env },
     windowsVerbatimArguments: batch !== undefined,
     stdio: [input === undefined ? "inherit" : "pipe", "inherit", "inherit"],
   });
-  // The program need not read its input.
+  // Ignore write errors, because the program may exit without reading its input.
   child.stdin?.on("error", () => {}).end(input);
   return child;
 }

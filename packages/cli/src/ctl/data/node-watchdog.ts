@@ -45,12 +45,13 @@ export function startWatchdog(mark: string, graceMs: number): Watchdog {
 
 /**
  * Stops the processes of a `quorate lock` that has died.
- * @param order the lock's mark, the grace period, and the program's pid and start time, separated by spaces.
+ * @param order these values, separated by spaces: the lock ID in the processes' environment, the grace period in
+ * milliseconds, and the program's pid and start time.
  */
 export function stopAbandoned(order: string): Promise<void> {
   const [, mark, graceMs, pid, startedAt] = /^(\w{16,}) (\d+) (?:(\d+) (\d+))?$/.exec(order) ?? [];
   if (mark === undefined) throw usageError("--stop-abandoned is for internal use");
-  // Exclude this process, whose environment also contains the mark, in the variable ORDER.
+  // Find the processes that have the lock's ID in their environment. Skip this process, which has the ID in ORDER.
   const tree = new ProcessTree((row) => row.pid !== process.pid && isMarked(row.pid, mark));
   tree.add({ pid: Number(pid), startedAt: Number(startedAt) });
   return stopAll(() => confirmed(() => tree.update(listProcesses()).map((row) => row.pid)), Number(graceMs));

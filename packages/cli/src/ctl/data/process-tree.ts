@@ -17,9 +17,7 @@ export type ProcessRow = {
 
 export class ProcessTree {
   readonly #isOrphan: (row: ProcessRow) => boolean;
-  /**
-   * The start time, by pid, of each process in the tree at the last update. It stays in the tree if its parent exits.
-   */
+  /** The start time of each known process, by pid. This keeps a process in the tree after its parent has exited. */
   #known = new Map<number, number>();
 
   /**
@@ -48,7 +46,7 @@ export function parseProcStat(stat: string): ProcessRow {
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   const [, parent = 0, group = 0, session = 0, , terminalGroup] = fields.map(Number);
   const [threads, startedAt] = [Number(fields[17]), Number(fields[19])];
-  // A process also shows as a zombie while only its first thread has exited.
+  // Check the thread count too, because Linux also shows "Z" if the main thread has exited while others still run.
   const isZombie = fields[0] === "Z" && threads <= 1;
   const pid = Number.parseInt(stat, 10);
   return { pid, parent, group, session, isForeground: group === terminalGroup, startedAt, isZombie };

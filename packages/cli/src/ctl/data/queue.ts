@@ -103,7 +103,7 @@ async function failedIds(from: Queue): Promise<string[]> {
   return ids;
 }
 
-/** Returns the number of jobs that `act` has found. */
+/** Retries or removes each failed job by calling `act`, and returns how many of the jobs existed. */
 async function resolve(
   { out }: Context,
   ids: readonly string[],
@@ -119,7 +119,7 @@ async function resolve(
   return count;
 }
 
-/** A limit of 0 means none, as in `get`. */
+/** Yields the items in batches, and stops after `limit` items. A limit of 0 means no limit. */
 async function* batchesOf<T>(items: AsyncIterable<T> | Iterable<T>, limit = 0): AsyncGenerator<T[], void> {
   const batch: T[] = [];
   let count = 0;

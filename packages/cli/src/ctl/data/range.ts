@@ -10,7 +10,7 @@ export const RANGE_FLAGS: RangeFlags = {
   fromKey: toggle("all keys from the key on"),
 };
 
-/** For a command whose argument is a prefix anyway. */
+/** A --prefix flag without effect, for commands such as `ls` whose argument is always a prefix. */
 export const ALWAYS_PREFIX: Flag<boolean> = toggle("has no effect", { isHidden: true });
 
 export function rangeOf(

@@ -131,7 +131,7 @@ export function entryPrinter(out: Output, flags: ValuesOf<GetFlags>): (entries: 
   };
 }
 
-/** Undefined without --decode. */
+/** Returns a function that decodes and prints entries, or undefined if --decode was not given. */
 function decodingPrinter(
   out: Output,
   flags: ValuesOf<GetFlags & typeof DECODE_FLAGS>,

@@ -143,7 +143,7 @@ function withResult<T>({ request, decode }: Op<T>, resultOf: (value: T) => Resul
   return { request, decode: (response) => resultOf(decode(response)) };
 }
 
-/** A quoted word is returned as bytes, and is never a flag. */
+/** Splits a line into words. Quoted words are returned as bytes, so that they are never mistaken for flags. */
 function wordsOf(text: string): (string | Uint8Array)[] {
   const words: (string | Uint8Array)[] = [];
   for (WORD.lastIndex = 0; WORD.lastIndex < text.length; ) {

@@ -10,7 +10,7 @@ import { type Flag, leaseId, option, seconds, toggle, type ValuesOf } from "../v
 import { entryJson, printKeys, printPair } from "./entries.ts";
 import { RANGE_FLAGS, rangeOf } from "./range.ts";
 
-/** Far above any member's request limit. It stops `put KEY < /dev/zero`. */
+/** Limits a value from standard input, as in `put KEY < /dev/zero`. It is far above any member's request limit. */
 const MAX_INPUT_BYTES = 128 * 1024 * 1024;
 
 type PutFlags = Record<"prevKv" | "ignoreValue" | "ignoreLease", Flag<boolean>> & {
@@ -74,7 +74,7 @@ export const del: Command = command({
     }
     if (range.key === undefined && !flags.yes && context.isInteractive) {
       const count = await db.count(range);
-      // The user is not asked if there are no keys, so skip the deletion: it could remove keys created since the count.
+      // If the range is empty, neither ask nor delete. A deletion could remove newly created keys without confirmation.
       if (count === 0) return out.result({ deleted: 0 }, 0);
       await context.confirm(`Delete ${counted(count, "key")} ${describe(range)}?`);
     }

@@ -21,7 +21,7 @@ export class Exit extends Failure {}
 export function reasonOf(error: unknown): string {
   if (hasCode(error, "OutcomeUnknown")) return reasonOf(error.cause);
   const message = messageOf(error);
-  // The client adds a line of advice to this message.
+  // Keep only the first line, because our client appends advice that etcdctl does not print.
   if (hasCode(error, "NoSpace")) return message.split("\n", 1).join();
   const isSilence =
     error instanceof ClientError

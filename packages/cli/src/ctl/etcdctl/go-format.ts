@@ -13,7 +13,7 @@ const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S}]$/u;
 const ESCAPED = '\x07\b\f\n\r\t\v"\\';
 const ESCAPES = 'abfnrtv"\\';
 
-/** Ids are written with all their digits, and bytes in base64. Undefined fields are left out. */
+/** Formats JSON as Go does: 64-bit IDs are exact numbers, and bytes are base64. Undefined fields are left out. */
 export function goJson(value: unknown): string {
   if (typeof value === "string")
     return JSON.stringify(value).replaceAll(/[<>&\u2028\u2029]/g, (one) => `\\u${hex(one.charCodeAt(0), 4)}`);

@@ -115,7 +115,7 @@ export function keyRunners(): Runners {
   return { get, put, del, txn, compact };
 }
 
-/** An empty end means a single key. */
+/** Converts the key arguments to a range. An empty range end selects a single key. */
 export function keysOf([key, end]: readonly string[], flags: ValuesOf<typeof RANGE_FLAGS>): KeyRange {
   return rangeOf(key === undefined ? [] : [key, ...(end ? [end] : [])], flags);
 }

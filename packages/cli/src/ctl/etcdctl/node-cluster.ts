@@ -105,7 +105,7 @@ const add: Runner<PeerUrls & { learner: Flag<boolean> }> = async ({ connect, out
 
 const remove: Runner = (context, [word = ""]) =>
   change(context, word, "removed from", async (db, ID) =>
-    // A member that removes itself may stop before it responds.
+    // Prefer to send the request to another member, because the removed member may stop before it responds.
     via(db, await healthyEndpoint(db, ID), (other) => other.call(ClusterService.memberRemove, { ID })),
   );
 

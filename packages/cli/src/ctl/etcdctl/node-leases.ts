@@ -33,7 +33,7 @@ import {
 
 type Optional = Flag<number | undefined>;
 
-/** A lease is renewed after this part of its TTL. */
+/** A lease is renewed after this fraction of its TTL. */
 const RENEW_PART = 1 / 3;
 const RETRY_MS = 200;
 
@@ -158,7 +158,7 @@ const elect: Runner<{ ttl: Optional; listen: Flag<boolean> }> = async (context, 
   return undefined;
 };
 
-/** Prints the key that `take` has created, and keeps it until Ctrl-C. */
+/** Acquires a lock or a leadership by calling `take`, prints its key, and holds it until Ctrl-C. */
 async function hold(
   { connect, out, interruption }: Context,
   what: string,

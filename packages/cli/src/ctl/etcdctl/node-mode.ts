@@ -23,7 +23,7 @@ const version: Runner = async ({ out }) => {
   for (const line of toolVersionLines("etcdctl", process.env)) out.line(line);
 };
 
-/** `isLinked`: the program was started as `etcdctl`. */
+/** @param isLinked true if the program was started through a link named `etcdctl`. */
 export function etcdctlDialect(isLinked: boolean): Dialect {
   return {
     name: isLinked ? "etcdctl" : "quorate",

@@ -8,7 +8,7 @@ import type { Flags, ValuesOf } from "../values.ts";
 import { ETCDCTL_EXIT, Exit } from "./exit.ts";
 import { goJson, goMessage } from "./go-format.ts";
 
-/** The etcdctl version of a command's `run`. It can call `runOwn`, the original, for features that etcdctl lacks. */
+/** Runs a command with etcdctl's output. For features that etcdctl lacks, `runOwn` runs Quorate's own version. */
 export type Runner<F extends Flags = Record<never, never>> = (
   context: Context,
   args: readonly string[],

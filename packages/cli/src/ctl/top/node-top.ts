@@ -17,7 +17,10 @@ const SORTS = ["calls", "rows", "read", "written", "watched"] as const;
 const GROUPS = ["user", "address", "prefix", "key", "rule"] as const;
 const DEFAULT_LIMIT = 10;
 const MAX_LIMIT = 100;
-/** Members are asked for at least this many rows, since a name can rank high in total but not on any one member. */
+/**
+ * Each member is asked for at least this many rows, because a user or key can rank high in the cluster's total without
+ * ranking high on any single member.
+ */
 const MIN_ASKED = 20;
 const DEFAULT_INTERVAL_MS = 2_000;
 const CTRL_C = "\x03";
@@ -79,7 +82,7 @@ function noReports(members: readonly LoadMember[]): Failure {
   return new Failure(["no member reports its load", ...reasons].join("\n"), EXIT.failed);
 }
 
-/** Owns the terminal while it runs. */
+/** The full-screen view of `top`, which refreshes periodically and handles key presses. */
 class LiveTop {
   readonly #context: Context;
   readonly #view: View;

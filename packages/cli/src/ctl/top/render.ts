@@ -37,7 +37,7 @@ const NUMBER_COLUMNS = 7;
 const MAX_TEXT_COLUMNS = 24;
 const ELLIPSIS = "...";
 
-/** Shortens all tables alike until they fit, and then drops the empty lines between them. */
+/** Formats the tables to fit `layout.height`. It reduces the rows of all tables, and finally drops the blank lines. */
 export function loadLines(summary: Summary, layout: Layout): string[] {
   const lists = [...layout.dimensions, "slow", "watchers", "limits", "auditPolicy", "warnings"] as const;
   const longest = Math.max(1, ...lists.map((one) => summary[one].length));
@@ -176,7 +176,7 @@ function rateCells(rates: LoadRates): string[] {
   return LOAD_MEASURES.map((m) => (m.startsWith("bytes") ? formatBytes(Math.ceil(rates[m])) : formatCount(rates[m])));
 }
 
-/** At most six characters: 0.02, 3.1, 250, 12000, 1.2M. */
+/** Formats a number in at most six characters, such as 0.02, 3.1, 250, 12000 or 1.2M. */
 function formatCount(count: number): string {
   if (count >= 999_500) return `${Number((count / 1e6).toPrecision(3))}M`;
   return `${count >= 10 ? Math.round(count) : Number(count.toFixed(count < 1 ? 2 : 1))}`;

@@ -1,4 +1,4 @@
-/** Adds up what the members report of their limits and audit policies. Each has its own files, which may differ. */
+/** Adds up how often each rule of --limits and --audit-policy has matched. Members may have different rule files. */
 import type { LoadMember, RuleCounts, RuleFileReport } from "@quorate/proto";
 
 export type RuleTotal = RuleCounts & { readonly members: readonly string[] };
@@ -36,7 +36,7 @@ function totalsOf(files: readonly MemberFile[]): RuleTotal[] {
   return [...totals.values()];
 }
 
-/** Invalid files come first, because a terminal may show only the first rows. */
+/** Collects the warnings about rule files. Load errors come first, because a terminal may show only the first rows. */
 function warningsOf(files: readonly MemberFile[]): RuleSummary["warnings"] {
   const byText = new Map<string, readonly string[]>();
   const add = (text: string, member: string): void => void byText.set(text, [...(byText.get(text) ?? []), member]);
