@@ -1,4 +1,4 @@
-/** Public surface of fronts: gRPC, JSON and REST in front of the api, and a member's HTTP endpoints. */
+/** Exports a member's protocol front ends (gRPC, JSON and REST) and its other HTTP endpoints. */
 export { BasicLogins } from "./calls/basic-logins.ts";
 export type { HttpMethods } from "./calls/http-call.ts";
 export { originOf } from "./calls/origin.ts";

@@ -14,7 +14,7 @@ import {
 } from "@quorate/proto";
 import type { HttpMethods } from "./http-call.ts";
 
-/** Above this, the least recently used token is evicted. */
+/** The maximum number of cached tokens. Beyond it, the least recently used token is evicted. */
 const MAX_LOGINS = 1_000;
 
 const BASIC = /^Basic +([A-Za-z0-9+/]+={0,2}) *$/i;
@@ -71,8 +71,8 @@ export class BasicLogins {
         if (outcome.kind === "token") this.#remember(id, outcome.token);
         done(outcome);
       });
-    // Concurrent logins are shared only within one address. A login can be throttled because of earlier failures from
-    // its address, and that must not delay the same user at another address.
+    // Concurrent requests share one login only if they come from the same client address. A login can be throttled
+    // because of earlier failures from its address, and that must not delay the same user at another address.
     return this.#pending.join(`${id} ${user.origin?.address}`, start, found);
   }
 

@@ -20,7 +20,7 @@ import { isAdmitted, type Reservation, type ResponseBudget } from "./response-bu
 
 /** With this much queued for the client, encoding stops and services wait. */
 export const MAX_QUEUED_BYTES: number = 256 * 1024;
-/** A response up to this size needs no reservation in the `ResponseBudget`. Only its connection's limits apply. */
+/** Responses up to this size do not count against the shared memory budget, only against their connection's limits. */
 const SMALL_RESPONSE_BYTES = 64 * 1024;
 /** With more unread response bytes than this, the client's requests are not read until it catches up. */
 const MAX_UNREAD_BYTES = 1024 * 1024;
@@ -33,14 +33,14 @@ export interface ResponseWriter extends CallSink {
   onDrain: () => void;
   /** While this is true, producers should wait for `onDrain`. */
   readonly isFull: boolean;
-  /** The service has received the call. */
+  /** Called when the call is passed to its gRPC service. */
   started(): void;
-  /** Starts a response of `byteLength` bytes, which `more` supplies. */
+  /** Starts a response of `byteLength` bytes. The bytes are then passed in calls to `more`. */
   begin(byteLength: number): void;
   more(bytes: Uint8Array): void;
-  /** The client has read what was sent. */
+  /** Called when the client has read the queued output. */
   drained(): void;
-  /** The client is gone. */
+  /** Called when the HTTP request has ended or the client has disconnected. Nothing more is written. */
   drop(): void;
 }
 
@@ -56,11 +56,11 @@ export class HttpCall extends MessageCall {
   readonly #budget: ResponseBudget;
   /** The call's HTTP stream. It is undefined until `start`, which client-streaming calls do not use. */
   #stream: ResponseStream | undefined = undefined;
-  /** Counts the call in the workload of its HTTP/2 connection. */
+  /** This call's entry among the running calls of its HTTP/2 connection, which limits how many run at once. */
   #work: RunningWork | undefined = undefined;
   /** The part of the `ResponseBudget` that this call holds or waits for, if its response is large. */
   #reservation: Reservation | undefined = undefined;
-  /** Bytes of a sliced response that are still to come. */
+  /** The remaining bytes of a large response that is being written in slices. */
   #bytesLeft = 0;
 
   constructor(method: ServedMethod, writer: ResponseWriter, { client, budget }: HttpCallOptions) {
@@ -73,7 +73,9 @@ export class HttpCall extends MessageCall {
     };
   }
 
-  /** True if the service has paused the call, or the client is not reading. `take` must then wait for `onResume`. */
+  /**
+   * True if the service has paused the call or the client is not reading. Further requests must wait for `onResume`.
+   */
   get isPaused(): boolean {
     return this.#isPaused || this.queuedBytes > MAX_UNREAD_BYTES;
   }
@@ -88,8 +90,8 @@ export class HttpCall extends MessageCall {
   }
 
   /**
-   * Starts a call with one request when its connection has capacity.
-   * @param take hands the request to the call.
+   * Starts a call that has a single request, as soon as its connection's limits allow another call to run.
+   * @param take passes the request to the call.
    */
   start(stream: ResponseStream, requestBytes: number, take: () => void): void {
     this.#stream = stream;
@@ -122,13 +124,13 @@ export class HttpCall extends MessageCall {
     return !isAdmitted(this.#reservation);
   }
 
-  /** The client has read the response, or is gone. */
+  /** Releases the call's resources, after the client has read the response or has disconnected. */
   over(): void {
     this.cancel();
     const reservation = this.#reservation;
     this.#reservation = undefined;
-    // Free the connection's capacity if the call was cancellable or still waiting for the budget. Otherwise its handler
-    // keeps running, and the call counts until the handler responds.
+    // A connection limits its running calls. Stop counting this call if it could be cancelled, or was still waiting for
+    // response memory. Any other call keeps running, so it counts until its handler responds.
     if (this.onCancel !== undefined || (reservation !== undefined && !isAdmitted(reservation))) this.#work?.finish();
     if (reservation !== undefined) this.#budget.release(reservation);
   }

@@ -7,13 +7,13 @@ import type { Timers } from "@quorate/base";
 import { type Permit, Semaphore } from "../calls/semaphore.ts";
 
 const MIB = 1024 * 1024;
-/** The budget of all connections, and the most that one response is charged, however long it is. */
+/** The memory budget for all large responses together. One response counts as at most `MAX_COUNTED_BYTES` of it. */
 const MAX_HELD_BYTES = 256 * MIB;
 const MAX_COUNTED_BYTES = 64 * MIB;
 /** Each HTTP/2 connection may use this much. One response counts as at most `MAX_COUNTED_SHARE_BYTES` of it. */
 const MAX_SHARE_BYTES = 32 * MIB;
 const MAX_COUNTED_SHARE_BYTES = 16 * MIB;
-/** A response is aborted after this many checks without progress. Checks run only while other reads are waiting. */
+/** While other reads wait for memory, a response is aborted if its client reads nothing during this many checks. */
 const MAX_STALLED_CHECKS = 10;
 const STALL_CHECK_MS = 1_000;
 
@@ -41,7 +41,7 @@ export class ResponseBudget {
   readonly #timers: Timers;
   readonly #total: Semaphore;
   readonly #shares = new WeakMap<object, Semaphore>();
-  /** Reservations that hold a part of the total, or wait for one. */
+  /** The reservations that hold, or wait for, a part of the budget that all connections share. */
   readonly #reservations = new Set<Reservation>();
   #isChecking = false;
 
@@ -50,7 +50,7 @@ export class ResponseBudget {
     this.#total = new Semaphore(maxBytes);
   }
 
-  /** Reserves budget for a response. If the result is not admitted at once, `recipient.retry` is called when it is. */
+  /** Reserves memory for a response. If there is not enough now, `recipient.retry` is called once it is reserved. */
   reserve(byteLength: number, recipient: Recipient): Reservation {
     const reservation: Reservation = {
       recipient,
@@ -67,7 +67,7 @@ export class ResponseBudget {
     return reservation;
   }
 
-  /** The response was sent, or its client is gone. */
+  /** Frees a reservation, after its response has been sent or its client has disconnected. */
   release(reservation: Reservation): void {
     this.#reservations.delete(reservation);
     if (reservation.total !== undefined) this.#total.release(reservation.total);

@@ -30,7 +30,7 @@ export class Semaphore {
     this.#waiting.delete(permit);
     if (permit.isGranted) this.#held -= permit.weight;
     permit.isGranted = false;
-    // An `onGranted` callback may release its permit at once. The running loop handles that, which avoids recursion.
+    // An `onGranted` callback may call `release` again. Avoid recursion then, since the outer loop grants the permits.
     if (this.#isGranting) return;
     this.#isGranting = true;
     for (const next of this.#waiting) {

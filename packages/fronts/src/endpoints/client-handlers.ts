@@ -62,7 +62,7 @@ export type HttpFront = Pick<StreamedPaths, "owns" | "serve"> & {
 /** Headers of error responses, which cross-origin pages may also read. */
 const REFUSAL_HEADERS: readonly string[] = ["allow", "retry-after", "www-authenticate"];
 
-/** The streaming endpoints of the client port, under the same access rules. */
+/** Routes the client port's streaming APIs, such as /v3/ and /kv/, with the same access checks as its other paths. */
 export function clientStreams(fronts: readonly HttpFront[], rules: AccessRules): StreamedPaths {
   const guarded = fronts.map((front) => {
     const { sent = [], read = [] } = front.corsHeaders ?? {};
@@ -124,7 +124,7 @@ export function route(
   };
 }
 
-/** Accepts any method, as etcd does. */
+/** Serves /metrics. As in etcd, any HTTP method is accepted. */
 function metricsHandler({ server, metrics, logger }: HealthDeps): Handler {
   return (_request, respond) => {
     metrics.scrape.inFlight++;

@@ -69,7 +69,7 @@ export function dashboardHandler(deps: DashboardDeps): Handler {
   };
 }
 
-/** Only a browser is redirected from the root. */
+/** Returns true if a request should be redirected to /ui/. For the path "/", that applies only to browsers. */
 function leadsToDashboard({ method, path, header }: HandlerRequest): boolean {
   if (method !== "GET" && method !== "HEAD") return false;
   return path === "/ui" || (path === "/" && header("accept")?.includes("text/html") === true);

@@ -73,7 +73,7 @@ export interface HandledServer {
   /** The etcd version that the server advertises, as N.N.N. */
   readonly serverVersion: string;
   readonly commandLine: readonly string[];
-  /** N.N.N; undefined while the cluster has not decided. */
+  /** Returns the cluster version as N.N.N, or undefined until the members have agreed on a version. */
   clusterVersion(): string | undefined;
   /** The storage version, as N.N.N. Undefined unless the server advertises etcd 3.6 or later. */
   storageVersion(): string | undefined;
@@ -86,9 +86,9 @@ export interface HandledServer {
   isLearner(): boolean;
   /** True until a new member has applied the entry that added it. Before that, it does not know if it is a learner. */
   isJoining?(): boolean;
-  /** True while the member serves no keys, because its data may be old. */
+  /** Returns true while the member refuses key requests because its data may be outdated. */
   isCatchingUp?(): boolean;
-  /** It is present with --audit-strict, where the member refuses changes while its audit log cannot be written. */
+  /** Set only with --audit-strict, which makes the member refuse changes while it cannot write its audit log. */
   readonly strictAudit?:
     | { isRefusing(): boolean; peerAcceptsWrites(done: (accepts: boolean) => void): void }
     | undefined;
@@ -97,14 +97,14 @@ export interface HandledServer {
   shortDisk?(): string | undefined;
   /** True while low disk space makes the member reject requests that grow the store, or direct clients elsewhere. */
   isRoomShort?(): boolean;
-  /** The status that peers poll for their memory guard and for automatic defragmentation. */
+  /** Returns the status that peers poll, to learn of memory pressure and to coordinate automatic defragmentation. */
   memberStatus?(): MemberStatus;
   /** The report from which the leader decides whether it can disarm the NOSPACE alarm. */
   spaceReport?(): SpaceReport;
   digestReport?(): DigestReport;
-  /** Serves the peer endpoints of repair. */
+  /** Serves the peer endpoints with which members coordinate the repair of a damaged backend. */
   serveRepair?(request: RepairHttpRequest): RepairHttpResponse | undefined;
-  /** Serves the peer endpoint at which members compare their histories. */
+  /** Serves the peer endpoint at which members compare history IDs, to detect data from before a restore. */
   serveHistory?(request: RepairHttpRequest, respond: (response: RepairHttpResponse) => void): void;
   /** All members, by id. */
   members(): readonly ClusterMember[];
@@ -125,11 +125,11 @@ export interface HandledServer {
   /** Renews the leases of a batch, and returns the TTLs for its response. */
   renewLeases(batch: LeaseBatchRequest, done: (ttls: number[]) => void): void;
   leaseTimeToLive(id: bigint, wantsKeys: boolean, done: (result: TimeToLiveResult) => void): void;
-  /** A peer's progress, as this member has seen it since it started. */
+  /** Returns what the peer `id` has acknowledged to this member since this member started. */
   progressReportOn(id: bigint): PeerProgressReport;
-  /** The short report that `status` reads. */
+  /** Returns a short report of this member's state, for `quorate status`. */
   ownState?(): ReportedMember;
-  /** Serves what peers request for their dashboards. */
+  /** Serves the reports that other members fetch from this member to show in the dashboard. */
   readonly inspect?: Handler;
   downgradeEnabled(done: (result: DowngradeResult) => void): void;
 }

@@ -93,8 +93,8 @@ function healthHandler({ server, metrics, logger }: HealthDeps): Handler {
     const read = ({ run }: Check): void =>
       run(server, (reason) => finish(reason === undefined ? "" : `RANGE ERROR:${reason}`));
     if (isSerializable) return read(SERIALIZABLE_READ);
-    // This check comes after the serializable case, which is a liveness probe. Failing that probe would restart the
-    // member, which would only lose the queued audit records.
+    // The audit log is not checked for ?serializable=true, which is used as a liveness probe. Failing that probe would
+    // restart the member, and lose its queued audit records.
     if (server.strictAudit?.isRefusing() === true && !request.query.getAll("exclude").includes("AUDIT"))
       return finish(`AUDIT: ${AUDIT_REASON}`);
     const readWithLeader = (): void => (server.hasLeader() ? read(LINEARIZABLE_READ) : finish("RAFT NO LEADER"));

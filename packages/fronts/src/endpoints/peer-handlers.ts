@@ -92,7 +92,7 @@ export function peerHandlers(server: PeerHandledServer): Handler {
   const promote = promoteHandler(server);
   const progressReport = progressReportHandler(server);
   return (request, respond) => {
-    // Any web page can make a browser send a plain POST here. Such a request has an Origin, which members never send.
+    // Reject writes from browsers, since any web page can send a POST here. Browsers set Origin, and members never do.
     if (request.header("origin") !== undefined && mayWrite(request)) {
       return respond(textLine(403, "the peer port accepts no requests from web pages"));
     }
@@ -120,7 +120,7 @@ function isOfOtherCluster({ clusterId }: PeerHandledServer, request: HandlerRequ
   return cluster !== undefined && cluster !== idToHex(clusterId);
 }
 
-/** The members as a JSON array. IDs are 64-bit numbers, which JSON.stringify cannot write. */
+/** Formats the members as a JSON array. JSON.stringify is not used, because it cannot write the 64-bit IDs. */
 function formatMembers(server: PeerHandledServer): string {
   return `[${server
     .members()
@@ -186,7 +186,10 @@ function hashKvHandler(server: PeerHandledServer): Handler {
   });
 }
 
-/** The requested revision: 0 if none is given, undefined for an invalid body. As in Go, names ignore case. */
+/**
+ * Returns the revision in a hash request, 0 if there is none, or undefined if the body is invalid. As in Go, JSON field
+ * names are case-insensitive.
+ */
 export function parseHashRequest(body: Uint8Array): number | undefined {
   let parsed: unknown;
   try {
@@ -296,7 +299,7 @@ function decoded<T>(decode: (bytes: Uint8Array) => T, body: Uint8Array): T | und
   }
 }
 
-/** Adapts the lease keeper to the lease endpoints. */
+/** Implements the peer port's lease endpoints with the member's `LeaseKeeper`. */
 export function leaseHandlersOf(
   keeper: LeaseKeeper,
 ): Pick<HandledServer, "renewLease" | "renewLeases" | "leaseTimeToLive"> {

@@ -16,7 +16,10 @@ export function clientApiVersion(metadata: Metadata): string | undefined {
   return isAscii(version) ? version : decodeUtf8(bytesFromLatin1(version));
 }
 
-/** Caches the last caller: a client's calls arrive in bursts, and identical headers share one metadata object. */
+/**
+ * Derives a caller's credentials and address from a gRPC call. The last result is cached, because a client's calls
+ * arrive in bursts, and calls with identical headers share one metadata object.
+ */
 export class GrpcClients {
   #metadata: Metadata = NO_METADATA;
   #peer: GrpcPeer = {};
@@ -44,7 +47,7 @@ function clientOf(metadata: Metadata, peer: GrpcPeer): Client {
 
 function credentialsOf(metadata: Metadata, commonName: string | undefined): Credentials {
   const token = (metadata.get("token") ?? metadata.get("authorization"))?.replace(/^Bearer /, "");
-  // A grpc-gateway proxy presents its own certificate, not the client's.
+  // If the call came through a grpc-gateway proxy, the certificate is the proxy's and must not identify the user.
   const isProxied = metadata.get("grpcgateway-accept") !== undefined;
   return isProxied ? { token, commonName: undefined, gatewayName: commonName } : { token, commonName };
 }

@@ -1,6 +1,6 @@
 /**
- * The gRPC front: registers every method of the registry with the gRPC router, identifies the caller and notifies the
- * observer. The registry's gates and services decide the outcome of a call.
+ * Serves etcd's API over gRPC. It registers each method with the gRPC router, identifies callers, and reports calls for
+ * metrics. Auth, limits and the calls themselves are handled in `@quorate/api`.
  */
 
 import {
@@ -108,7 +108,7 @@ export type ServicesDeps = ServicesOfApiDeps &
 
 /** All services of a member, served by gRPC. */
 export class Services extends ServicesOfApi {
-  /** The methods, for the other fronts. */
+  /** Gives the JSON gateway and the REST API access to the same methods. */
   readonly served: Pick<ServiceRouter, "find" | "observerOf" | "identities" | "authStore" | "leaderGate" | "hasKeys">;
 
   constructor(router: Router, server: EtcdServer, deps: ServicesDeps) {

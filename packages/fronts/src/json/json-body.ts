@@ -24,7 +24,7 @@ export type BodyReaderDeps = {
 
 export type BodyReader = Pick<StreamListener, "data" | "end" | "over">;
 
-/** Reads the first value, or an empty request if there is none. The rest of the body is ignored. */
+/** Reads the body's first JSON value as the request, and ignores the rest. An empty body is an empty request. */
 export class UnaryBodyReader implements BodyReader {
   readonly #call: HttpCall;
   readonly #stream: ResponseStream;
@@ -76,7 +76,7 @@ export class UnaryBodyReader implements BodyReader {
   }
 }
 
-/** Reads values one by one, as fast as the service accepts them and a bounded number per turn. */
+/** Reads a stream of JSON requests as fast as the service accepts them, and regularly yields to the event loop. */
 export class StreamBodyReader implements BodyReader {
   readonly #call: HttpCall;
   readonly #deps: BodyReaderDeps;
@@ -84,7 +84,7 @@ export class StreamBodyReader implements BodyReader {
   #hasEnd = false;
   #isClosed = false;
   #isReading = false;
-  /** The body is paused because too much of it is buffered. */
+  /** True while reading of the body is paused because too much of it is buffered. */
   #isHeld = false;
   /** The number of requests served in the current turn of the event loop. */
   #turnRequests = 0;
@@ -131,7 +131,7 @@ export class StreamBodyReader implements BodyReader {
     else this.#deps.stream.resume();
   }
 
-  /** Returns false if no request is available. */
+  /** Passes the next request to the call. Returns false if no request is available, or if the call has finished. */
   #readOne(): boolean {
     const request = this.#values.next(this.#hasEnd);
     if (request === undefined) {

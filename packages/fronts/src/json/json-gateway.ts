@@ -1,6 +1,6 @@
 /**
- * The JSON front: etcd's gRPC gateway under /v3/. Each path maps to a method of the registry, whose gates and services
- * decide the outcome. This file reads requests and writes responses, over any transport.
+ * etcd's JSON gateway under /v3/. Each path maps to a gRPC method, with the same auth checks and limits as over gRPC.
+ * This file only reads requests and writes responses, over any transport.
  */
 import type { ServedMethod } from "@quorate/api";
 import type { Timers } from "@quorate/base";
@@ -25,21 +25,21 @@ import { withJsonRequests } from "./json-request.ts";
 import { GATEWAY_V1, GATEWAY_V2, type GatewayStyle } from "./json-status.ts";
 import { JsonWriter } from "./json-writer.ts";
 
-/** A member's methods, or those of a program that relays them. */
+/** The gRPC methods that the gateway calls. A member implements them, and `quorate ui` forwards them to a cluster. */
 export type GatewayMethods = Pick<HttpMethods, "find" | "observerOf"> & {
   readonly identities: Pick<HttpMethods["identities"], "areAsked">;
 };
 
 export type JsonGatewayDeps = {
   readonly methods: GatewayMethods;
-  /** The size limit of a request in the wire format. */
+  /** The size limit of a request after its conversion to protobuf. */
   readonly maxRequestBytes: number;
   readonly timers: Timers;
-  /** Shared by all HTTP fronts. */
+  /** The memory budget for large responses, which is shared with the REST API. */
   readonly budget: ResponseBudget;
   /** The limit on concurrent calls. */
   readonly maxCalls: number;
-  /** Errors have the form of etcd 3.5. */
+  /** If true, errors are formatted as in etcd 3.5, which uses grpc-gateway v1. */
   readonly hasV1Errors?: boolean;
 };
 
@@ -47,8 +47,8 @@ const PREFIX = "/v3/";
 const OLD_PREFIX = "/v3beta/";
 
 /**
- * etcd's error for a client certificate with a common name. The gateway never logs in by certificate, because it may be
- * a proxy's. It rejects the request, since the sender may expect to be logged in.
+ * etcd's error for a client certificate with a common name. The gateway never logs in by certificate, because the
+ * certificate may belong to a proxy. The request is rejected, since its sender may expect to be logged in.
  */
 const IGNORED_NAME = "CommonName of client sending a request against gateway will be ignored and not used as expected";
 /**
@@ -57,7 +57,7 @@ const IGNORED_NAME = "CommonName of client sending a request against gateway wil
  */
 const IGNORE_NAME = "quorate-ignore-common-name";
 
-/** How much larger than the wire format JSON may be, given base64, field names and whitespace. */
+/** A JSON request may be this many times larger than the protobuf limit, because of base64, names and whitespace. */
 const JSON_GROWTH = 2;
 const JSON_SLACK_BYTES = 64 * 1024;
 

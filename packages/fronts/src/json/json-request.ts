@@ -1,4 +1,4 @@
-/** Lets a method of the registry take its requests as JSON. */
+/** Adapts a gRPC method so that it accepts requests in JSON. */
 import type { ServedMethod } from "@quorate/api";
 import type { MethodObserver } from "@quorate/grpc";
 import { NODE_BASE64 } from "@quorate/http";
@@ -7,12 +7,12 @@ import { JsonError, type JsonMessage, tooLarge, wireOf } from "@quorate/protojso
 
 export type JsonRequests = {
   readonly message: JsonMessage;
-  /** The size limit of a request in the wire format. */
+  /** The size limit of a request after its conversion to protobuf. */
   readonly maxBytes: number;
   readonly observer: MethodObserver | undefined;
 };
 
-/** Returns the method with JSON requests. An empty body is an empty request. */
+/** Returns a copy of `method` that decodes its requests from JSON. An empty body is an empty request. */
 export function withJsonRequests(method: ServedMethod, { message, maxBytes, observer }: JsonRequests): ServedMethod {
   const { definition } = method;
   const decodeRequest = (json: Uint8Array): unknown => {

@@ -50,7 +50,7 @@ export function errorResponse(code: StatusCode, message: string): HandlerRespons
 
 /** How responses and errors are presented to clients. */
 export type JsonStyle = {
-  /** Bytes that are valid UTF-8 are written as text, others as base64 under a name ending in `_base64`. */
+  /** If true, bytes that are valid UTF-8 are written as text, and other bytes as base64 in a `*_base64` field. */
   readonly hasText: boolean;
   /** Headers of a successful response. */
   readonly headers: readonly Header[];

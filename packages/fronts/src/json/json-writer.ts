@@ -1,6 +1,6 @@
 /**
- * Writes a call's responses as JSON. Messages are encoded as fast as the client reads, and a bounded amount per turn.
- * Owns the HTTP response: its status, its headers and its end.
+ * Writes a call's responses as JSON. Messages are encoded only as fast as the client reads, and only a limited amount
+ * in each turn of the event loop. This class also sets the HTTP status and headers, and ends the response.
  */
 import { concatBytes, type Timers } from "@quorate/base";
 import { type MethodObserver, StatusCode } from "@quorate/grpc";
@@ -29,7 +29,7 @@ export type JsonWriterOptions = {
   readonly stream: ResponseStream;
   readonly timers: Timers;
   readonly style: JsonStyle;
-  /** Counts the call like a gRPC call. */
+  /** Records the call in the gRPC metrics. */
   readonly observer: MethodObserver | undefined;
 };
 
@@ -73,7 +73,7 @@ export class JsonWriter implements ResponseWriter {
   readonly queuedBytes = (): number =>
     this.#unreadBytes + this.#lineBytes + this.#responses.length * RESPONSE_BYTES + this.#options.stream.queuedBytes();
 
-  /** Producers should wait for `onDrain`, which is certain to follow. */
+  /** True if producers should stop writing until `onDrain`, which is then certain to be called. */
   get isFull(): boolean {
     return this.#cancelTurn !== undefined || this.#options.stream.queuedBytes() >= MAX_QUEUED_BYTES;
   }
@@ -140,7 +140,7 @@ export class JsonWriter implements ResponseWriter {
   #put(json: Uint8Array, isLast: boolean): void {
     const { stream, style } = this.#options;
     this.#isPartlySent = !isLast;
-    // A response that fits one piece gets a Content-Length.
+    // Send a Content-Length only if the whole response fits in the first write.
     const length: readonly Header[] = isLast ? [["Content-Length", String(json.length)]] : [];
     if (!this.#hasHead) this.#head(200, [JSON_TYPE, ...style.headers, ...length]);
     stream.write(json, isLast);
@@ -162,7 +162,7 @@ export class JsonWriter implements ResponseWriter {
   #finish({ code, message }: End): void {
     const { isStream, stream, style } = this.#options;
     this.#isClosed = true;
-    // The status cannot be changed once the response has begun.
+    // Once a unary response has begun, its HTTP status cannot be changed. So report a failure by aborting the stream.
     if (this.#isPartlySent || (code !== StatusCode.OK && this.#hasHead && !isStream)) return stream.abort();
     if (code !== StatusCode.OK) {
       const errorOf = style.streamErrorOf ?? errorJson;

@@ -54,7 +54,7 @@ export class BufferedBody implements BodyReader {
     return this.#size > this.#options.maxBytes;
   }
 
-  /** `#size` includes the chunk already. */
+  /** Appends a chunk to the buffer. The caller has already added its length to `#size`. */
   #append(chunk: Uint8Array): void {
     if (this.#size === chunk.length) return this.#keep(chunk);
     if (this.#size > this.#buffer.length) {

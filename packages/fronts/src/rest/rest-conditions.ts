@@ -15,7 +15,7 @@ export type Conditions = { readonly match: Revisions | undefined; readonly noneM
 /** A list may have empty elements (RFC 9110, section 5.6.1.2). */
 const ETAGS = /^[\s,]*(?:W\/)?"[^"]*"(?:\s*,[\s,]*(?:W\/)?"[^"]*")*[\s,]*$/;
 const ETAG = /(W\/)?"([^"]*)"/g;
-/** Stands for an ETag that we did not issue. No key reaches this revision. */
+/** The revision used for an ETag that cannot be ours. No key reaches this revision, so the ETag never matches. */
 const NEVER = Number.MAX_SAFE_INTEGER;
 
 export function etagOf(modRevision: number): string {
@@ -71,7 +71,7 @@ function names(revisions: Revisions, modRevision: number): boolean {
   return revisions === "any" ? modRevision > 0 : revisions.includes(modRevision);
 }
 
-/** A missing key has version 0. */
+/** Builds a comparison of the key's version with 0, which tests whether the key exists. */
 function versionIs(key: Uint8Array, result: Compare["result"]): Compare {
   return newCompare({ key, result, target: CompareTarget.VERSION, targetUnion: { kind: "version", value: 0 } });
 }

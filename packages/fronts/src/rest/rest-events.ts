@@ -1,6 +1,6 @@
 /**
- * Formats watch responses as server-sent events. A reconnecting client resumes after the last event id, so only the
- * last event of a revision has one: a client that received half a revision receives all of it again.
+ * Formats watch responses as server-sent events. A reconnecting client resumes after the last event ID that it saw.
+ * Only the last event of a revision has an ID, so a client that received half a revision receives all of it again.
  */
 
 import { concatBytes } from "@quorate/base";
@@ -11,7 +11,7 @@ import { JsonPrinter, jsonMessage } from "@quorate/protojson";
 const EVENT_END: Uint8Array = encodeUtf8("\n\n");
 const VALUE_HEAD: Uint8Array = encodeUtf8("event: put\ndata: ");
 
-/** Tells the client to discard its values before the current ones arrive. Browsers would drop it if it had no data. */
+/** Tells the client to discard its cached values. The data is `{}` because browsers ignore an event without data. */
 export const RESET_EVENT: Uint8Array = encodeUtf8("event: reset\ndata: {}\n\n");
 
 /** Encodes the current values as put events without event IDs. */
@@ -50,7 +50,8 @@ export function resumeId(revision: number): Uint8Array {
 
 /**
  * Reports that the requested revision was compacted. The event's ID makes the client reconnect at the oldest remaining
- * revision. With `restarts`, the ID is empty, which clears Last-Event-ID, so the client reads the current values again.
+ * revision. If `restarts` is true, the ID is empty instead. That clears Last-Event-ID, so the client starts over by
+ * reading the current values.
  */
 export function compactedEvent(compactRevision: number, restarts: boolean): Uint8Array {
   const data = `{"compact_revision":"${compactRevision}"}`;

@@ -1,4 +1,4 @@
-/** One request under /kv/, from start to end: reads the body, authenticates, and starts its task. */
+/** Handles one request under /kv/: reads the body, authenticates the client, and starts the operation. */
 import { type Client, StatusCode } from "@quorate/api";
 import { type Cancel, EMPTY_BYTES, type Timers } from "@quorate/base";
 import { type RequestHead, type ResponseStream, respondTo, type StreamListener } from "@quorate/http";
@@ -22,7 +22,7 @@ export type RestDeps = {
   /** The size limit of a value. */
   readonly maxRequestBytes: number;
   readonly timers: Timers;
-  /** Shared by all HTTP fronts. */
+  /** The memory budget for large responses, which is shared with the JSON gateway. */
   readonly budget: ResponseBudget;
 };
 

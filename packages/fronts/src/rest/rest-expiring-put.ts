@@ -1,6 +1,6 @@
 /**
- * `PUT ?ttl=`: grants a lease, puts the key with it, and revokes the lease if the put is refused. While a limit delays
- * the put, the lease is kept alive, so that the key still gets its whole TTL.
+ * `PUT ?ttl=`: grants a lease, puts the key with it, and revokes the lease if the put is refused. While a rate limit
+ * delays the put, the lease is kept alive, so that the key still gets its whole TTL.
  */
 import { MessageCall } from "@quorate/api";
 import { assert, type Cancel } from "@quorate/base";
@@ -34,15 +34,16 @@ const RENEWALS_PER_TTL = 3;
 const MAX_RENEWAL_MS = 60_000;
 
 /**
- * If the client disconnects, a call that is still waiting for a rate limit is dropped. A call that has been admitted
- * continues, because its outcome decides whether the lease must be revoked.
+ * Makes the LeaseGrant and Put calls for one request. If the client disconnects, a call that is still waiting for a
+ * rate limit is dropped. A call that has already started continues, because its outcome decides whether the lease must
+ * be revoked.
  */
 export class ExpiringPut implements RestTask {
   readonly #context: TaskContext;
   readonly #put: Put;
   readonly #value: Uint8Array;
   #isAnswered = false;
-  /** This is the grant or put that a limit has delayed, if any. */
+  /** The LeaseGrant or Put call that a rate limit has delayed, if any. */
   #delayed: CallTask | undefined = undefined;
   #lease: LeaseGrantResponse | undefined = undefined;
   #stopRenewing: Cancel | undefined = undefined;
@@ -84,7 +85,7 @@ export class ExpiringPut implements RestTask {
     this.#stopRenewing ??= this.#context.timers.every(intervalMs, () => this.#renew(ID));
   }
 
-  /** Drops the delayed grant or put if it is still waiting for admission. Only then does it have an `onCancel`. */
+  /** Cancels the LeaseGrant or Put call if it is still waiting for a rate limit. Only a waiting call has `onCancel`. */
   #dropDelayed(): void {
     const task = this.#delayed;
     if (task?.call.onCancel === undefined || task.call.isFinished) return;
@@ -93,7 +94,7 @@ export class ExpiringPut implements RestTask {
     if (this.#lease !== undefined) this.#revoke(this.#lease.ID, () => {});
   }
 
-  /** The result is ignored: if the lease is lost, the put reports that. */
+  /** Renews the lease. The result is ignored, because the put itself fails if the lease has expired. */
   #renew(ID: bigint): void {
     const { methods, client } = this.#context;
     const method = methods.find(LeaseService.leaseKeepAlive.path);
@@ -126,7 +127,7 @@ export class ExpiringPut implements RestTask {
     }).startNow();
   }
 
-  /** If this fails too, the lease expires by itself. */
+  /** Revokes the unused lease. A failure is harmless, because the lease then expires by itself. */
   #revoke(ID: bigint, done: () => void): void {
     this.#callOf(LeaseService.leaseRevoke.path, encodeLeaseRevokeRequest({ ID }), done).startNow();
   }

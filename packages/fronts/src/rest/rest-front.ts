@@ -19,7 +19,7 @@ import { type RestDeps, RestExchange } from "./rest-exchange.ts";
 import { PREFIX, parseOperation } from "./rest-operation.ts";
 import { httpError, RestError } from "./rest-status.ts";
 
-/** No POST: a cross-origin page can send one with the user's credentials, without a preflight. */
+/** POST is not allowed, because any web page can send a POST with the user's credentials and no CORS preflight. */
 const METHODS: readonly string[] = ["GET", "HEAD", "PUT", "DELETE"];
 const ALLOW = ["Allow", [...METHODS, "OPTIONS"].join(", ")] as const;
 
@@ -84,11 +84,11 @@ export class RestFront implements HttpFront {
  */
 function checkContent({ method, header }: RequestHead): void {
   if (method !== "PUT" && method !== "DELETE") return;
-  // RFC 9110, section 14.5.
+  // A partial write must be rejected, not applied to the whole value (RFC 9110, section 14.5).
   if (header("content-range") !== undefined) {
     throw new RestError(`Content-Range is not supported: ${method} applies to the whole value`);
   }
-  // RFC 9110, section 15.5.16.
+  // An unsupported content coding gets status 415 (RFC 9110, section 15.5.16).
   if (method === "PUT" && isEncoded(header("content-encoding"))) {
     const message = "Content-Encoding is not supported: the body is stored as it is sent";
     throw new RestError(message, 415, [["Accept-Encoding", "identity"]]);

@@ -28,7 +28,7 @@ export type Watch = {
   readonly request: WatchCreateRequest;
   /** With `?initial`, the request for the current values. The watch then starts after the revision of that read. */
   readonly initial: RangeRequest | undefined;
-  /** Whether the same URL without Last-Event-ID begins with the current values. */
+  /** True if the URL has `?initial`, so that the client can start over with the current values after a compaction. */
   readonly canRestart: boolean;
 };
 

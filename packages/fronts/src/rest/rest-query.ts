@@ -8,7 +8,7 @@ import { decodeUtf8 } from "@quorate/proto";
 import { RestError } from "./rest-status.ts";
 
 const REVISION = /^[1-9]\d{0,14}$/;
-/** Decimal as /v3/lease/grant returns it, or etcdctl's hexadecimal with the prefix 0x. */
+/** Matches a lease ID: decimal as /v3/lease/grant returns it, or hexadecimal as etcdctl prints it, preceded by 0x. */
 const LEASE = /^(?:-?\d{1,19}|0x[0-9a-f]{1,16})$/i;
 
 export class RestQuery {
@@ -71,8 +71,8 @@ export class RestQuery {
   }
 
   /**
-   * Call after all lookups.
-   * @throws RestError if there are other parameters.
+   * Rejects unknown parameters. Call this after reading all expected parameters.
+   * @throws RestError if the query has a parameter that was not read.
    */
   end(): void {
     for (const name of this.#values.keys()) {

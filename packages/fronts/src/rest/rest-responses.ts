@@ -32,7 +32,7 @@ export const LIST_HEADERS: readonly Header[] = [NO_SNIFF, NO_CACHE];
 export function readResponse({ request, conditions }: Read, response: Uint8Array): HandlerResponse {
   const { header, kvs } = decodeRangeResponse(response);
   const kv = kvs[0];
-  // Conditions are ignored if the request fails without them (RFC 9110, section 13.2.1).
+  // A missing key gives 404 regardless of If-Match and If-None-Match (RFC 9110, section 13.2.1).
   if (kv === undefined) return missing(request.key, header);
   const fault = violated(conditions, kv.modRevision);
   if (fault === "match") return conflict(header, kv);

@@ -24,7 +24,7 @@ const STATUSES: ReadonlyMap<string, number> = new Map(
   ).map(([code, status]) => [statusOf(code).message, status]),
 );
 
-/** Makes browsers prompt for a password; curl has --user. */
+/** This header makes browsers prompt for a user name and password. */
 const CHALLENGE: Header = ["WWW-Authenticate", 'Basic realm="keys", charset="UTF-8"'];
 
 export function restFailure(code: StatusCode, message: string): HandlerResponse {

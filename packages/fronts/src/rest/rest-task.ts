@@ -16,11 +16,11 @@ export type TaskContext = {
 
 export interface RestTask {
   start(): void;
-  /** The client has read what was sent. */
+  /** Called when the client has read the queued output. */
   drained(): void;
   /** Fails the request, unless it has been answered. */
   refuse(code: StatusCode, message: string): void;
-  /** The client has read the response, or is gone. */
+  /** Called when the client has read the whole response, or has disconnected. */
   over(): void;
 }
 
@@ -52,7 +52,7 @@ export class CallTask implements RestTask {
     this.call = new HttpCall(method, this.#writer, { client, budget });
   }
 
-  /** A call with one request waits until its connection has capacity. */
+  /** Starts the call. Unless it is client-streaming, it first waits until its connection may run another call. */
   start(): void {
     if (this.#isClientStreaming) this.startNow();
     else this.call.start(this.#stream, this.#request.length, () => this.startNow());

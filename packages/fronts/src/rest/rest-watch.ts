@@ -37,7 +37,7 @@ const REFUSAL = /^rpc error: code = (\w+) desc = (.*)$/;
 
 export type WatchContext = TaskContext & {
   readonly grants: WatchGrants;
-  /** For HEAD: the response ends after its headers. */
+  /** True for a HEAD request, whose response ends after the headers. */
   readonly isHeadOnly: boolean;
 };
 
@@ -125,7 +125,7 @@ export class RestWatch implements RestTask {
         const { header, kvs } = decodeRangeStreamResponse(bytes).rangeResponse ?? newRangeResponse();
         if (isFirst) this.#events.write(RESET_EVENT);
         isFirst = false;
-        // Only the last piece has a header.
+        // Only the last message of a range stream has a header with the revision.
         revision = header?.revision ?? 0;
         this.#events.enqueue(encodeValues(kvs), bytes.length);
       },
@@ -137,8 +137,8 @@ export class RestWatch implements RestTask {
         });
       },
     });
-    // Report a lost quorum now, which begins the response. The read will fail without a quorum, and a browser
-    // reconnects only if the response had begun.
+    // If the quorum is lost, send that event now, so that the HTTP response starts with status 200. The read is about
+    // to fail then, and a browser's EventSource does not reconnect after an error status.
     this.#reportQuorum();
   }
 
@@ -177,7 +177,9 @@ export class RestWatch implements RestTask {
     this.#task.start();
   }
 
-  /** Sends the resume position at once: the client may lose its connection before the first event. */
+  /**
+   * Sends the watch's starting point as an event ID, so the client can resume even if it disconnects before any event.
+   */
   #created(revision: number): void {
     this.#events.open();
     if (this.#context.isHeadOnly) return this.#endSoon(StatusCode.OK, "");
@@ -197,7 +199,7 @@ export class RestWatch implements RestTask {
     this.#endSoon(code, reason);
   }
 
-  /** Ends the call after the queued events, in a later turn, because the service is still inside its `write` now. */
+  /** Ends the call after the queued events. This is deferred because the Watch service is still writing to the call. */
   #endSoon(code: StatusCode, message: string): void {
     this.#events.afterPending(() => this.refuse(code, message));
   }

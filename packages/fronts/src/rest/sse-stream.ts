@@ -13,10 +13,10 @@ const HEADERS: readonly Header[] = [
   ["X-Accel-Buffering", "no"],
 ];
 
-/** Bytes encoded and written in one turn. An event is never split. */
+/** About this many bytes are written in one turn of the event loop. An event is never split. */
 const TURN_BYTES = 64 * 1024;
 
-/** Events that have not all been written. */
+/** A queued batch of events, which are encoded one at a time as `pieces` is iterated. */
 type Pending = { readonly pieces: Iterator<Uint8Array, void>; readonly byteLength: number };
 
 export class SseStream {
@@ -71,7 +71,7 @@ export class SseStream {
     this.#send();
   }
 
-  /** Calls `done` in a later turn, when the queued events have been written. */
+  /** Calls `done` asynchronously, once the queued events have been written. */
   afterPending(done: () => void): void {
     this.#afterPending = done;
     this.#send();
@@ -90,7 +90,7 @@ export class SseStream {
     else respondTo(this.#stream, restFailure(code, message));
   }
 
-  /** Writes nothing more. */
+  /** Discards the queued events, and stops all further writes. */
   drop(): void {
     this.#isClosed = true;
     this.#pending = [];
@@ -98,7 +98,7 @@ export class SseStream {
     this.#cancelTurn?.();
   }
 
-  /** A revision may have any number of events, so they are encoded as the client reads, a bounded amount per turn. */
+  /** Writes a limited amount of queued events and schedules the rest, as one revision may have any number of events. */
   #send(): void {
     if (this.#isClosed || this.#cancelTurn !== undefined || this.#stream.queuedBytes() >= MAX_QUEUED_BYTES) return;
     const pieces = [...this.#takeQuorumEvent(), ...this.#takePieces()];

@@ -1,4 +1,4 @@
-/** Passes the responses of one streaming call to a watch under /kv/, and paces the call by the watch's event stream. */
+/** Passes the responses of a streaming call to a watch under /kv/, and pauses the call while the client is slow. */
 import { type MethodObserver, StatusCode } from "@quorate/grpc";
 import { CallReport, MAX_QUEUED_BYTES, type ResponseWriter } from "../calls/http-call.ts";
 import type { SseStream } from "./sse-stream.ts";
@@ -14,7 +14,10 @@ export class SseWriter implements ResponseWriter {
   readonly #events: SseStream;
   readonly #listener: SseListener;
   readonly #report: CallReport;
-  /** True if the service was told to wait. Waking it at another time would make a range stream start a second read. */
+  /**
+   * True while the service is waiting for `onDrain`. It must be called only then, because an extra call would make a
+   * range stream start a second read.
+   */
   #isBlocked = false;
 
   constructor(events: SseStream, observer: MethodObserver | undefined, listener: SseListener) {
@@ -45,7 +48,7 @@ export class SseWriter implements ResponseWriter {
     this.#report.started();
   }
 
-  /** The responses of streams are never sliced. */
+  /** `begin` and `more` do nothing, because streaming calls always deliver whole messages. */
   begin(): void {}
   more(): void {}
 
