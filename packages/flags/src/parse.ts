@@ -63,7 +63,7 @@ const SYNTAX: Readonly<Record<FlagStyle, Syntax>> = {
   },
 };
 
-/** Stops at the first error or request for help. */
+/** Parses a command line. Parsing stops at the first error, or at --help. */
 export function parseFlags(argv: readonly string[], flags: readonly Flag[], style: FlagStyle): CommandLine {
   const syntax = SYNTAX[style];
   const values = new FlagValues(flags);

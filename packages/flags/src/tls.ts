@@ -42,7 +42,7 @@ export type TlsConfig = TlsTexts & {
   readonly own: OwnCertificate | undefined;
   /** Requires a certificate signed by the CA. As in etcd, setting a CA implies this. */
   readonly clientCertAuth: boolean;
-  /** The common names, or below the host names, that the other side's certificate may have. Empty lists allow any. */
+  /** The other side's certificate must match these common names and host names. An empty list allows any name. */
   readonly allowedNames: readonly string[];
   readonly allowedHostnames: readonly string[];
   readonly minVersion: TlsVersion;
@@ -96,7 +96,7 @@ const SUITES: ReadonlyMap<string, string> = new Map([
   ["TLS_CHACHA20_POLY1305_SHA256", "TLS_CHACHA20_POLY1305_SHA256"],
 ]);
 
-/** The TLS flags, by the names that a member uses. */
+/** Reads the TLS flags by their names on a member's command line, even if this program names them differently. */
 export type TlsFlags = {
   readonly text: (name: string) => string;
   readonly texts: (name: string) => readonly string[];
