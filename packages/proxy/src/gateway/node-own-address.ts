@@ -12,6 +12,7 @@ const ANY = /^[0:.]*$/;
 const LOOKUP_MS = 2_000;
 
 /**
+ * Returns the endpoint that points at the proxy's own listen address, if any.
  * @throws if DNS says that a host does not exist.
  */
 export async function findOwnAddress<E extends Pick<Endpoint, "host" | "port">>(

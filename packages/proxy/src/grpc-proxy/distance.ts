@@ -1,6 +1,6 @@
 /** Extends the proxy's own timeouts according to the round-trip time to the members. */
 
-/** Connecting and probing takes this many round trips. A linearizable read at a distant follower takes no more. */
+/** Timeouts allow for this many round trips: enough to connect and probe, or for a linearizable read at a follower. */
 const ROUND_TRIPS = 4;
 
 /**

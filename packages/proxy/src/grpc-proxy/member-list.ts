@@ -56,8 +56,9 @@ function identityQueryIn(bytes: Uint8Array): MemberListRequest | undefined {
 }
 
 /**
- * Answers a client's request for the cluster ID and history ID. A linearizable request is forwarded. Any other is a
- * liveness probe, which is answered locally because it must succeed even while no member is reachable.
+ * Quorate's client sends a special MemberList request to learn the cluster ID and the history ID (which changes at each
+ * restore). If that request is linearizable, it is forwarded. Otherwise it is a liveness probe, which the proxy answers
+ * itself because it must succeed even while no member is reachable.
  */
 function identify(deps: MemberListDeps, query: MemberListRequest, call: Parameters<LocalHandler>[1]): void {
   const { memberList } = ClusterService;
@@ -71,7 +72,7 @@ function identify(deps: MemberListDeps, query: MemberListRequest, call: Paramete
   });
 }
 
-/** Returns the IDs of the cluster behind the proxy. They are reported as pending while no member is usable. */
+/** Returns the cached cluster ID and history ID. They are reported as pending if members disagree, or none is ready. */
 function knownIdentity({ client: { history, pool } }: MemberListDeps): MemberListResponse {
   const isKnown = !history.isDisputed && pool.statuses.some(({ state }) => state === "ready");
   if (!isKnown) return newMemberListResponse({ isHistoryPending: true });

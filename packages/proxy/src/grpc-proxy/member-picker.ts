@@ -27,7 +27,7 @@ export class MemberPicker {
     this.#host = host;
   }
 
-  /** A member that is available now. */
+  /** Returns a member that can take the call now, preferring voters, or undefined if there is none. */
   pick({ tried, acceptsLearner }: MemberNeeds): Member | undefined {
     const accept = (channel: GrpcChannel): boolean => !tried.includes(channel);
     return this.#pool.pick(false, accept) ?? (acceptsLearner() ? this.#pool.pick(true, accept) : undefined);

@@ -9,7 +9,7 @@ const TIMEOUT_MS = 5_000;
 const MAX_BYTES = 64 * 1024 * 1024;
 const CONTENT_TYPE = "text/plain; version=0.0.4";
 
-/** Always uses the first member that responds, because values from alternating members would not form a time series. */
+/** Serves the metrics of the first reachable member. Alternating between members would mix their time series. */
 export function memberMetrics(endpoints: () => readonly MemberUrl[], credentials: MemberCredentials): Handler {
   // Concurrent requests share one fetch; otherwise each would take a file descriptor.
   let fetching: Promise<Uint8Array | undefined> | undefined;

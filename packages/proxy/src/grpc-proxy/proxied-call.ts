@@ -22,7 +22,7 @@ export type ProxiedCallDeps = { readonly members: MemberPicker; readonly now: ()
 
 export type ForwardedMethod = {
   readonly upstream: MethodDescriptor<Uint8Array, Uint8Array>;
-  /** Decodes the request to classify it. That is needed only for a failover, or if no voter is available. */
+  /** Decodes the request, to decide whether it can be retried on another member or sent to a learner. */
   readonly decodeRequest: (bytes: Uint8Array) => unknown;
 };
 
@@ -105,8 +105,8 @@ export class ProxiedCall implements MemberNeeds {
   }
 
   /**
-   * Cancels the upstream call when the pool stops using its connection. Writes and downloads that have begun are left
-   * running, because they may still complete.
+   * Called when the proxy stops using this member's connection. It cancels the call to the member, except for a write
+   * or a partly received finite response, such as a snapshot, which may still complete.
    */
   #leave(): void {
     if (!ENDLESS.test(this.#method.upstream.path) && (this.#hasResponded || this.#kind() === "write")) return;

@@ -31,8 +31,8 @@ type Watch = {
   /** Collects the fragments of a response, to be joined for a client that does not accept fragments. */
   fragments: WatchResponse[];
   /**
-   * Set while the watch has no member, if the stream requires a leader. A timer will then end the stream with `status`,
-   * unless `cancel` is called first.
+   * Set while the watch is not connected to a member, if the client requires a leader (`hasleader` metadata). A timer
+   * will then end the stream with `status`, unless `cancel` is called first.
    */
   outage: { status: Status; readonly cancel: Cancel } | undefined;
 };
@@ -41,7 +41,7 @@ type Watch = {
 const NO_WATCH_ID = -1;
 const DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
 const NO_LEADER: Status = { code: StatusCode.Unavailable, message: "etcdserver: no leader" };
-/** A stream with `hasleader` fails if one of its watches finds no member with a leader for this long. */
+/** If the client requires a leader, its stream fails when a watch finds no member with a leader for this long. */
 const LEADER_WAIT_MS = 5_000;
 /**
  * How long to wait for the members' progress responses. A member ignores a progress request if the watch is catching
@@ -57,7 +57,7 @@ export class ProxiedWatches {
   readonly #watches = new Map<number, Watch>();
   /** The watches that are paused until the client has read the buffered responses. */
   readonly #paused = new Set<Watch>();
-  /** No request is read while a watch is being created, because clients match `created` responses by their order. */
+  /** The watch being created. Further requests wait, because clients match `created` responses to requests by order. */
   #creating: Watch | undefined;
   #progress: { readonly awaited: Set<Watch>; readonly cancel: Cancel; isAskedAgain: boolean } | undefined;
   /** The latest header from a member, for the proxy's own responses. */
@@ -112,11 +112,11 @@ export class ProxiedWatches {
   }
 
   #onError(watch: Watch, { code, message }: ClientError): void {
-    // Typically the token has expired. Only the client can renew it, which it does when it opens a new stream.
+    // Fail the whole stream. Typically the auth token has expired, and the client renews it when it opens a new stream.
     if (code !== "ClusterChanged" || watch.id === undefined)
       return this.#fail({ code: StatusCode.Unavailable, message: `cannot resume a watch: ${message}` });
-    // Cancel only this watch. If the whole stream failed, etcd's clients would resume the watch on the restored
-    // cluster.
+    // The cluster was restored or replaced, so the watch's revision is meaningless. Cancel the watch instead of failing
+    // the stream, because etcd's clients would resume a failed stream's watches on the new cluster.
     this.#sendOwn({ watchId: watch.id, canceled: true, cancelReason: message });
     this.#header = newResponseHeader();
     this.#remove(watch);
@@ -204,7 +204,8 @@ export class ProxiedWatches {
   }
 
   /**
-   * Starts the timer that fails a stream with `hasleader`. On other streams, a watch waits for a member indefinitely.
+   * Called when a watch is not connected to a member. If the client requires a leader, this starts a timer that fails
+   * the stream. Otherwise the watch waits for a member indefinitely.
    */
   #onOutage(watch: Watch, error: ClientError | undefined): void {
     if (this.#call.metadata.get("hasleader") !== "true") return;

@@ -42,7 +42,7 @@ export type Registration = { readonly prefix: string; readonly ttlSeconds: numbe
 export type ProxyRequest = {
   readonly endpoints: readonly MemberUrl[];
   readonly discovery: Discovery | undefined;
-  /** 0 disables endpoint sync. */
+  /** How often to update the endpoints from the member list, or 0 for never. */
   readonly syncIntervalMs: number;
   readonly members: MemberSide;
   readonly clients: ClientSide;

@@ -24,7 +24,7 @@ export type LocalHandler = (request: Uint8Array, call: ServerCall<Uint8Array, Ui
 export type RouterDeps = ProxiedCallDeps & {
   readonly client: Pick<ClientCore, "actAs" | "host" | "pool">;
   readonly metrics: GrpcMetrics;
-  /** Both maps are keyed by method path. */
+  /** By method path: `translations` apply --namespace to keys, and `own` has the handlers that replace forwarding. */
   readonly translations: ReadonlyMap<string, Translation>;
   readonly own: ReadonlyMap<string, LocalHandler>;
 };
@@ -88,7 +88,7 @@ function addForwarded(router: Router, method: AnyMethod, deps: RouterDeps): void
   const { path } = method;
   const plain = bytesMethod(path, method);
   const translation = deps.translations.get(path);
-  // The namespace is applied in the decoders, because an exception there fails only the call with the bad message.
+  // Keys are rewritten for --namespace inside the decoders, so that a malformed message fails only its own call.
   const { decodeRequest, decodeResponse } = translation === undefined ? plain : decodersOf(method, translation);
   const forwarded = { upstream: { ...plain, decodeResponse }, decodeRequest: method.decodeRequest };
   const forward: LocalHandler = (request, call) => new ProxiedCall(forwarded, call, request, deps).begin();
