@@ -16,9 +16,12 @@ export type CallContext = {
   readonly now: () => number;
   readonly maxReceiveBytes: number;
   readonly httpRequestTimeoutMs: number;
-  /** Describes the remote end, in a form that the host defines. */
+  /** Describes the client. The value comes from the server's `describePeer` option. */
   readonly peer: unknown;
-  /** Until this time, `GrpcServer.suspend` leaves the connection open, provided that it is given `keptPaths`. */
+  /**
+   * The monotonic time until which a handler has asked, with `retainConnection`, to keep this connection open.
+   * `GrpcServer.suspend`, which closes client connections, honors that request only if it is given `keptPaths`.
+   */
   retainedUntilMs: number;
 };
 

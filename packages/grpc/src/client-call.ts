@@ -72,7 +72,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
     return this.#isSettled;
   }
 
-  /** The server has not processed the call and never will, so it is safe to retry elsewhere. */
+  /** True if the server has not processed the call and never will, so that it is safe to retry elsewhere. */
   get isUnseen(): boolean {
     return this.#stream === undefined || this.#isRefused;
   }
@@ -138,7 +138,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
     end?.();
   }
 
-  /** @internal Starts the call on a free stream. Its connection need not be the connection that created the call. */
+  /** @internal Starts the call on `stream`, which may belong to another connection than the one that created it. */
   open(stream: Stream<ClientCall<never, unknown>>, context: ClientCallContext): void {
     this.#stream = stream;
     this.#context = context;
@@ -213,7 +213,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
     if (!this.#isSettled) this.#listener.onDrain?.();
   }
 
-  /** @internal Ends the call for the caller. */
+  /** @internal Ends the call and reports its status to the listener, without notifying the server. */
   settle(status: Status, trailers: Metadata): void {
     if (this.#isSettled) return;
     this.#isSettled = true;
@@ -240,7 +240,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
         : isCut
           ? { code: StatusCode.Internal, message: "unexpected EOF" }
           : statusOfHttp(this.#head ?? head);
-    // The server is done, and needs no further requests.
+    // The server has ended the call and needs no further requests, so reset the stream if we are still sending.
     if (this.#stream !== undefined && !this.#stream.isLocalClosed)
       this.#context.connection.cancel(this.#stream, ErrorCode.NoError);
     this.settle(status, head.metadata);

@@ -93,7 +93,7 @@ export class ClientConnection implements Role<Call, ResponseHead> {
     this.#context = { connection: this.connection, deadlines: deps.deadlines, maxReceiveBytes };
   }
 
-  /** No more calls can be made: the connection is lost, the server is draining it, or it has no stream ID left. */
+  /** True if no more calls can be made: the connection is lost, has received a GOAWAY, or has no stream ID left. */
   get isClosing(): boolean {
     return this.connection.reason !== undefined || this.#goaway !== undefined || this.isExhausted;
   }
@@ -102,7 +102,7 @@ export class ClientConnection implements Role<Call, ResponseHead> {
     return this.connection.nextStreamId > MAX_STREAM_ID;
   }
 
-  /** The server's SETTINGS have arrived. */
+  /** True once the server's first SETTINGS frame has arrived. */
   get isReady(): boolean {
     return this.#isReady;
   }
@@ -112,7 +112,7 @@ export class ClientConnection implements Role<Call, ResponseHead> {
     return this.#goaway;
   }
 
-  /** A call with one message each way. */
+  /** Starts a call with one request and one response. */
   unary<Req, Res>(
     descriptor: MethodDescriptor<Req, Res>,
     request: Req,
@@ -135,7 +135,7 @@ export class ClientConnection implements Role<Call, ResponseHead> {
     return call;
   }
 
-  /** To be called about once a second. */
+  /** Checks the connection's timeouts. Call it about once a second. */
   tick(nowMs: number): void {
     this.connection.tick(nowMs);
   }
@@ -207,8 +207,9 @@ export class ClientConnection implements Role<Call, ResponseHead> {
   }
 
   /**
-   * Like `newCall`, for one request and one response. If the method is bidirectional, the request stream stays open
-   * until the response has arrived. Otherwise etcd's gRPC proxy would drop a pending lease renewal.
+   * Creates a call with one request and one response, without starting it. If the method is bidirectional, as
+   * LeaseKeepAlive is, the request stream stays open until the response has arrived. etcd's gRPC proxy would drop a
+   * pending lease renewal if that stream ended earlier.
    */
   newUnary<Req, Res>(
     descriptor: MethodDescriptor<Req, Res>,

@@ -18,8 +18,8 @@ import { Silence } from "./silence.ts";
 import { type Status, StatusCode } from "./status.ts";
 
 /**
- * A class of calls that has its own queue and connections. A "long" call, such as a watch, may keep its stream forever,
- * so no other call may have to wait for it.
+ * A lane is a class of calls that has its own queue and connections, so that its calls never wait for those of another
+ * class. For example, watches use the "long" lane, because they may occupy their streams forever.
  */
 export type Lane = "urgent" | "long" | "short" | "overtaking";
 
@@ -40,11 +40,11 @@ export type GroupDeps = {
    * synchronously.
    */
   readonly dial: (onChange: () => void, onClosed: () => void) => GroupConnection;
-  /** Chooses the lane of a call. `request` is undefined for a streaming call. */
+  /** Chooses the lane (the class of calls) in whose queue a call waits. `request` is undefined for a streaming call. */
   readonly laneOf: (path: string, request: unknown) => Lane;
   /** Calls `tick` after about half a second. */
   readonly afterTick: (tick: () => void) => void;
-  /** Called when a call is queued, so that the host starts the timer that enforces deadlines. */
+  /** Called when a call is queued. It must start the timer that enforces the deadlines of calls. */
   readonly wake: () => void;
   /** Called once, when all sockets have closed. */
   readonly onClosed: (why: string) => void;
@@ -59,29 +59,33 @@ type Member = {
   readonly silence: Silence;
   /** When the connection reaches this stream ID, it counts as running out of IDs. */
   readonly lowStreamId: number;
-  /** A "successor" becomes the main connection when it is ready. A "retired" connection only finishes its calls. */
+  /**
+   * What the connection is used for. Calls prefer the "main" connection, and overflow to the connections of their lane.
+   * When the main connection runs low on stream IDs, a "successor" is opened to replace it. A "retired" connection only
+   * finishes its open calls.
+   */
   role: Lane | "main" | "successor" | "retired";
   /** We have closed the connection or are draining it, so its end is not a failure. */
   isDismissed: boolean;
   idleTicks: number;
 };
 
-/** The lanes, in the order in which they are offered free streams of the main connection. */
+/** The lanes (classes of calls), in the order in which their queued calls get free streams of the main connection. */
 const LANES: readonly Lane[] = ["urgent", "long", "short", "overtaking"];
 /**
- * The limit on the connections of each lane, not counting the main connection. At the limit, a long call fails. Any
- * other call waits for a free stream.
+ * The limit on the extra connections of each lane (class of calls). When all of them are full, a call of the "long"
+ * lane, such as a watch, fails. Any other call waits for a free stream.
  */
 const MAX_CONNECTIONS: Readonly<Record<Lane, number>> = { urgent: 8, long: 1_000, short: 4, overtaking: 1 };
 const MAX_HANDSHAKES_PER_LANE = 16;
 const MAX_WAITING_CALLS = 200_000;
-/** The fraction of the stream IDs that is reserved for the time that a replacement connection needs to connect. */
+/** The replacement of the main connection is opened when only this fraction of its stream IDs is left. */
 const SPARE_IDS = 1 / 16;
 const IDLE_TICKS = 20;
 const REDIAL_TICKS = 2;
 /**
- * The ticks without input after which a connection is probed. A connection with only long calls is probed less often
- * than the others, which may carry lease renewals.
+ * The number of timer ticks without input after which a connection is probed to see if it is alive. A connection with
+ * only long-lived calls, such as watches, is probed less often than those that may carry lease renewals.
  */
 const LONG_QUIET_TICKS = 10;
 const QUIET_TICKS = 2;
@@ -106,8 +110,8 @@ export class ConnectionGroup {
   #main: Member;
   #sockets = 0;
   /**
-   * The main connection has been replaced at least once. From then on long calls avoid the main connection. Otherwise
-   * they would keep one more old connection open after each replacement.
+   * True once a main connection has been replaced because it ran low on stream IDs. A replaced connection stays open
+   * until its last call ends, so from then on long-lived calls, such as watches, avoid the main connection.
    */
   #hasRolledOver = false;
   #redialTicks = 0;
@@ -127,8 +131,8 @@ export class ConnectionGroup {
   }
 
   /**
-   * A counter that changes while data moves on any connection. The "overtaking" lane does not count, because it is used
-   * when the main connection hangs.
+   * A counter that changes while data moves on any connection. The connection that `overtake` uses is left out, because
+   * its traffic would hide that the main connection hangs.
    */
   get progress(): number {
     let sum = 0;
@@ -215,13 +219,13 @@ export class ConnectionGroup {
     if (!(this.#early?.push([call, lane]) ?? queue.push(call))) return call.settle(TOO_MANY_WAIT, NO_METADATA);
     this.#deps.wake();
     if (this.#early !== undefined) return;
-    // If other calls were already queued, no connection has a free stream for this lane.
+    // Look for a free stream only if this call is alone in its queue. Earlier calls would have taken any free stream.
     if (queue.length === 1) for (const member of this.#members) if (this.#fill(member, lane)) break;
     this.#replaceMainIfLow();
     this.#grow(lane);
   }
 
-  /** Starts waiting calls of a lane on a connection, if it serves that lane. Returns true if no call is left. */
+  /** Starts the queued calls of `lane` on a connection that may carry them. Returns true if that empties the queue. */
   #fill(member: Member, lane: Lane): boolean {
     const { role, core } = member;
     const queue = this.#waiting[lane];
@@ -236,7 +240,7 @@ export class ConnectionGroup {
     return queue.length === 0;
   }
 
-  /** Opens the connections that the waiting calls of a lane need. */
+  /** Opens enough extra connections for the calls that are queued in `lane`, up to that lane's limit. */
   #grow(lane: Lane): void {
     const queue = this.#waiting[lane];
     while (queue.peek()?.isSettled === true) queue.shift();
@@ -297,8 +301,8 @@ export class ConnectionGroup {
   }
 
   /**
-   * Handles a failure to open a further connection, which leaves the open connections working. Queued long calls fail
-   * instead of waiting for the next attempt, because their callers may be able to use another server.
+   * Handles a failure to open an extra connection. The existing connections stay in use. Queued long-lived calls, such
+   * as watches, fail instead of waiting for the next attempt, so that their callers can try another server.
    */
   #onDialFailed(role: Member["role"], why: string): void {
     const message = `cannot open another connection: ${why}`;
@@ -414,7 +418,10 @@ function lost(why: string): Status {
   return { code: StatusCode.Unavailable, message: `connection lost: ${why}` };
 }
 
-/** The error for a long call that finds no stream. It is not ResourceExhausted, which callers would silently retry. */
+/**
+ * Returns the error for a long-lived call, such as a watch, when all connections are full. The code is not
+ * ResourceExhausted, because callers would silently retry that.
+ */
 function tooManyStreams(streams: number, connections: number): Status {
   const cause = `the server allows ${streams} on a connection (--max-concurrent-streams)`;
   const message = `too many open streams: ${cause}, and ${connections} further connections are full`;

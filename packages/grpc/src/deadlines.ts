@@ -1,6 +1,7 @@
 /**
- * A timer wheel for the deadlines of many calls. Adding and removing one costs a few assignments, because nearly every
- * call ends before its deadline. A deadline fires at most one slot late.
+ * A timer wheel for the deadlines of many calls: a ring of slots, each with the deadlines of one short interval. Nearly
+ * every call ends before its deadline, so adding and removing a deadline is made cheap. A deadline fires at most one
+ * interval (SLOT_MS) late.
  */
 import { assert } from "@quorate/base";
 
@@ -25,14 +26,14 @@ export function newDeadline(dueAtMs: number, onDue: () => void): Deadline {
 export class Deadlines {
   readonly #heads: (Deadline | undefined)[] = new Array(SLOTS).fill(undefined);
   #count = 0;
-  /** The slot up to which all due deadlines have fired. */
+  /** The time up to which all due deadlines have fired, in units of SLOT_MS. */
   #tick: number;
 
   constructor(nowMs: number) {
     this.#tick = Math.floor(nowMs / SLOT_MS);
   }
 
-  /** The number of pending deadlines. The host's timer runs while there are any. */
+  /** The number of pending deadlines. The timer that calls `advance` runs only while there are any. */
   get count(): number {
     return this.#count;
   }

@@ -1,6 +1,4 @@
-/**
- * Message compression without I/O: the gzip interface that the host implements, and the queue of a call's responses.
- */
+/** The interface to gzip, which node-gzip.ts implements, and the queue that compresses a call's responses in order. */
 import { isBytes } from "@quorate/base";
 import type { HeaderField } from "./hpack/header-field.ts";
 import type { Sender } from "./http2/sender.ts";
@@ -24,7 +22,10 @@ export class GzipResponses<C> {
   readonly #gzip: Gzip;
   readonly #sender: Sender<C>;
   readonly #stream: Stream<C>;
-  /** The queued messages, followed by the trailers. Each write returns false, which tells the writer to wait. */
+  /**
+   * The messages that wait to be compressed, followed by the trailers. The queue stays short, because each write to a
+   * compressed call returns false, which tells the handler to wait.
+   */
   #waiting: (Uint8Array | readonly HeaderField[])[] = [];
   #isBusy = false;
 

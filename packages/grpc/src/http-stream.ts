@@ -20,13 +20,13 @@ export type HttpHead = Omit<HttpRequest, "body"> & {
 export type SharedConnection = {
   /** All requests of one connection share this object, so it identifies the connection. */
   readonly id: object;
-  /** Reports the body bytes that the handler holds. Above the connection's limit, uploads continue a few at a time. */
+  /** Reports how many body bytes the handler buffers. If a connection buffers too much, its uploads are throttled. */
   readonly hold: (bytes: number) => void;
-  /** Declares that the body is a stream of requests that may never end, so it is never queued behind uploads. */
+  /** Declares that the body is a stream of requests that may never end, which exempts it from upload throttling. */
   readonly streamBody: () => void;
   /**
-   * Calls `handle` when the connection has capacity, unless the exchange ends first. From now on `requestBytes` is
-   * counted instead of the bytes that were reported to `hold`.
+   * Calls `handle` when the connection may run another request, unless this request ends first. From now on the request
+   * counts as `requestBytes` of memory, instead of the bytes that were reported to `hold`.
    */
   readonly schedule: (requestBytes: number, handle: (work: RunningWork) => void) => void;
 };
@@ -66,7 +66,9 @@ export class HttpStream implements Exchange {
   #isPaused = false;
   /** Received body bytes that have not yet been returned to the client's flow-control window. */
   #heldBytes = 0;
-  /** The body bytes that the handler buffers. They count as partial until the body has ended, and then as whole. */
+  /**
+   * The body bytes that the handler buffers: `#partialBytes` while the body arrives, `#wholeBytes` once it has ended.
+   */
   #partialBytes = 0;
   #wholeBytes = 0;
   #work: HttpWork | undefined = undefined;
@@ -79,7 +81,7 @@ export class HttpStream implements Exchange {
     this.#context = context;
   }
 
-  /** Passes the exchange to its handler, once it is attached to its stream. */
+  /** Calls the request's handler. This object must already be the owner of its HTTP/2 stream. */
   open({ httpMethod, path, authority, metadata }: RequestHead<unknown>, { serve }: HttpStreams): void {
     const { peer } = this.#context;
     this.#stream.isOneRequest = true;

@@ -11,7 +11,10 @@ import type { Waiting } from "./workload.ts";
 export type RunningWork = {
   /** Stops counting the request as running. Call it when the handler has responded or has become cancellable. */
   finish(): void;
-  /** Whether a read must wait for the client to read other responses. If so, `again` is called when it may run. */
+  /**
+   * Returns true if a read with a response of `byteLength` bytes must wait until the client has received earlier
+   * responses. In that case, `again` is called when the read should be repeated.
+   */
   defersRead(byteLength: number, again: () => void): boolean;
 };
 
@@ -28,7 +31,9 @@ export class HttpWork implements Waiting, RunningWork {
     context.connection.intake.holdWhole(requestBytes);
   }
 
-  /** Runs the handler now or in its turn. If too many calls wait, the stream is refused, which clients may retry. */
+  /**
+   * Runs the handler, or queues it if the connection is busy. If the queue is full, refuses the stream as retryable.
+   */
   start(stream: Stream<Exchange>): void {
     const { workload, connection } = this.#context;
     if (!workload.isFull) return this.run();
@@ -50,7 +55,7 @@ export class HttpWork implements Waiting, RunningWork {
     return true;
   }
 
-  /** The client no longer waits for the response. A running handler must still call `finish`. */
+  /** Called when the client no longer waits for the response. A running handler must still call `finish`. */
   cancel(): void {
     const wasDeferred = this.#context.workload.forget(this);
     if (wasDeferred || this.#state === "waiting") this.finish();

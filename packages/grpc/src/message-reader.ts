@@ -56,7 +56,7 @@ export class MessageReader {
     return this.#filled;
   }
 
-  /** True between messages. */
+  /** True if no message is partly read. */
   get isBetween(): boolean {
     return this.#prefixLength === 0;
   }

@@ -42,7 +42,10 @@ export function connectGroup(groupOptions: GrpcGroupOptions): ConnectionGroup {
   });
 }
 
-/** Returns a function that schedules an empty flush, because `Turn` starts its deadline timer only in a flush. */
+/**
+ * Returns a function that starts the timer for call deadlines. `Turn` starts that timer only when it flushes output,
+ * and a queued call has no output yet, so the function schedules an empty flush.
+ */
 function deadlineStarter(turn: Turn): () => void {
   let isScheduled = false;
   const nothing: Flushable = {

@@ -34,7 +34,7 @@ export class Link<C, H> implements Flushable, Reader {
   #isEnded = false;
   #isClosed = false;
   #linger: NodeJS.Timeout | undefined;
-  /** Received chunks that the read scheduler has deferred. The socket is paused while there are two or more. */
+  /** Chunks that arrived after this event loop turn's time for reading was used up. Two or more pause the socket. */
   #unread: Buffer[] = [];
   /** Buffers that were passed to the socket, and cannot return to the pool until the kernel has copied them. */
   readonly #unsentBuffers: Uint8Array[] = [];
@@ -67,14 +67,14 @@ export class Link<C, H> implements Flushable, Reader {
     this.schedule();
   }
 
-  /** Flushes at the end of the turn. */
+  /** Schedules a write of the connection's output for the end of this event loop turn. */
   readonly schedule = (): void => {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     this.#turn.schedule(this);
   };
 
-  /** Processes the chunks that the read scheduler deferred. */
+  /** Processes the received chunks that had to wait for a later event loop turn. */
   resumeRead(): void {
     const { socket } = this;
     const unread = this.#unread;

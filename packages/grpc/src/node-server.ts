@@ -33,7 +33,10 @@ export type GrpcServerOptions = {
   readonly tls?: TlsOptions | HandshakeOptions;
   /** With `tls`, this server receives the connections that begin without a TLS handshake. It does not listen itself. */
   readonly plain?: GrpcServer;
-  /** The limit on open sockets. Above it, the oldest socket that has sent nothing is closed, or else the new socket. */
+  /**
+   * The limit on open sockets. Above it, the oldest socket that has sent nothing is closed. If there is no such socket,
+   * the new socket is closed.
+   */
   readonly maxConnections?: number;
   /** The limit on sockets that have sent neither data nor a certificate. Above it the oldest is closed. */
   readonly maxHandshakes?: number;
@@ -41,7 +44,7 @@ export type GrpcServerOptions = {
   readonly onRefused?: (remoteAddress: string, why: string) => void;
   /** Computes the `peer` of the calls on a socket. Default: the remote address and port. */
   readonly describePeer?: (socket: Socket) => unknown;
-  /** Shared with other servers and clients of this process. */
+  /** The buffer pool, timers and I/O scheduling to share with other servers and clients of this process. */
   readonly turn?: Turn;
   /** The interval at which connections check their timeouts. */
   readonly tickMs?: number;
@@ -59,8 +62,8 @@ const DEFAULT_MAX_HANDSHAKES = 10_000;
 const BACKLOG = 65_535;
 const DEFAULT_TICK_MS = 1_000;
 /**
- * The limit on input from a connection that is on hold. Flow control lets a client send only half as much before it has
- * received the server's SETTINGS.
+ * The limit on input from a connection that `hold` leaves unanswered. A correct client stays below it, because flow
+ * control allows only half as much before the server has sent its SETTINGS.
  */
 const MAX_HELD_BYTES = 128 * 1024;
 const SUSPENDED = "the server is suspended";
@@ -81,9 +84,11 @@ export class GrpcServer {
   #ticker: NodeJS.Timeout | undefined;
   #closing = false;
   #admission: Admission = "accept";
-  /** For each connection on hold, a function that retries its admission. `maxConnections` bounds this set. */
+  /**
+   * For each connection that `hold` left unanswered, a function that serves or refuses it. `maxConnections` bounds it.
+   */
   readonly #held = new Set<() => void>();
-  /** The connections that a suspension has left open, each with a function that dismisses it later. */
+  /** The connections that `suspend` left open at a handler's request, each with a function that closes it later. */
   readonly #retained = new Map<ServerLink, () => void>();
   #onEmpty: (() => void) | undefined;
 
@@ -144,9 +149,10 @@ export class GrpcServer {
 
   /**
    * Closes HTTP/2 connections within `graceMs` and accepts none until `resume`. HTTP/1.1 is still served.
-   * @param keptPaths methods whose calls may continue. If there are any, a connection on which a handler has called
-   *   `retainConnection` stays open until that time has passed, and only its calls of other methods are ended.
-   * @param movedPaths methods without an effect, whose waiting calls are moved off a connection that is being closed.
+   * @param keptPaths the methods whose calls may continue on a connection that a handler has asked to keep open with
+   *   `retainConnection`. The other calls of such a connection are ended. If the list is empty, all connections close.
+   * @param movedPaths methods without side effects. On a closing connection, their unanswered calls are refused, which
+   *   makes gRPC clients retry them on another connection.
    */
   async suspend(graceMs: number, keptPaths: readonly string[] = [], movedPaths: readonly string[] = []): Promise<void> {
     this.#admit("refuse");
@@ -185,7 +191,10 @@ export class GrpcServer {
     });
   }
 
-  /** While HTTP/2 is not served, ALPN prefers HTTP/1.1. Kubernetes probes offer both protocols, and so still work. */
+  /**
+   * Returns the TLS handshake options. While `hold` or `suspend` keeps HTTP/2 from being served, ALPN prefers HTTP/1.1,
+   * so that Kubernetes probes, which offer both protocols, still get a response.
+   */
   #handshakeOf(tls: TlsOptions | HandshakeOptions): HandshakeOptions {
     const usual = handshakeOf(tls, ["h2", "http/1.1"]);
     const prefersHttp1 = (): boolean => this.#admission !== "accept" && this.#options.http1 !== undefined;
@@ -202,7 +211,7 @@ export class GrpcServer {
     for (const release of [...this.#held]) release();
   }
 
-  /** Puts a connection on hold. Its input is still read and buffered, or we would not notice when it closes. */
+  /** Leaves a connection unanswered for now. Its input is still read and buffered, so that we notice if it closes. */
   #holdSocket(socket: Socket, seen: Buffer): void {
     const chunks = [seen];
     let bytes = seen.length;

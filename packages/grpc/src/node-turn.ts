@@ -17,7 +17,7 @@ export interface Flushable {
 
 export class Turn {
   readonly pool: BufferPool = new BufferPool();
-  /** The total usage of the connections of all servers. */
+  /** The buffered bytes and the call counts of all server connections together, to which shared limits apply. */
   readonly holdings: SharedUsage = newSharedUsage();
   readonly deadlines: Deadlines = new Deadlines(performance.now());
   readonly gzip: Gzip = new NodeGzip();
@@ -32,17 +32,17 @@ export class Turn {
   /** Monotonic milliseconds. */
   readonly now = (): number => performance.now();
 
-  /** Flushes `link` at the end of this turn. The caller must not schedule it again until it has been flushed. */
+  /** Flushes `link` at the end of this event loop turn. The caller must not schedule it again before that flush. */
   schedule(link: Flushable): void {
     this.#dirty.push(link);
-    // Runs after the turn's reads, so that all their output is written together.
+    // An immediate runs after all socket reads of this event loop turn, so their responses are written together.
     this.#immediate ??= setImmediate(() => {
       this.#immediate = undefined;
       this.flush();
     });
   }
 
-  /** Flushes now, so that calls completed at the end of a turn do not wait for another. */
+  /** Writes all pending output now, so that responses made late in an event loop turn do not wait for the next turn. */
   flush(): void {
     this.reads.endTurn();
     if (this.#immediate !== undefined) clearImmediate(this.#immediate);

@@ -1,7 +1,7 @@
 /**
- * Schedules reads from clients. Each turn reads for a few milliseconds, and later readers are queued, so that peers,
- * the disk and timers are served in between however much clients send. Light clients wait only for other light clients,
- * not for flooding ones.
+ * Limits the processing of client input to a few milliseconds per event loop turn, so that peers, the disk and timers
+ * are served however much clients send. Further connections are queued. Connections with little input have their own
+ * queue, so they do not wait behind clients that flood the server.
  */
 import { RingQueue } from "@quorate/base";
 
@@ -18,9 +18,9 @@ export type ReadSchedulerDeps = {
   readonly nextTurn: (turn: () => void) => void;
 };
 
-/** The read budget of a turn: about two thousand small puts. */
+/** The time that one event loop turn may spend on client input. It is enough for about two thousand small puts. */
 const READ_MS = 10;
-/** A client with at most this many bytes to read counts as light. That is a few requests, or a lease renewal. */
+/** Input of at most this size (a few requests, or a lease renewal) does not queue behind larger input. */
 const SMALL_BYTES = 4 * 1024;
 /** The capacity of each queue, which is the default limit on connections. Further readers read without waiting. */
 const MAX_READERS = 65_536;
@@ -29,7 +29,7 @@ export class ReadScheduler {
   readonly #deps: ReadSchedulerDeps;
   readonly #small = new RingQueue<Reader>(MAX_READERS);
   readonly #large = new RingQueue<Reader>(MAX_READERS);
-  /** The time at which this turn's read budget ends. It is undefined until the turn's first read. */
+  /** When the current event loop turn must stop processing input. It is undefined until the turn's first read. */
   #untilMs: number | undefined;
   #isScheduled = false;
 
@@ -58,7 +58,10 @@ export class ReadScheduler {
     this.#deps.nextTurn(() => this.#resumeRead());
   }
 
-  /** Light clients get half of the time, the others the rest. At least one of each kind is always served. */
+  /**
+   * Resumes queued connections. Those with little input get up to half of READ_MS, and the others get the rest. At
+   * least one connection of each queue is always served.
+   */
   #resumeRead(): void {
     const startedMs = this.#deps.now();
     this.#readFrom(this.#small, startedMs + READ_MS / 2);

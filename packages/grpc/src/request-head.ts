@@ -27,7 +27,7 @@ export type RequestHead<M> = {
   /** The timeout, counted from the arrival of the request. It is Infinity if there is no grpc-timeout header. */
   readonly timeoutMs: number;
   readonly encoding: string | undefined;
-  /** -1 without content-length. */
+  /** The value of the content-length header, or -1 if there is none. */
   readonly contentLength: number;
   readonly metadata: Metadata;
 };
@@ -161,7 +161,7 @@ function isComplete({ httpMethod, scheme, path, authority }: Draft): boolean {
   return httpMethod !== undefined && scheme !== undefined && path !== undefined;
 }
 
-/** The errors that are checked before the method is looked up. Messages are grpc-go's. */
+/** Returns the error for invalid request headers, whatever the method, or undefined. The messages are grpc-go's. */
 function refuse(draft: Draft, isCut: boolean, isGrpc: boolean, fields: readonly HeaderField[]): Refusal | undefined {
   if (isCut) {
     const status = { code: StatusCode.ResourceExhausted, message: "grpc: header list larger than the limit" };

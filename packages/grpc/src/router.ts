@@ -6,9 +6,9 @@ import type { MethodObserver, MethodOf } from "./server-method.ts";
 import { type Status, StatusCode } from "./status.ts";
 
 /**
- * Handles the single request of a call, and responds through `call`, now or later. It must not throw: an exception
- * reaches the connection's host, like a broken invariant. Bytes in the request may be views of the socket's chunk, so
- * copy what you keep.
+ * Handles the single request of a call, and responds through `call`, now or later. It must not throw, because the
+ * server does not catch exceptions. Byte fields of the request may be views of the socket's buffer, so copy any that
+ * you keep.
  */
 export type RequestHandler<Req, Res> = (request: Req, call: ServerCall<Req, Res>) => void;
 /** Handles a client-streaming call. It must set `onMessage`, `onEnd` and `onCancel` before it returns. */

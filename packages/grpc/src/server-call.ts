@@ -21,11 +21,11 @@ import { OK, type Status, StatusCode } from "./status.ts";
 import { LARGE_RESPONSE_BYTES, SMALL_RESPONSE_BYTES, type Waiting } from "./workload.ts";
 
 const PREFIX_BYTES = 5;
-/** Requests up to this size do not count as held bytes, because the call's own overhead is larger. */
+/** Requests up to this size do not count against the memory limits, because a call's own overhead is larger. */
 const SMALL_REQUEST_BYTES = 1024;
 /** With more unread response bytes than this, the client's requests are not read until it catches up. */
 const MAX_UNREAD_BYTES = 1024 * 1024;
-/** The limit on the bytes reserved for one response, so that a response of a gigabyte does not block all others. */
+/** A response that is being built counts as at most this many bytes, so that a huge one does not block all others. */
 const MAX_RESERVED_BYTES = 4 * 1024 * 1024;
 const NO_BYTES = new Uint8Array(0);
 const NO_FIELDS: readonly HeaderField[] = [];
@@ -34,9 +34,9 @@ const GO_DEADLINE = "context deadline exceeded";
 export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recipient, Waiting {
   /** The handler sets this to receive the messages of a streaming client. It is not called during a pause. */
   onMessage: ((request: Req) => void) | undefined = undefined;
-  /** The client sent its last message. */
+  /** Called when the client has sent its last message. */
   onEnd: (() => void) | undefined = undefined;
-  /** Called if the client is gone or the deadline passes. If unset, the call counts as running until it responds. */
+  /** Called if the client is gone or the deadline passes. If it is unset, the handler is assumed to run to its end. */
   onCancel: (() => void) | undefined = undefined;
   /** Called when all messages that `write` queued have been sent. */
   onDrain: (() => void) | undefined = undefined;
@@ -53,11 +53,11 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   #request: Uint8Array | undefined = undefined;
   #requestBytes = 0;
   #isCompressed = false;
-  /** A handler is running, even if the client is gone. */
+  /** True while the call counts against the limit on running handlers, which may be after its client has gone. */
   #isRunning = false;
-  /** The observer was notified of the start. */
+  /** True once the method's metrics observer has been told that this call started. */
   #observed = false;
-  /** Returned by the observer at the start, and passed back at the end. */
+  /** The value that `observer.started` returned, which is passed to `observer.handled` when the call ends. */
   #started = 0;
   #finished = false;
   #cancelled = false;
@@ -104,12 +104,12 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#context.retainedUntilMs = Math.max(this.#context.retainedUntilMs, this.#context.now() + ms);
   }
 
-  /** Monotonic milliseconds; Infinity without a deadline. */
+  /** The call's deadline in monotonic milliseconds, or Infinity if it has none. */
   get deadlineMs(): number {
     return this.#deadline?.dueAtMs ?? Number.POSITIVE_INFINITY;
   }
 
-  /** The client no longer waits for the response. */
+  /** True if the client no longer waits for the response. */
   get isCancelled(): boolean {
     return this.#cancelled;
   }
@@ -123,7 +123,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     return this.#stream.queuedBytes + (this.#gzipResponses?.queuedBytes ?? 0);
   }
 
-  /** Passes a client-streaming call to its handler, once it is attached to its stream. */
+  /** Calls the handler of a client-streaming method. This call must already be the owner of its HTTP/2 stream. */
   open(): void {
     const { onCall, observer } = this.#method;
     if (onCall === undefined) return;
@@ -132,7 +132,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     onCall(this as unknown as ServerCall);
   }
 
-  /** Sends the single response of a call, however much is queued for the client: completed work is always reported. */
+  /** Sends the single response of a call. It is never deferred for a slow client, because the work is already done. */
   respond(response: Res): void {
     assert(!this.#method.descriptor.isServerStreaming, "respond needs a unary response");
     if (this.#finished) return this.settle();
@@ -328,7 +328,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#holdRequest(bytes.length);
   }
 
-  /** @internal The client sent everything. */
+  /** @internal Called when the client has sent all its messages. */
   takeEnd(): void {
     if (this.#finished || this.#isRunning) return;
     if (this.#method.onRequest === undefined) {
@@ -361,7 +361,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#context.connection.intake.hold(change);
   }
 
-  /** @internal Passes the request to the handler, now that there is capacity. */
+  /** @internal Passes the request to the handler. Called when the connection may run another call. */
   run(): void {
     const bytes = this.#request;
     if (bytes === undefined || this.#finished) return;
@@ -386,7 +386,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#started = observer?.started() ?? 0;
     observer?.received(bytes.length);
     onRequest?.(request, this as unknown as ServerCall);
-    // A handler that has set `onCancel` stops when its client is gone, so it need not count as running.
+    // A handler with `onCancel` stops when its client is gone, so exempt it from the limit on running calls.
     if (this.onCancel !== undefined) this.settle();
   }
 
@@ -438,7 +438,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#reservedBytes = bytes;
   }
 
-  /** Stops counting the call as running. A handler that sets `onCancel` asynchronously should then call this. */
+  /** Exempts the call from the limit on running calls. Call it after setting `onCancel` asynchronously. */
   settle(): void {
     this.#holdRequest(0);
     if (!this.#isRunning) return;
@@ -455,7 +455,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#cancelled = true;
     const wasToRead = this.#context.workload.forget(this);
     this.onCancel?.();
-    // A running handler without `onCancel` cannot be stopped, so it counts as running until it responds.
+    // Keep counting a running handler without `onCancel` against the limits: it cannot be stopped before it responds.
     if (wasToRead || !this.#isRunning || this.onCancel !== undefined) this.settle();
   }
 

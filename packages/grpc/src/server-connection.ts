@@ -56,7 +56,7 @@ export class ServerConnection implements Role<Exchange, Head> {
   readonly connection: Connection<Exchange, Head>;
   readonly #options: ServerConnectionOptions;
   readonly #context: CallContext;
-  /** The methods whose calls must move to another connection. It is undefined until `dismiss`. */
+  /** Set by `dismiss`: the methods whose calls are refused, so that clients retry them on another connection. */
   #movedPaths: readonly string[] | undefined = undefined;
 
   constructor(options: ServerConnectionOptions, deps: ServerConnectionDeps) {
@@ -84,19 +84,19 @@ export class ServerConnection implements Role<Exchange, Head> {
     };
   }
 
-  /** To be called about once a second. */
+  /** Checks the connection's timeouts. Call it about once a second. */
   tick(nowMs: number): void {
     this.connection.tick(nowMs);
   }
 
-  /** Whether a call has retained the connection with `retainConnection`, and that period has not yet ended. */
+  /** True during the period for which a handler has asked, with `retainConnection`, to keep this connection open. */
   get isRetained(): boolean {
     return this.#context.now() < this.#context.retainedUntilMs;
   }
 
   /**
-   * Sends a GOAWAY. Calls of `movedPaths` that have sent nothing get REFUSED_STREAM, as do those that still arrive.
-   * gRPC itself then repeats them once on another connection, so these methods must have no effect.
+   * Sends a GOAWAY. Unanswered and future calls of the methods in `movedPaths` get REFUSED_STREAM. gRPC clients retry
+   * such a call once on another connection, so these methods must have no side effects.
    */
   dismiss(movedPaths: readonly string[]): void {
     this.#movedPaths = movedPaths;

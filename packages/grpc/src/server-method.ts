@@ -8,7 +8,7 @@ import type { StatusCode } from "./status.ts";
  * the call.
  */
 export interface MethodObserver {
-  /** Returns a value for `handled` of the same call, such as the start time. */
+  /** Called when a call starts. The result, such as the start time, is passed to `handled` when that call ends. */
   started(): number;
   /** Called for each request message. `byteLength` excludes the five-byte gRPC prefix. */
   received(byteLength: number): void;

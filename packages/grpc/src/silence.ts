@@ -16,7 +16,10 @@ export class Silence {
   readonly #connection: ClientConnectionCore;
   #chunks = 0;
   #quietTicks = 0;
-  /** The ticks since this connection was probed in which only others responded. Undefined if no probe is pending. */
+  /**
+   * Counts the ticks in which other connections received data while this connection left its liveness probe unanswered.
+   * It is undefined if no probe is pending.
+   */
   #missedTicks: number | undefined;
 
   constructor(connection: ClientConnectionCore) {

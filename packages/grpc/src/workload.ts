@@ -15,7 +15,10 @@ const MIN_RUNNING = 100;
 const MIN_RESPONSE_BYTES = 4 * 1024 * 1024;
 /** A response up to this size is never deferred, however much is queued for the client. */
 export const SMALL_RESPONSE_BYTES: number = 4 * 1024;
-/** A larger response counts against the limit while it is still being built, and is deferred at half the limit. */
+/**
+ * A response above this size counts against the limit on unread response bytes while it is still being built. Its read
+ * request is already deferred when half of that limit is used.
+ */
 export const LARGE_RESPONSE_BYTES: number = 64 * 1024;
 
 /** A call that can be queued until its connection has capacity. */
@@ -28,19 +31,19 @@ export type WorkloadOptions = {
   readonly limits: Limits;
   /** The limit on running calls with compressed requests, each of which may inflate to the maximum request size. */
   readonly maxInflated: number;
-  /** Shared by all connections with common limits. */
+  /** The total usage of all connections that share limits with this connection. */
   readonly holdings: SharedUsage;
 };
 
 export class Workload {
   readonly #options: WorkloadOptions;
   readonly #queue: SendQueue<unknown>;
-  /** Asks the host to call `admit` at the end of this event loop turn. */
+  /** Requests a call of `admit` at the end of this event loop turn. */
   readonly #wake: () => void;
   #holdings: SharedUsage;
   #running = 0;
   #inflated = 0;
-  /** Reserved for the responses of large reads that are being built. */
+  /** The bytes of large responses that are still being built. They count against the limit on unread responses. */
   #reservedBytes = 0;
   /** This connection's part of `holdings.responseBytes`. */
   #reportedBytes = 0;
@@ -59,7 +62,10 @@ export class Workload {
     return this.#calls.size > 0 || !this.#hasCapacity;
   }
 
-  /** Whether a read of `byteLength` bytes must wait. Large ones wait first, which leaves capacity for the others. */
+  /**
+   * Returns true if a read with a response of `byteLength` bytes must wait until the client has received earlier
+   * responses. Large reads already wait at half the limit, which leaves capacity for smaller ones.
+   */
   defersRead(byteLength: number): boolean {
     if (byteLength <= SMALL_RESPONSE_BYTES) return false;
     return byteLength > LARGE_RESPONSE_BYTES ? this.#isBackedUp : this.#responseBytes > this.#maxAnswerBytes;
@@ -93,7 +99,7 @@ export class Workload {
     return true;
   }
 
-  /** Calls `read` when there is capacity for its response. Only running calls do this, which bounds the queue. */
+  /** Calls `read` when there is capacity for its response. The limit on running calls also bounds this queue. */
   waitToRead(call: Waiting, read: () => void): void {
     this.#reads.set(call, read);
   }
@@ -111,7 +117,7 @@ export class Workload {
     this.#holdings = newSharedUsage();
   }
 
-  /** Resumes the queued calls for which there is capacity, up to a turn's limit. */
+  /** Resumes the queued reads and calls for which there is capacity, a limited number in each event loop turn. */
   admit(): void {
     this.#report();
     if (this.#reads.size === 0 && this.#calls.size === 0) return;

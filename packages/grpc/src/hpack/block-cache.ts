@@ -9,16 +9,24 @@ const SLOTS = 16;
 /** Longer blocks are not cached: they seldom repeat, and would use memory on every connection. */
 const MAX_BLOCK_BYTES = 1024;
 
-/** `seen` is the hash of the last block offered to this slot. A block is cached when its hash is seen again. */
+/**
+ * An entry of the cache. A header block is cached only when it occurs for the second time, so `seen` holds the hash of
+ * the last block that was a candidate for this entry.
+ */
 type Slot<V> = { bytes: Uint8Array; epoch: number; value: V | undefined; seen: number };
 
 export class BlockCache<V> {
   readonly #slots: Slot<V>[] = [];
   #hash = 0;
-  /** The slot of the previous lookup. Most blocks repeat the previous block, so trying it first saves the hash. */
+  /**
+   * The entry that the previous lookup found. Most blocks repeat the previous block, so trying it first saves hashing.
+   */
   #last: Slot<V> | undefined = undefined;
 
-  /** Returns the value cached for the block in [start, end), if it was cached in this `epoch` of the dynamic table. */
+  /**
+   * Returns the value that is cached for the header block in [start, end) of `bytes`, if any. `epoch` counts the
+   * changes of the HPACK dynamic table, and a value from an earlier epoch is ignored.
+   */
   find(bytes: Uint8Array, start: number, end: number, epoch: number): V | undefined {
     const last = this.#last;
     if (last?.epoch === epoch && isSame(last.bytes, bytes, start, end)) return last.value;

@@ -14,7 +14,7 @@ export class DynamicTable {
   /** Rises with every insertion, eviction and change of size. */
   epoch = 0;
   #ring: (HeaderField | undefined)[] = new Array(INITIAL_SLOTS).fill(undefined);
-  /** Slot of the newest entry. */
+  /** The position of the newest entry in `#ring`. */
   #head = 0;
   #count = 0;
   #size = 0;

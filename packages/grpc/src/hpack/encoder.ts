@@ -32,7 +32,7 @@ export class HpackEncoder {
     this.#smallest = Math.min(this.#smallest ?? size, size);
   }
 
-  /** The next block begins with a change of the table's size. */
+  /** True if the next header block must begin with a dynamic table size update. */
   get hasUpdate(): boolean {
     return this.#smallest !== undefined;
   }

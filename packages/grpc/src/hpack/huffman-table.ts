@@ -1,7 +1,7 @@
 /**
- * The Huffman code of RFC 7541 appendix B. The code is canonical, so the length of each symbol's code is all there is
- * to write down; codes and the decoding table follow from it. Decoding walks the tree half a byte at a time: no code is
- * shorter than 5 bits, so a step ends at most one symbol.
+ * The Huffman code of RFC 7541 appendix B. The code is canonical, so the codes and the decoding table can be computed
+ * from the code length of each symbol. Decoding walks the tree four bits at a time. No code is shorter than five bits,
+ * so each step completes at most one symbol.
  */
 import { assert } from "@quorate/base";
 

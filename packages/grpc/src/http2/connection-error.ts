@@ -1,4 +1,4 @@
-/** A connection error of the peer. Thrown only inside the connection, which turns it into a GOAWAY. */
+/** A protocol violation by the peer that ends the whole connection. `Connection` catches it and sends a GOAWAY. */
 import type { ErrorCode } from "./frame.ts";
 
 export class ConnectionError extends Error {

@@ -1,8 +1,8 @@
 /**
- * One HTTP/2 connection, server or client, without its socket: input by `receive`, output by `flush`, time by `tick`.
- * It enforces every rule of RFC 9113 except header semantics, and passes complete events to its role. A connection
- * error ends it with a GOAWAY; a stream error resets that stream. Nothing here blocks, and `receive` throws only for
- * broken invariants.
+ * One HTTP/2 connection of a server or client, without its socket. The caller drives it with `receive`, `flush` and
+ * `tick`. It enforces all of RFC 9113 except header semantics, and reports events to a `Role` (the gRPC layer). A
+ * connection error ends it with a GOAWAY, and a stream error resets that stream. Nothing here blocks, and `receive`
+ * throws only for broken invariants.
  */
 import { assert, SerialMap } from "@quorate/base";
 import { type HeaderList, HpackDecoder, HpackError } from "../hpack/decoder.ts";
@@ -28,7 +28,7 @@ export interface Role<C, H> {
   onData(stream: Stream<C>, bytes: Uint8Array, start: number, end: number, isEnd: boolean): void;
   /** The stream was reset and is closed. Either the peer reset it, or we did because the peer broke a rule. */
   onReset(stream: Stream<C>, code: ErrorCode, isByPeer: boolean): void;
-  /** The stream's queue has been sent. */
+  /** Called when all data that was queued on the stream has been sent. */
   onDrained(stream: Stream<C>): void;
   /** Called at the end of an event loop turn, after queued data was sent as far as the windows allow. */
   onFlush(): void;
@@ -55,7 +55,7 @@ export type ConnectionDeps<C, H> = {
   readonly pool: BufferPool;
   /** Monotonic milliseconds. */
   readonly now: () => number;
-  /** Asks the host to call `flush` at the end of this event loop turn. */
+  /** Asks the owner of the socket to call `flush` at the end of this event loop turn. */
   readonly wake: () => void;
   /** The usage totals that all connections of a server share. By default the connection counts on its own. */
   readonly holdings?: SharedUsage;
@@ -87,7 +87,10 @@ export class Connection<C, H> implements FrameEvents {
   #lastPeerStream = 0;
   #nextStream: number;
   #goawaySent: number | undefined;
-  /** A drain has sent its second GOAWAY. `#goawaySent` cannot show this, as both may carry MAX_STREAM_ID. */
+  /**
+   * A graceful shutdown sends two GOAWAY frames, and this is true after the second. The stream ID in `#goawaySent`
+   * cannot tell the two apart, because both may carry MAX_STREAM_ID.
+   */
   #isDrained = false;
   #chunks = 0;
   #goawayReceived = false;
@@ -123,7 +126,7 @@ export class Connection<C, H> implements FrameEvents {
     return this.#reason;
   }
 
-  /** The connection has closed, or has drained and its last stream has closed. */
+  /** True if the connection has closed, or is shutting down gracefully and has no open stream left. */
   get isDone(): boolean {
     if (this.#reason !== undefined) return true;
     return this.streams.size === 0 && (this.#isDrained || (this.#goawayReceived && !this.#options.isServer));
@@ -139,13 +142,13 @@ export class Connection<C, H> implements FrameEvents {
     return this.#chunks;
   }
 
-  /** Whether `open` may be called (client). */
+  /** True if this client connection may `open` another stream now. */
   get hasCapacity(): boolean {
     if (this.#reason !== undefined || this.#goawayReceived || this.#nextStream > MAX_STREAM_ID) return false;
     return this.#input.hasSettings && this.streams.size < this.sender.peer.maxConcurrentStreams;
   }
 
-  /** Handles bytes from the socket. Their memory may be reused after the call, except for views that the role kept. */
+  /** Handles bytes from the socket. Their memory may be reused afterwards, unless `Role.onData` kept a view of it. */
   receive(chunk: Uint8Array): void {
     if (this.#reason !== undefined) return;
     this.#chunks++;
@@ -158,7 +161,7 @@ export class Connection<C, H> implements FrameEvents {
     }
   }
 
-  /** Moves sendable data to the output, which the host then writes. Returns true if more remains for the next turn. */
+  /** Moves queued data to the output buffer. Returns true if it must be called again in the next event loop turn. */
   flush(): boolean {
     if (this.#reason !== undefined) return false;
     const hasMore = this.sender.pump();
@@ -186,7 +189,7 @@ export class Connection<C, H> implements FrameEvents {
     this.#close(stream, true);
   }
 
-  /** Forgets a stream that the peer said it never saw (client). */
+  /** On a client, drops a stream that the server's GOAWAY has declared unprocessed. No RST_STREAM is sent. */
   abandon(stream: Stream<C>): void {
     if (stream.isClosed) return;
     this.sender.queue.forget(stream);
@@ -194,7 +197,7 @@ export class Connection<C, H> implements FrameEvents {
   }
 
   /**
-   * Resets a stream for an error of the peer, and notifies the role.
+   * Resets a stream because the peer broke a rule on it, and calls `Role.onReset`.
    * @throws ConnectionError if the peer has caused too many stream errors.
    */
   fault(stream: Stream<C>, code: ErrorCode): void {
@@ -451,7 +454,9 @@ export class Connection<C, H> implements FrameEvents {
     this.guard.ignored(this.#work);
   }
 
-  /** Counts the peer's streams and our sent DATA. The guard tolerates control frames in proportion to this count. */
+  /**
+   * Measures useful traffic (the peer's streams and our DATA), which raises the limits on the peer's control frames.
+   */
   get #work(): number {
     return this.#lastPeerStream / 2 + this.sender.dataUnits;
   }
@@ -464,7 +469,7 @@ export class Connection<C, H> implements FrameEvents {
 
   #onLocalEnd(stream: Stream<C>): void {
     if (!stream.isRemoteClosed && this.#options.isServer) {
-      // The response ended before the request, whose rest is not needed (RFC 9113 section 8.1).
+      // The response has ended before the request, so tell the client to stop sending (RFC 9113 section 8.1).
       this.sender.resetId(stream.id, ErrorCode.NoError);
       this.#close(stream, true);
       return;
@@ -476,7 +481,7 @@ export class Connection<C, H> implements FrameEvents {
     if (stream.isLocalClosed && stream.isRemoteClosed && !stream.isClosed) this.#close(stream, false);
   }
 
-  /** `isReset` means that we reset the stream, so frames that still arrive on it are not an error of the peer. */
+  /** Removes a stream. `isReset` means that we reset it, so frames that still arrive are not an error of the peer. */
   #close(stream: Stream<C>, isReset: boolean): void {
     stream.isClosed = true;
     this.streams.delete(stream.id);

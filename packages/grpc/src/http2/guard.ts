@@ -8,8 +8,8 @@ import { ErrorCode } from "./frame.ts";
 import type { Limits } from "./limits.ts";
 
 /**
- * For each stream that it opens and each unit of DATA that we send (see `Sender.dataUnits`), the peer may send this
- * many more ignored frames, and as many WINDOW_UPDATE frames.
+ * Useful traffic raises the limits on the peer's ignored frames and WINDOW_UPDATE frames. Both rise by this much for
+ * each stream that the peer opens, and for each DATA frame and each 4 KiB that we send.
  */
 const FRAMES_EARNED = 8;
 
@@ -38,7 +38,7 @@ export class Guard {
     if (!this.#settings.take(this.#now())) throw calm("too many SETTINGS frames");
   }
 
-  /** Records a frame that has no effect. `work` counts the peer's streams and our sent DATA, and raises the limit. */
+  /** Records a frame that has no effect. The limit on such frames rises with `work`, a measure of useful traffic. */
   ignored(work: number): void {
     if (++this.#ignored > this.#limits.ignoredFrameSlack + work * FRAMES_EARNED)
       throw calm("too many frames that change nothing");

@@ -1,12 +1,14 @@
 /**
- * Inbound flow control: the receive windows of a connection and its streams, and the request bytes that we hold. The
- * connection's window is replenished at once, so that one unread call blocks no other. When requests pile up
- * (`#maxHeldBytes`), new streams get only enough window for a small request, and open ones continue a few at a time,
- * oldest first: the sender waits, nothing fails, and some request can always finish.
+ * Inbound flow control: the receive windows of a connection and its streams, and the request bytes held in memory. The
+ * connection's window is replenished at once, so that one unread call blocks no other. There are two modes:
  *
- *     wide --too much held: SETTINGS--> narrow --little held, nobody waits: SETTINGS--> wide
+ * - Wide mode is the normal one. The windows grow to suit the network (link-meter.ts), as long as few bytes are held
+ *   and few streams are open.
+ * - Narrow mode begins when the held bytes exceed `#maxHeldBytes`. Streams then get only enough window for a small
+ *   request. Larger requests are admitted (given a full window) a few at a time, oldest first, so senders wait, nothing
+ *   fails, and some request can always finish. It ends when few bytes are held and no request waits.
  *
- * In wide mode the windows grow with the link (link-meter.ts), as long as little is held and few streams are open.
+ * Each change of mode is announced to the peer with a SETTINGS frame.
  */
 import type { SerialMap } from "@quorate/base";
 import { ConnectionError } from "./connection-error.ts";
@@ -17,15 +19,15 @@ import type { Stream } from "./stream.ts";
 
 export type IntakeOptions = {
   readonly limits: Limits;
-  /** The size of the largest request, which an admitted stream may send. */
+  /** The size of the largest request that the peer may send. */
   readonly maxRequestBytes: number;
-  /** Shared by all connections with a common limit. */
+  /** The total usage of all connections that share a limit on buffered request bytes. */
   readonly holdings: SharedUsage;
 };
 
-/** The initial stream window in narrow mode: enough for a small request. */
+/** The initial stream window while too many request bytes are buffered ("narrow mode"). It fits a small request. */
 const NARROW_WINDOW_BYTES = 4 * 1024;
-/** In narrow mode, this many requests may continue even above the limit on held bytes, so that some can finish. */
+/** Even above the limit on buffered bytes, this many requests may keep uploading, so that some of them can finish. */
 const MIN_ADMITTED = 8;
 /** A connection may always hold this many request bytes, however much the other connections hold. */
 const MIN_HELD_BYTES = 4 * 1024 * 1024;
@@ -45,10 +47,13 @@ export class Intake<C> {
   progress = 0;
   /** The next acknowledgement of SETTINGS counts as progress. */
   #isAckProgress = false;
-  /** The sizes of the windows in wide mode. */
+  /** The sizes of the stream and connection windows while requests are not being throttled. */
   #streamBytes: number;
   #connectionBytes: number;
-  /** False from when the stream windows shrink until the next tick, because peers limit the rate of SETTINGS. */
+  /**
+   * Whether the stream windows may grow. Each change needs a SETTINGS frame, and peers limit the rate of those, so
+   * windows that have shrunk do not grow again before the next `tick`.
+   */
   #mayGrow = true;
   #window: number;
   #credit = 0;
@@ -63,7 +68,7 @@ export class Intake<C> {
   /** The part of `#heldBytes` that is in complete requests. It is freed without further input from the peer. */
   #wholeBytes = 0;
   #isNarrow = false;
-  /** In narrow mode: the unfinished requests that may continue, and those that wait. */
+  /** While requests are throttled (`#isNarrow`): the uploads that have a full window, and those that wait for one. */
   readonly #admitted = new Set<Stream<C>>();
   readonly #waiting = new Set<Stream<C>>();
 
@@ -102,7 +107,7 @@ export class Intake<C> {
     this.#replenishWindow();
   }
 
-  /** Lets the windows grow for a link that holds this many bytes in flight. */
+  /** Grows the receive windows to suit a network path with `flightBytes` in flight (its bandwidth-delay product). */
   fit(flightBytes: number): void {
     const { limits, maxRequestBytes } = this.#options;
     if (this.#isNarrow || this.#holdings.bytes * 2 > limits.maxHeldTogetherBytes) return;
@@ -120,7 +125,7 @@ export class Intake<C> {
     this.#resize(bytes - before);
   }
 
-  /** Call it about once a second. */
+  /** Sends a pending WINDOW_UPDATE, and allows the windows to grow again. Call it about once a second. */
   tick(): void {
     this.#mayGrow = true;
     this.#replenishWindow(MIN_TICK_CREDIT);
@@ -144,7 +149,7 @@ export class Intake<C> {
     if (!this.#isNarrow || !this.#waiting.has(stream)) this.#grow(stream, 0);
   }
 
-  /** Called when the peer will send no more on the stream, so that a waiting request can take its place. */
+  /** Called when the peer will send no more on the stream. If uploads are throttled, the next one may now continue. */
   ended(stream: Stream<C>): void {
     if (!this.#isNarrow) return;
     this.#waiting.delete(stream);
@@ -171,14 +176,14 @@ export class Intake<C> {
     this.hold(change);
   }
 
-  /** Sends SETTINGS that change nothing. The peer must acknowledge them too. */
+  /** Sends an empty SETTINGS frame, which the peer must acknowledge. That shows whether the peer is alive. */
   sendEmptySettings(isAckProgress = false): void {
     this.#isAckProgress ||= isAckProgress;
     this.#sender.settings([]);
     this.#unacknowledged++;
   }
 
-  /** The peer has acknowledged one of our SETTINGS. */
+  /** Called when the peer has acknowledged one of our SETTINGS frames. */
   acknowledged(): void {
     if (this.#isAckProgress) this.progress++;
     this.#isAckProgress = false;
@@ -209,13 +214,13 @@ export class Intake<C> {
     return streamBytes > streamWindowBytes && streamBytes * this.#streams.size > maxGrownWindowsBytes;
   }
 
-  /** Resets the stream windows to their configured size, or to NARROW_WINDOW_BYTES in narrow mode. */
+  /** Resets the stream windows to their configured size, or to NARROW_WINDOW_BYTES while requests are throttled. */
   #shrink(): void {
     const before = this.#streamBytes;
     this.#streamBytes = this.#options.limits.streamWindowBytes;
     this.#mayGrow = false;
     this.#resize(this.initialWindow - before);
-    // The credit that a stream has collected may exceed its whole window now.
+    // A WINDOW_UPDATE is due once half a window is consumed. The windows are smaller now, so check each stream again.
     for (const stream of this.#streams.values()) this.consume(stream, 0);
   }
 
@@ -245,7 +250,10 @@ export class Intake<C> {
     for (const stream of this.#streams.values()) stream.receiveWindow += change;
   }
 
-  /** Queues a single request until it is admitted. A streaming call may never end, so it gets its window at once. */
+  /**
+   * Handles a throttled stream that needs a larger window. A stream with a single request waits in a queue. A
+   * client-streaming call may never end and would block that queue, so it gets the full window at once.
+   */
   #requestWindow(stream: Stream<C>): void {
     if (stream.isOneRequest) this.#waiting.add(stream);
     else this.#open(stream);
@@ -267,7 +275,7 @@ export class Intake<C> {
     return this.#wholeBytes * 2 > maxHeldBytes ? slots : Math.max(slots, MIN_ADMITTED);
   }
 
-  /** Grows the window of one stream from the narrow size to the full size. */
+  /** Stops throttling one stream, by growing its window from NARROW_WINDOW_BYTES to the configured size. */
   #open(stream: Stream<C>): void {
     stream.hasFullWindow = true;
     this.#grow(stream, this.#options.limits.streamWindowBytes - NARROW_WINDOW_BYTES);
@@ -280,7 +288,10 @@ export class Intake<C> {
     stream.credit = 0;
   }
 
-  /** Replenishes the connection's window, unless too much is held and the narrow window is not acknowledged yet. */
+  /**
+   * Sends a WINDOW_UPDATE for the connection once `minCredit` bytes are due. If too many request bytes are buffered,
+   * the update is withheld until the peer has acknowledged the SETTINGS that shrink its stream windows.
+   */
   #replenishWindow(minCredit: number = this.#options.limits.connectionWindowBytes / 2): void {
     if (this.#credit < minCredit) return;
     if (this.#unacknowledged > 0 && this.#heldBytes > this.#maxHeldBytes) return;
@@ -290,7 +301,7 @@ export class Intake<C> {
   }
 }
 
-/** Whether the stream still has the narrow window, and has used more than half of it. */
+/** Returns true if the stream has only the small window of a throttled stream, and has used more than half of it. */
 function needsWindow<C>(stream: Stream<C>): boolean {
   return !stream.hasFullWindow && stream.receiveWindow * 2 < NARROW_WINDOW_BYTES;
 }

@@ -6,9 +6,14 @@
 export type Limits = {
   /** The limit on the peer's open streams. etcd's default is 2^32 - 1, which means no limit. */
   readonly maxConcurrentStreams: number;
-  /** The size of a header list, with 32 bytes added per field; advertised to the peer. A larger request gets 431. */
+  /**
+   * The size limit of a header list, with 32 bytes added per field. The peer is told. A larger request gets HTTP 431.
+   */
   readonly maxHeaderListBytes: number;
-  /** The size of one encoded header block. Above it the table cannot be kept in sync, so the connection closes. */
+  /**
+   * The size limit of an encoded header block. A larger block closes the connection, because skipping it would leave
+   * the HPACK table out of sync.
+   */
   readonly maxHeaderBlockBytes: number;
   /** The limit on CONTINUATION frames in one header block (CVE-2024-27316). */
   readonly maxContinuationFrames: number;
@@ -31,16 +36,20 @@ export type Limits = {
    */
   readonly maxHeldBytes: number;
   /**
-   * Like `maxHeldBytes`, for all connections of a server together. Above it, each connection may hold only a few MiB.
-   * Large requests then wait in their clients, so that small requests do not queue behind them for the disk.
+   * The limit on the buffered request bytes of all connections of a server together. Above it, each connection may
+   * buffer only a few MiB. Large requests then wait on the client side, so they do not delay the disk writes of small
+   * requests.
    */
   readonly maxHeldTogetherBytes: number;
   /**
-   * The limit on the bytes of finished responses that the client has not read. Above it, the client's new calls wait.
-   * Large reads already wait above half of it.
+   * The limit on the bytes of finished responses that the client has not read. Above the limit, the client's new calls
+   * wait. Read requests with large responses already wait above half the limit.
    */
   readonly maxAnswerBytes: number;
-  /** Limits the unread response bytes of a whole server. Above it, reads wait on connections that hold a few MiB. */
+  /**
+   * The limit on the unread response bytes of a whole server. Above it, read requests wait on each connection that has
+   * a few MiB of unread responses.
+   */
   readonly maxAnswerTogetherBytes: number;
   /**
    * The limit on running calls whose handlers cannot be stopped. Further calls are queued. A call counts even after its

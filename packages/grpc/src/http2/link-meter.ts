@@ -1,13 +1,13 @@
 /**
- * Measures how many bytes a link holds in flight: its rate times its round trip. A receive window below that limits the
- * rate. The meter sends a ping while data arrives, and counts the bytes until its acknowledgement, as grpc-go does. It
- * uses the shortest round trip that it has seen, because a longer one shows a queue, which a larger window would only
- * lengthen.
+ * Measures how many bytes are in flight on the network (bandwidth times round-trip time), because a smaller receive
+ * window would limit throughput. Like grpc-go, it sends a ping while data arrives, and counts the bytes until the
+ * acknowledgement. It uses the shortest round trip seen: a longer one includes time spent in queues, which a larger
+ * window would only lengthen.
  */
 
-/** On a shorter round trip the initial windows are enough, and no ping is sent. */
+/** If the round trip is shorter than this, the initial windows are large enough, so nothing is measured. */
 const MIN_ROUND_TRIP_MS = 10;
-/** The data that must arrive between two measurements. etcd allows a ping after it has sent data. */
+/** The bytes that must arrive between two pings. etcd tolerates frequent pings only if it has sent data in between. */
 const BYTES_PER_PING = 64 * 1024;
 
 export class LinkMeter {
@@ -28,7 +28,7 @@ export class LinkMeter {
     this.#roundTripMs ||= Math.max(1, this.#now() - this.#startedMs);
   }
 
-  /** Counts DATA. Returns true if the caller must send the ping now. */
+  /** Records `count` received DATA bytes. Returns true if the caller must now send a ping to start a measurement. */
   received(count: number): boolean {
     if (this.#roundTripMs < MIN_ROUND_TRIP_MS) return false;
     this.#bytes += count;
@@ -38,7 +38,7 @@ export class LinkMeter {
     return true;
   }
 
-  /** Returns the bytes in flight that the ping has shown, or 0 on a short link. */
+  /** Ends a measurement. Returns the estimated bytes in flight, or 0 if the round trip is below MIN_ROUND_TRIP_MS. */
   pingAcknowledged(): number {
     if (this.#pingSentMs === undefined) return 0;
     const elapsedMs = Math.max(1, this.#now() - this.#pingSentMs);

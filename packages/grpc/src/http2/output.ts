@@ -1,6 +1,6 @@
 /**
- * The output of one connection, written in one piece at the end of the turn. Buffers come from a pool that a host's
- * connections share: a connection holds one only from its first frame of a turn to the flush.
+ * Buffers the output of one connection, which is written to the socket at the end of each event loop turn. Connections
+ * share a pool of buffers, and take a buffer only when they have a frame to send.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 
@@ -45,7 +45,7 @@ export class Output {
   /** Where frames are written; valid until the next `reserve`. */
   bytes: Uint8Array = EMPTY_BYTES;
   length = 0;
-  /** The size needed in the previous turn. Starting with it avoids growing step by step. */
+  /** The size of the previous flush. The next buffer starts at this size, so that it need not grow step by step. */
   #expected = 0;
 
   constructor(pool: BufferPool) {

@@ -48,13 +48,13 @@ export class PingPolicy {
     this.#lastReadAtMs = nowMs;
   }
 
-  /** Headers or data were sent, which resets the strikes. */
+  /** Clears the count of the peer's too-early pings. Call it when we have sent headers or data. */
   resetStrikes(): void {
     this.#strikes = 0;
     this.#lastPingAtMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Records a ping from the peer. Returns true if the peer has now exceeded MAX_STRIKES. */
+  /** Records a ping from the peer. Returns true if more than MAX_STRIKES of its pings have come too early. */
   isTooMany(nowMs: number, hasStreams: boolean): boolean {
     const { minTimeMs, withoutStreams } = this.#options;
     const minimum = hasStreams || withoutStreams ? minTimeMs : IDLE_MIN_TIME_MS;

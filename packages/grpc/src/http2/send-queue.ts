@@ -43,7 +43,9 @@ export class SendQueue<C> {
     this.finishedBytes += stream.queuedBytes;
   }
 
-  /** Enqueues a stream that has data and window. A stream that is already queued keeps its position. */
+  /**
+   * Schedules a stream if it has queued data and an open send window. A stream that is scheduled keeps its position.
+   */
   schedule(stream: Stream<C>): void {
     if (stream.queuedBytes === 0 || stream.sendWindow <= 0) return;
     if (stream.queuedBytes > SMALL_BYTES) {

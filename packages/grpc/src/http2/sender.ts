@@ -26,7 +26,7 @@ import type { Stream } from "./stream.ts";
 export const MESSAGE_PREFIX_BYTES = 5;
 /** The limit on DATA output in one event loop turn, so that a connection cannot fill memory ahead of its socket. */
 const MAX_TURN_BYTES = 256 * 1024;
-/** `slice` tells its caller to wait once this many bytes are queued on the stream. */
+/** When a message is sent in slices, its writer is told to wait once this many bytes are queued on the stream. */
 const MAX_SLICES_AHEAD_BYTES = 256 * 1024;
 const WINDOW_FIELD_BYTES = 4;
 const PING_BYTES = 8;
@@ -37,7 +37,7 @@ const SHORT_BLOCK_BYTES = 64;
 
 export type SenderDeps<C> = {
   readonly pool: BufferPool;
-  /** Requests a flush at the end of the turn. */
+  /** Requests a flush at the end of this event loop turn. */
   readonly wake: () => void;
   /** Called when END_STREAM has been sent. */
   readonly onEnded: (stream: Stream<C>) => void;
@@ -55,12 +55,14 @@ export class Sender<C> {
    * unit, plus one for each 4 KiB, because Go replenishes a window in steps of that size.
    */
   dataUnits = 0;
-  /** HEADERS or DATA were sent since the reader of this flag last cleared it. */
+  /** True if HEADERS or DATA were sent since the peer's last PING. `Connection.onPing` clears it. */
   hasSent = false;
   /** The socket's write buffer is too full. No DATA is sent until it has drained. */
   isBlocked = false;
   #window = DEFAULT_WINDOW;
-  /** Caches encoded header lists by array identity. An entry is valid only in its `epoch` of the HPACK table. */
+  /**
+   * Caches encoded header lists by array identity. An entry is stale once the HPACK table (its `epoch`) has changed.
+   */
   readonly #blocks: { fields: readonly HeaderField[]; epoch: number; block: Uint8Array }[] = [];
   readonly #deps: SenderDeps<C>;
 
@@ -255,8 +257,8 @@ export class Sender<C> {
   }
 
   /**
-   * Sends queued data round-robin, one frame per stream, until the windows or the turn's budget are used up. Returns
-   * true if only the budget stopped it, and it should run again in the next turn.
+   * Sends queued data round-robin, one frame per stream, until the windows are used up or the output reaches
+   * MAX_TURN_BYTES. Returns true if only that limit stopped it, so that it should run in the next event loop turn.
    */
   pump(): boolean {
     while (!this.isBlocked && this.#window > 0) {

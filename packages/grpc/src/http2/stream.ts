@@ -24,9 +24,9 @@ export class Stream<C> {
   receiveWindow: number;
   /** Bytes that were consumed and not yet given back by WINDOW_UPDATE. */
   credit = 0;
-  /** The peer sends only one request on this stream, so `Intake` may delay it when too many bytes are buffered. */
+  /** The peer sends only one request on this stream, so flow control may delay it when too many bytes are buffered. */
   isOneRequest = false;
-  /** `Intake` has granted this stream a full window while it gives new streams only a small window. */
+  /** True if flow control has let this stream continue with a full window while it throttles the other streams. */
   hasFullWindow = false;
   /** The value of content-length; -1 without one. */
   expectedBytes = -1;
@@ -34,12 +34,12 @@ export class Stream<C> {
   /** Chunks that wait for window or for the socket. `queueOffset` bytes of the first chunk were already sent. */
   queue: Uint8Array[] = NOTHING;
   queueOffset = 0;
-  /** The stream is the sole owner of the queued bytes. */
+  /** True if nothing else refers to the queued chunks, so that each can be freed as soon as it is sent. */
   ownsQueue = false;
   queuedBytes = 0;
   /** Sent after the queue, ending the stream. An empty list ends it with an empty DATA frame. */
   trailers: readonly HeaderField[] | undefined = undefined;
-  /** The owner was told to wait, and must be notified when the queue is empty. */
+  /** True if the stream's call was told to stop writing, and must be notified when the send queue is empty. */
   wantsDrain = false;
 
   constructor(id: number, sendWindow: number, receiveWindow: number) {
