@@ -70,8 +70,9 @@ export function mayWrite({ method, header }: RequestHead): boolean {
 }
 
 /**
- * Whether a request has a client certificate and needed no preflight, so that any page could have sent it in the user's
- * name. After a preflight that we answer with "*", the browser itself blocks requests with a certificate.
+ * Returns true if a request has a client certificate and needed no CORS preflight, so that any web page could have sent
+ * it in the user's name. Other requests are safe: after a preflight that we answer with "*", the browser itself blocks
+ * requests with a certificate.
  */
 function borrowsCertificate({ method, header, commonName }: RequestHead): boolean {
   const needsPreflight = method === "POST" ? JSON_TYPE.test(header("content-type") ?? "") : method !== "GET";

@@ -6,7 +6,7 @@ import { decodeUtf8 } from "@quorate/proto";
 export type Target = {
   /** The raw path and query, one character per byte. */
   readonly target: string;
-  /** Percent-decoded as UTF-8, or as latin1 if that fails. %2F stays, since it does not separate segments. */
+  /** The path, percent-decoded as UTF-8, or as latin1 if that fails. %2F is kept, because it separates no segments. */
   readonly path: string;
   readonly query: URLSearchParams;
 };

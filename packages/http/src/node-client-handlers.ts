@@ -26,7 +26,7 @@ const MAX_HEADER_BYTES = 16 * 1024;
 const HEADERS_TIMEOUT_MS = 10_000;
 const KEEP_ALIVE_MS = 60_000;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
-/** The default for ports without a request size limit. */
+/** The request size limit if the options have no `maxRequestBytes`. */
 const DEFAULT_REQUEST_BYTES = 2 * 1024 * 1024;
 /**
  * The size limit of a WebSocket message, as a multiple of the request limit. It exceeds the largest valid JSON request,
@@ -95,13 +95,14 @@ function newServer(handler: Handler, isSecure: boolean, options: HandlerOptions)
   if (streams === undefined) return server;
   handleUpgrades(server, (upgrade) => {
     const { request } = upgrade;
-    // A request that is not upgraded is parsed again, so it needs its original target.
+    // Save the URL, which `normalizeRequest` rewrites. If the request is not upgraded, it is parsed again from it.
     const { url } = request;
     const isValid = isWebSocket(request) && normalizeRequest(request) === undefined;
     const head = isValid ? headOf(request, traits) : undefined;
     request.url = url;
     if (head === undefined || !streams.mayUpgrade(head)) return false;
-    // The acceptor may close a connection that has sent no request. It does not see upgrades, so emit a request.
+    // At the connection limit, connections that have had no "request" event are closed first. An upgrade has no such
+    // event, so emit one. The request listener ignores the requests in `upgraded`.
     upgraded.add(request);
     server.emit("request", request, new ServerResponse(request));
     serveWebSocket((stream) => streams.serve({ ...head, isWebSocket: true }, stream), upgrade, maxMessageBytes);

@@ -4,7 +4,7 @@ import type { Duplex } from "node:stream";
 import type { HandlerResponse } from "./handler.ts";
 import { checkHead } from "./http1-head.ts";
 
-/** Rewrites the target and host of a valid request to origin-form. Returns the error response for an invalid one. */
+/** Validates a request, and splits an absolute URL into path and Host. Returns an error response if it is invalid. */
 export function normalizeRequest(request: IncomingMessage): HandlerResponse | undefined {
   const { url: target = "", httpVersion: version, rawHeaders, headers } = request;
   const hosts = rawHeaders.filter((_, i) => i % 2 === 1 && rawHeaders[i - 1]?.toLowerCase() === "host");
@@ -23,7 +23,7 @@ export function admitRequest(request: IncomingMessage, response: ServerResponse)
   return false;
 }
 
-/** Answers on a connection that node:http has released, and closes it. */
+/** Writes an error response directly to a socket that node:http no longer manages, and closes the socket. */
 export function refuseOnSocket(socket: Duplex, refusal: HandlerResponse): void {
   const { status, body } = refusal;
   const fields = Object.entries(closingHeaders(refusal)).map(([name, value]) => `${name}: ${value}\r\n`);

@@ -6,7 +6,7 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
-/** A connection that node:http has released, and the bytes that followed the request. */
+/** An Upgrade request, its socket, which node:http no longer manages, and the bytes that followed the request. */
 export type Upgraded = { readonly request: IncomingMessage; readonly socket: Socket; readonly early: Uint8Array };
 
 /** Headers that offer the upgrade. */
@@ -15,8 +15,8 @@ const OFFERS: ReadonlySet<string> = new Set(["upgrade", "connection", "http2-set
 const PIPELINE_TIMEOUT_MS = 10_000;
 
 /**
- * Handles the Upgrade requests of `server`. A connection that is not upgraded is given back to the server's current
- * "connection" listeners, so call this before installing the acceptor.
+ * Handles the Upgrade requests of `server`. A connection that is not upgraded is given back to the "connection"
+ * listeners that the server has now, so call this before `guardHttp` replaces them.
  * @param take takes over the connection, or returns false to have the request served without an upgrade.
  */
 export function handleUpgrades(server: Server, take: (upgraded: Upgraded) => boolean): void {

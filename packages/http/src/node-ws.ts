@@ -29,7 +29,9 @@ type ServerOptions = {
 };
 
 type WebSocketServer = {
-  /** Answers an invalid handshake itself, and does not call back then. */
+  /**
+   * Completes a WebSocket handshake and calls `onOpen`. For an invalid handshake, it sends an error response instead.
+   */
   handleUpgrade(request: IncomingMessage, socket: Socket, early: Uint8Array, onOpen: (ws: WebSocket) => void): void;
 };
 

@@ -24,7 +24,10 @@ export function frameOf(body: Uint8Array): Uint8Array {
 export class FrameReader {
   #bytes: Uint8Array = EMPTY_BYTES;
 
-  /** Returns the body once it is complete. A frame is invalid if it is too large, or if another follows at once. */
+  /**
+   * Adds a chunk, and returns the frame's body once it is complete. Returns "invalid" if the frame is too large, or if
+   * more bytes follow it, because only one frame may be in flight.
+   */
   push(chunk: Uint8Array): Uint8Array | "incomplete" | "invalid" {
     const bytes = this.#bytes.length === 0 ? chunk : concatBytes([this.#bytes, chunk]);
     this.#bytes = bytes;
@@ -37,7 +40,10 @@ export class FrameReader {
   }
 }
 
-/** The handler gets each frame as a POST to `path`, with the headers of the stream. */
+/**
+ * Serves `<path>/stream`, where one long POST carries many length-prefixed requests. `handler` receives each of them as
+ * a POST to `path`, with the headers of the long POST.
+ */
 export function requestStreams(path: string, handler: Handler): StreamedPaths {
   const serve: StreamHandler = (head, stream) => {
     if (head.method !== "POST") return respondNow(stream, methodNotAllowed("POST"));

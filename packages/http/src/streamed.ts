@@ -40,7 +40,7 @@ export type StreamHandler = (request: RequestHead, stream: ResponseStream) => St
 export type StreamedPaths = {
   readonly owns: (path: string) => boolean;
   readonly serve: StreamHandler;
-  /** Whether a page may open a WebSocket. CORS does not restrict WebSockets. */
+  /** Returns true if the request may open a WebSocket. The server must check this, because CORS does not apply. */
   readonly mayUpgrade: (request: RequestHead) => boolean;
 };
 

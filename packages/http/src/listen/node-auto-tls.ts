@@ -16,8 +16,8 @@ const YEAR_MS = 365 * 86_400_000;
 const LAST_MS = Date.UTC(9_999, 11, 31);
 
 /**
- * Generates the certificate, unless none is wanted or a valid one is stored. Call it once the data directory is locked,
- * and before a port is created, so that no client sees a certificate that a power cut could take away.
+ * Generates the self-signed certificate, unless auto TLS is off or a valid certificate is stored. Call it after locking
+ * the data directory and before listening, so that clients never see a certificate that is not yet on disk.
  * @throws if the files cannot be read or written.
  */
 export async function ensureAutoCertificate(own: OwnCertificate | undefined, logger: StructuredLogger): Promise<void> {
@@ -35,7 +35,7 @@ export async function ensureAutoCertificate(own: OwnCertificate | undefined, log
   }
 }
 
-/** A missing file gives an empty text. */
+/** Reads the stored self-signed certificate and its key. A missing file yields an empty string. */
 export function readAutoCertificate(own: OwnCertificate): KeyPair {
   return { cert: readIfThere(pathOf(own, "cert")), key: readIfThere(pathOf(own, "key")) };
 }

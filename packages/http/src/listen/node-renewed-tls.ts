@@ -37,7 +37,10 @@ export function renewedTls(config: TlsConfig, logger: StructuredLogger): Renewed
   };
 }
 
-/** Serves the stored self-signed certificate. Outgoing connections present none, because peers do not ask for it. */
+/**
+ * Returns the credentials for auto TLS. Listeners present the stored self-signed certificate. Outgoing connections
+ * present no certificate, because peers do not ask for one.
+ */
 function autoTls(own: OwnCertificate): RenewedTls {
   let stored: Credentials | undefined;
   return {
@@ -78,7 +81,10 @@ function revocations({ files }: TlsConfig, crl: string, logger: StructuredLogger
   return () => list.current();
 }
 
-/** Files that belong together are reloaded together, or not at all. */
+/**
+ * Returns a function that gives the current contents of the TLS files in `names`, such as a certificate and its key.
+ * The files are reloaded together, and only if all of them are valid.
+ */
 function renewed(config: TlsConfig, names: readonly (keyof TlsTexts)[], logger: StructuredLogger): () => Texts {
   const given = names.filter((name) => config[name] !== undefined);
   const paths = given.map((name) => config.files[name]);
