@@ -14,7 +14,7 @@ const VARINT = 0;
 const BYTES = 2;
 /** An upper bound on the encoded size of a tag plus the varint that follows it. */
 const MAX_HEAD_BYTES = 16;
-/** A fake field number that records that the message's oneof is set. No message has more than one oneof. */
+/** This unused field number is added to the set of seen fields once a oneof is set. No message has two oneofs. */
 const ONEOF = 0;
 const MAX_VARINT_BYTES = 10;
 
@@ -46,7 +46,7 @@ class Encoder {
   constructor(json: Uint8Array, base64: Base64) {
     this.#codec = base64;
     this.#tokens = new JsonTokens(json);
-    // JSON is nearly always longer than its wire format.
+    // Start with a buffer of the JSON's size, which is nearly always enough for the wire format.
     this.#w = new Writer(new Uint8Array(json.length + MAX_HEAD_BYTES));
   }
 
@@ -182,7 +182,7 @@ class Encoder {
     return size > 0 ? "value" : "zero";
   }
 
-  /** Enums are open: any number is passed on to the service. */
+  /** Converts an enum that is given by name or by number. As in proto3, unknown numbers are accepted. */
   #enum(names: readonly string[]): Written {
     const name = this.#tokens.text();
     if (name === undefined) return this.#integer(-(2n ** 31n), 2n ** 31n - 1n);

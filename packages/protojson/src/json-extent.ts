@@ -15,7 +15,7 @@ export const Char = {
 /** `endOfPlain` scans this many bytes with a simple loop. Most strings and lines of wrapped base64 are shorter. */
 const NEAR_BYTES = 96;
 
-/** Space, tab, line feed, carriage return. */
+/** Returns true for a space, tab, line feed or carriage return. */
 export function isWhitespace(character: number): boolean {
   return character === 0x20 || character === 0x0a || character === 0x0d || character === 0x09;
 }

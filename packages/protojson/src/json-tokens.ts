@@ -154,7 +154,7 @@ export class JsonTokens {
     if (!this.consumeWord("true") && !this.consumeWord("false") && !this.consumeWord("null")) this.unexpected();
   }
 
-  /** Moves to `end` if a word ends there. */
+  /** Advances to `end` and returns true, unless the current unquoted token continues past that position. */
   #consumeUpTo(end: number): boolean {
     if (end < this.#text.length && isWord(this.#text[end]!)) return false;
     this.#at = end;

@@ -70,7 +70,7 @@ export class JsonPrinter {
     this.#begin(message, byteLength);
   }
 
-  /** The whole message has been converted and returned by `next`. */
+  /** True once the whole message has been converted and returned by `next`. */
   get isComplete(): boolean {
     return this.#frames.length === 0 && this.#text.length === 0;
   }

@@ -20,7 +20,10 @@ import { fieldsOf, type TableField } from "../field-table.ts";
 type Message = Record<string, unknown>;
 type Oneof = { readonly kind: string; readonly value: unknown };
 
-/** How one value is coded after its tag. The table guarantees that each coding gets values of its own type. */
+/**
+ * Encodes and decodes the values of one field type, without their tag. Types are not checked at run time, because the
+ * generated field table selects the right coding for each field.
+ */
 type Coding<T = unknown> = {
   readonly wire: number;
   /** The value of an absent field. */
@@ -40,7 +43,7 @@ const BYTES: Coding<Uint8Array> = {
   read: (r) => r.view(),
 };
 
-/** The codings of scalars, keyed by a field's `form` if it has one, and otherwise by its type. */
+/** The codings of scalars. The key is a protobuf type, or a special TypeScript representation (`TableField.form`). */
 const SCALARS: Readonly<Record<string, Coding>> = {
   bytes: BYTES,
   seenBytes: { ...BYTES, zero: undefined },
