@@ -14,7 +14,7 @@ import { Reader } from "./wire/reader.ts";
 import { Writer } from "./wire/writer.ts";
 
 export const ENTRY_PREFIX_BYTES = 8;
-/** The size of a full MsgApp, so that batches and messages end at the same entries. */
+/** The size limit of a batch. It equals that of a MsgApp, so that batches and messages end at the same entries. */
 const MAX_BATCH_BYTES = 1024 * 1024;
 /** A payload of at least this size is not copied. The batch refers to it as a separate piece. */
 const SHARED_PAYLOAD_BYTES = 8 * 1024;
@@ -37,7 +37,7 @@ type KnownBatch = EntryBatch & Readonly<Pick<Entry, "index" | "term" | "data">>;
 const known = new WeakMap<Entry, KnownBatch>();
 const slab = new Slab(64 * 1024);
 
-/** Returns `entries` as batches, and encodes only those that have no batch yet. */
+/** Returns the encoded bytes of `entries`, in batches. Cached batches are reused, and the other entries are encoded. */
 export function entryBatches(entries: readonly Entry[]): EntryBatch[] {
   const batches: EntryBatch[] = [];
   for (let from = 0; from < entries.length; ) {

@@ -117,7 +117,7 @@ const SERVICES = {
   "quoratepb.Load": { report: LOCAL } satisfies TraitsOf<typeof LoadService>,
 };
 
-/** Built on first use, so that a bundle that makes no calls leaves the table out. */
+/** The traits of each method by gRPC path. It is built lazily, so that bundlers can drop the table if it is unused. */
 let byPath: ReadonlyMap<string, MethodTraits> | undefined;
 
 /** Returns the traits of the method with this gRPC path, or undefined if the method is unknown. */
@@ -140,7 +140,10 @@ function rangeKind({ serializable }: RangeRequest): RequestKind {
   return serializable ? "local" : "read";
 }
 
-/** A transaction without operations is a "read" and not "local", because its comparisons must see current data. */
+/**
+ * Classifies a transaction. It is "local" (needs no leader) only if all its operations are serializable ranges. Without
+ * any operations it is a "read", because its comparisons must see current data.
+ */
 function txnKind({ success, failure }: TxnRequest): RequestKind {
   if (!success.every(isRead) || !failure.every(isRead)) return "write";
   const hasOps = success.length + failure.length > 0;

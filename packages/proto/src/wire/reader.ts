@@ -187,7 +187,10 @@ export class Reader {
     this.end = outer;
   }
 
-  /** Skips an unknown field. Field numbers up to `known` get here only with a wrong wire type, so they throw. */
+  /**
+   * Skips a field whose tag the decoder did not recognize. The decoder knows all field numbers up to `known`, so such a
+   * number means that the wire type is wrong, and this method throws.
+   */
   skip(tag: number, known: number): void {
     if (tag >>> 3 <= known) throw new ProtoError("WrongWireType", `field ${tag >>> 3} has wire type ${tag & 7}`);
     switch (tag & 7) {

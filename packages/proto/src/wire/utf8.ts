@@ -1,7 +1,7 @@
 /**
- * UTF-8 in plain JavaScript, because pure packages have no TextDecoder. Decoding is strict (RFC 3629): overlong forms,
- * surrogates and truncated sequences are invalid. Encoding never fails: half a surrogate pair becomes U+FFFD, as
- * everywhere on the web.
+ * UTF-8 in plain JavaScript, because this package may not use runtime APIs such as TextDecoder. Decoding is strict (RFC
+ * 3629): overlong forms, surrogates and truncated sequences are invalid. Encoding never fails: half a surrogate pair
+ * becomes U+FFFD, as everywhere on the web.
  */
 
 const REPLACEMENT = 0xfffd;
