@@ -1,4 +1,6 @@
-/** The load charts of the last 15 minutes. They start with the members' recorded samples, and grow with each report. */
+/**
+ * The load charts of the last 15 minutes. They start with samples that the members recorded, and grow with each poll.
+ */
 import type { ClusterReport } from "@quorate/proto";
 import { useMemo } from "preact/hooks";
 import { useSession } from "../frame/session.ts";
@@ -45,7 +47,10 @@ export function Charts({ report }: { readonly report: ClusterReport }) {
   );
 }
 
-/** Names the members that older samples lack. Otherwise the rates would seem to have risen when the view opened. */
+/**
+ * Names the members that are missing from the older part of the charts, because they recorded no samples. Without this
+ * note, the load would seem to have risen at the moment when the view was opened.
+ */
 function Lacking({ report, ids, untilSeconds }: NonNullable<History["lacking"]> & { readonly report: ClusterReport }) {
   const names = report.members.filter(({ ID }) => ids.includes(ID)).map(labelOf);
   if (names.length === 0) return null;

@@ -97,7 +97,7 @@ function Size({ member }: { readonly member: ReportedMember }) {
   const store = member.report?.store;
   if (store === undefined) return <Unknown />;
   const { dbSize, dbSizeInUse } = store;
-  // A read replica ignores its quota.
+  // A read replica does not enforce its storage quota, so none is shown.
   const quota = member.isReplica ? 0 : store.quota;
   const fraction = dbSize / quota;
   return (

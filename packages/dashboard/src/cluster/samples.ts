@@ -23,13 +23,13 @@ export type Sample = {
 export type History = {
   readonly last: ClusterReport | undefined;
   readonly samples: readonly Sample[];
-  /** The members that report their load but keep no history. The samples up to `untilSeconds` do not include them. */
+  /** The members that do not record their past load, and so are missing from the samples up to `untilSeconds`. */
   readonly lacking?: { readonly untilSeconds: number; readonly ids: readonly bigint[] } | undefined;
 };
 
 /**
- * One member's contribution to a sample. `totals` supplies the bounds of the histogram buckets. The `weight` of an
- * interval is the fraction of it that falls within the sample.
+ * One member's contribution to a point of the charts. `parts` has the member's measurement intervals, each weighted by
+ * the fraction of it that falls within the point's period. `totals` supplies the bounds of the histogram buckets.
  */
 type Share = {
   readonly id: bigint;
@@ -41,7 +41,10 @@ type Kind = "reads" | "writes" | "walFsyncs";
 type Buckets = Map<number, { readonly lowerUs: number; count: number }>;
 
 export const NO_HISTORY: History = { last: undefined, samples: [] };
-/** The longest gap between reports that becomes one sample. Averaging over a longer gap would hide too much. */
+/**
+ * The longest time between two polls that is averaged into one point of the charts. A longer gap is filled from the
+ * load that the members have recorded, because an average would hide too much.
+ */
 export const MAX_INTERVAL_MS = 10_000;
 const WINDOW_MS = 15 * 60_000;
 /** The interval at which members record their load history. */
@@ -86,8 +89,8 @@ function sharesBetween(earlier: ClusterReport, later: ClusterReport): Share[] {
 }
 
 /**
- * Builds the samples of the last `missedMs` from the members' histories. Each history ends at the time of the report,
- * so intervals are aligned by their age, and the members' clocks need not agree.
+ * Builds the chart samples for the last `missedMs`, in which the page did not poll, from the load that the members have
+ * recorded. Their records are aligned by age and not by timestamp, so the members' clocks need not agree.
  */
 function missedSamples({ nowMs, members }: ClusterReport, missedMs: number): Sample[] {
   const steps = Math.ceil(missedMs / HISTORY_STEP_MS);
@@ -101,7 +104,10 @@ function missedSamples({ nowMs, members }: ClusterReport, missedMs: number): Sam
   });
 }
 
-/** Returns the intervals that overlap the step that ended `endAgeMs` ago, each weighted by its overlapping fraction. */
+/**
+ * Returns a member's recorded load intervals that overlap one chart sample, which is HISTORY_STEP_MS long and ended
+ * `endAgeMs` ago. Each interval is weighted by the fraction of it that overlaps.
+ */
 function partsOfStep({ history }: MemberReport, endAgeMs: number): Share["parts"] {
   let ageMs = 0;
   return (history?.intervals ?? []).toReversed().flatMap((interval) => {

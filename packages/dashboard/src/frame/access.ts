@@ -39,7 +39,7 @@ export async function loadSettings(signal?: AbortSignal): Promise<Settings> {
   const settings = await jsonOf<Settings>(
     fetch("settings.json", { signal: signal ?? null, headers: withAccessCode() }),
   );
-  // `quorate ui` may have been started again, or have moved to another member.
+  // If `quorate ui` serves the page, it may have restarted with a new access code, or switched to another member.
   if (settings.needsCode) change({ kind: "code" });
   else if (JSON.stringify(settings.relay) !== JSON.stringify(relay.peek())) relay.value = settings.relay;
   return settings;
@@ -55,7 +55,7 @@ export async function resume(): Promise<void> {
       throw new Error("The dashboard needs the JSON gateway, but this member runs with --enable-grpc-gateway=false.");
     const stored = readStored("sessionStorage", STORED_LOGIN);
     if (!settings.isAuthEnabled) await open(settings, undefined);
-    // Without a leader, roles cannot be looked up, so the page assumes that the user is root.
+    // `quorate ui` logs in for the page. Without a leader its user's roles cannot be looked up, so assume root.
     else if (settings.relay?.user)
       await open(settings, { name: settings.relay.user, token: "", isRoot: !settings.hasLeader });
     else if (stored === undefined) change({ kind: "login" });

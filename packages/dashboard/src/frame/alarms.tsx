@@ -1,4 +1,4 @@
-/** The cluster's alarms, for the views that do not show its problems. */
+/** Shows the cluster's alarms in views that lack the Cluster view's full list of problems. */
 import { Notice } from "../ui/states.tsx";
 import { usePoll } from "./hooks.ts";
 import { href } from "./router.ts";
@@ -17,7 +17,7 @@ export function Alarms() {
   return <AlarmNotices texts={value?.errors ?? []} />;
 }
 
-/** An alarm is active if one of `texts` contains its name. */
+/** Shows a notice for each alarm whose name occurs in one of `texts`. */
 export function AlarmNotices({ texts }: { readonly texts: readonly string[] }) {
   const { isRoot } = useSession();
   const active = ALARMS.filter(([name]) => texts.some((text) => text.includes(name)));

@@ -19,7 +19,7 @@ const AccessCodePage = lazyView(async () => (await import("./access-code.tsx")).
 export function App() {
   const current = access.value;
   const session = current.kind === "open" ? current.session : undefined;
-  // The start page is the Cluster view only for root on a Quorate member, because most of that view needs both.
+  // Start on the Cluster view only if the user is root and the member runs Quorate, because most of it needs both.
   const hasClusterView = session?.isRoot !== false && relay.value?.hasReports !== false;
   const id = route.value.view || (hasClusterView ? "cluster" : "keys");
   const view = VIEWS.find((candidate) => candidate.id === id);

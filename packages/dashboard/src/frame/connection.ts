@@ -56,7 +56,8 @@ export class Connection {
     this.client = createClient({
       endpoints: MEMBER_URL,
       sync: false,
-      // The client probes its endpoint every few seconds. An inactive page must send nothing, so it fakes the reply.
+      // The client probes its endpoint every few seconds. While the tab is hidden or the login has expired, the page
+      // must send nothing, so answer those probes locally.
       fetch: async (url, init) => (url === PROBE_URL && !isActive.peek() ? new Response("{}") : this.#send(url, init)),
     });
   }

@@ -7,7 +7,7 @@ import { usePoll } from "./hooks.ts";
 const INTERVAL_MS = 3_000;
 
 export function useFreshSession(): void {
-  // A failure needs no notice: the view's own requests fail too, and the next round tries again.
+  // Errors are not shown here, because the view's own requests then fail too, and the next poll tries again.
   const { reload } = usePoll(refresh, INTERVAL_MS, []);
   useEffect(() => {
     if (wasDenied.value) reload();
@@ -22,7 +22,8 @@ async function refresh(signal: AbortSignal): Promise<void> {
   const { user, isRoot } = session;
   amend(connection, { isReadOnly });
   if (user !== undefined && !isAuthEnabled) amend(connection, { user: undefined, isRoot: true });
-  // Looking up roles needs a quorum. Root can only lose rights, so it is checked only after a denied request.
+  // Reload the user's permissions, which needs a leader. Root cannot gain any, so its roles are reloaded only after a
+  // request has been denied.
   else if (user !== undefined && hasLeader && (!isRoot || wasDenied.peek())) {
     const rights = await rightsOfUser(user.name, connection);
     // If this refresh was cancelled, it must not overwrite the result of a newer refresh.

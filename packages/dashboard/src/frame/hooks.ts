@@ -8,10 +8,13 @@ export type { Loaded };
 
 type Load<T> = (signal: AbortSignal) => Promise<T>;
 type Deps = readonly unknown[];
-/** `owner` identifies the dependencies that the result belongs to. */
+/** The outcome of a load. `owner` is a new object whenever the hook's dependencies change, to detect stale results. */
 type Result<T> = { readonly owner: object; readonly value: T | undefined; readonly error: unknown };
 
-/** Calls `start` whenever the page becomes active or `deps` change. The signal fires when its work must stop. */
+/**
+ * Calls `start` when `deps` change, and whenever the page may send requests again because it is visible and logged in.
+ * The signal is aborted when the work of `start` must stop.
+ */
 export function useActive(start: (signal: AbortSignal) => void, deps: Deps): void {
   const mayRun = isActive.value;
   useEffect(() => {

@@ -119,7 +119,7 @@ function LoginForm(props: FormProps) {
   const [password, setPassword] = useState("");
   const { isRunning, error = props.refusal, run } = useAction();
   const form = useRef<HTMLFormElement>(null);
-  // Outside a dialog, `autofocus` works only while the page loads.
+  // Focus the first field explicitly, because outside a dialog `autofocus` works only while the page loads.
   useLayoutEffect(() => form.current?.querySelector("input")?.focus(), []);
   const submit = (event: Event): void => {
     event.preventDefault();

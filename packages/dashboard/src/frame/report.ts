@@ -1,4 +1,4 @@
-/** The report on all members, which the member that served the page gathers. It needs root, but no quorum. */
+/** Polls the status of all members, as gathered by the member that served the page. It needs root, but no quorum. */
 import { type ClusterReport, DashboardService } from "@quorate/proto";
 import { useRef } from "preact/hooks";
 import { type Loaded, usePoll } from "./hooks.ts";

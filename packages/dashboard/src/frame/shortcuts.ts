@@ -11,13 +11,13 @@ export function listenForShortcuts(): () => void {
   let deadlineMs = 0;
   const onKey = (event: KeyboardEvent): void => {
     const { key, timeStamp, ctrlKey, metaKey, altKey } = event;
-    // The editor is in a shadow root, for which `event.target` is only the host.
+    // Find the element that has the focus. For the editor, which is in a shadow root, `event.target` is only the host.
     const [target] = event.composedPath();
     const isTaken = ctrlKey || metaKey || altKey || (target instanceof Element && target.closest(TAKES_LETTERS));
     const view = !isTaken && timeStamp < deadlineMs ? VIEWS.find(({ id }) => id[0] === key) : undefined;
     deadlineMs = !isTaken && key === "g" ? timeStamp + SEQUENCE_MS : 0;
     if (view === undefined) return;
-    // The letter may also be a shortcut of the open view, whose listener runs later.
+    // Mark the key as handled, so that the open view does not also treat it as one of its own shortcuts.
     event.preventDefault();
     navigate(view.id);
   };

@@ -20,7 +20,10 @@ export function newBudget(): Budget {
   return { steps: STEPS };
 }
 
-/** Returns the changes from `a` to `b`, in order. A match of `run` consecutive items is assumed not to be chance. */
+/**
+ * Returns the changes from `a` to `b`, in order. If there are too many edits to find a minimal diff, the inputs are
+ * split where they share `run` consecutive items, and the parts are compared separately.
+ */
 export function changesBetween(a: Items, b: Items, run: number, budget: Budget): Change[] {
   const changes: Change[] = [];
   const pending: Change[] = [{ from: 0, to: a.length, newFrom: 0, newTo: b.length }];

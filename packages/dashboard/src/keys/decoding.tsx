@@ -35,7 +35,7 @@ export function Decoding({ values, children }: DecodingProps) {
   return isPlain ? children(undefined) : <Decoded values={values}>{children}</Decoded>;
 }
 
-/** A quick check that rules out ordinary text. It is kept here because importing it would load all decoders. */
+/** Returns false for ordinary text, which needs no decoder. It is in this file so that it can run before they load. */
 function mayDecode(bytes: Uint8Array): boolean {
   const text = utf8Of(bytes);
   if (text === undefined || text.startsWith("k8s:enc:") || /[^\t\n\r -\uffff]/.test(text)) return true;

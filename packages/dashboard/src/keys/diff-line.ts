@@ -43,7 +43,10 @@ export function withContext<T extends { readonly from: number; readonly to: numb
   return [...lines, ...between(changes.at(-1), undefined)];
 }
 
-/** Returns a function that gives the marks within a range, relative to its start. The ranges must ascend. */
+/**
+ * Returns a function that clips the highlighted ranges in `marks` to [from, to), and makes their offsets relative to
+ * `from`. It must be called with ascending positions.
+ */
 export function markCutter(marks: readonly Mark[]): (from: number, to: number) => Mark[] {
   let first = 0;
   return (from, to) => {

@@ -13,7 +13,7 @@ const CONFUSABLE = /[^\0-\x7f\p{C}\p{Z}\p{Unified_Ideograph}\p{Default_Ignorable
 const RUN = { lines: 2, words: 8 } as const;
 /** A longer word, such as a hash, is compared character by character. */
 const MAX_WORD = 32;
-/** The limit on characters in a note on lookalikes. If more differ, the change is obvious and gets no note. */
+/** A diff names up to this many changed non-ASCII characters. If more differ, the change is obvious without that. */
 const MAX_NAMED = 4;
 
 export function diffTexts(before: string, after: string): DiffLine[] {
@@ -67,7 +67,8 @@ function offsetsOf(words: readonly string[]): number[] {
  */
 function shownLines(kind: TextLine["kind"], lines: readonly string[], marks: readonly Mark[] | undefined): DiffLine[] {
   const marksIn = markCutter(marks ?? []);
-  // Widen the marks by one. An empty mark shows where the other version has extra text, and must be shown too.
+  // Widen each changed range by one character, so that empty ranges are found too. An empty range is a place where the
+  // other version has extra text, and the text around it must be shown.
   const touches = markCutter(marks?.map(([from, to]) => [from - 1, to + 1]) ?? []);
   const shown: DiffLine[] = [];
   let at = 0;
@@ -91,7 +92,7 @@ function hiddenNote(characters: number): DiffLine[] {
   return characters === 0 ? [] : [{ kind: "note", text: `Unchanged characters: ${formatCount(characters)}` }];
 }
 
-/** Names the few characters beyond ASCII that were removed or added: a Cyrillic "a" looks like a Latin one. */
+/** Returns a note that names changed non-ASCII characters, because a Cyrillic "a", say, looks like a Latin one. */
 function lookalikes(before: string, after: string): DiffLine[] {
   const gains = new Map<string, number>();
   for (const character of before.match(CONFUSABLE) ?? []) gains.set(character, (gains.get(character) ?? 0) - 1);

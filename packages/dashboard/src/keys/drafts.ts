@@ -35,7 +35,7 @@ export const NEW_KEY: Key = "";
 const encoder = new TextEncoder();
 const encoded = new WeakMap<Draft, Uint8Array | undefined>();
 const kept = signal<ReadonlyMap<Key, Draft>>(new Map());
-/** The last user who has logged in. */
+/** The user to whom the drafts belong, which is the last user who has logged in. */
 let owner: string | undefined;
 
 addEventListener("beforeunload", (event) => {
@@ -70,7 +70,7 @@ export function discardDrafts(): void {
 export function useDraft(key: Key): readonly [Draft | undefined, SetDraft] {
   const user = owner;
   const set: SetDraft = (next) => {
-    // The response to a save can come after another user has logged in.
+    // A save may finish after another user has logged in. It must not touch that user's drafts.
     if (user !== undefined && user !== owner) return undefined;
     const drafts = new Map(kept.peek());
     const draft = typeof next === "function" ? next(drafts.get(key)) : next;
@@ -108,7 +108,7 @@ export function draftBytes(draft: Draft): Uint8Array | undefined {
 
 export function isChanged(draft: Draft): boolean {
   const bytes = draftBytes(draft);
-  // After a save with an unknown outcome, even the old value may be a change.
+  // A save with an unknown outcome may have changed the key, so even a draft with the original value counts as unsaved.
   if (bytes === undefined || draft.sent !== undefined) return true;
   if (draft.seen !== undefined) return !equalBytes(bytes, draft.seen.value);
   return bytes.length > 0 || draft.name !== draft.suggested || Boolean(draft.ttl);

@@ -69,8 +69,8 @@ function useSave({ path, state, onState, draft, onDraft }: KeyProps & DraftProps
   const { sent } = draft;
   const seen = draft.seen!;
   const has = (value: Uint8Array | undefined): boolean => !!entry && !!value && equalBytes(entry.value, value);
-  // A polled state that is older than the draft's base version is normally just stale. But if a save was refused, the
-  // state is trusted anyway, because a restored cluster can be back at an older revision.
+  // Ignore a polled state that is older than the version that the user is editing, because it is normally stale. After
+  // a refused save, use it anyway: the cluster may have been restored from a backup with an older revision.
   const isCurrent = state.revision >= seen.modRevision || refused === seen;
   const isOutdated = isCurrent && !(entry?.modRevision === seen.modRevision && has(seen.value));
   const isApplied = isOutdated && has(sent);

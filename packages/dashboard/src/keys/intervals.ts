@@ -77,7 +77,7 @@ export function folderOf(key: Key, separator: Key): Key {
   return key.slice(0, last);
 }
 
-/** The index after the first separator from `start` on, or -1. An empty separator makes no folders. */
+/** Returns the index after the first separator at or after `start`, or -1 if there is none or `separator` is empty. */
 export function folderEnd(key: Key, separator: Key, start: number): number {
   const at = separator === "" ? -1 : key.indexOf(separator, start);
   return at < 0 ? -1 : at + separator.length;

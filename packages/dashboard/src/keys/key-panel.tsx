@@ -80,7 +80,7 @@ function DraftWithoutKey({ path }: { readonly path: Key }) {
   return draft === undefined ? null : <StrandedDraft draft={draft} onDraft={setDraft} />;
 }
 
-/** The value is read again only if it has changed. */
+/** Reads the state of a key. Its value is downloaded only if the key has changed since `last`. */
 async function readKey(reader: Reader, key: Key, last: KeyState | undefined): Promise<KeyState> {
   const known = last?.entry;
   const { entries, revision } = await reader.range(only(key), { keysOnly: known !== undefined });

@@ -27,13 +27,13 @@ export type LeaseState = {
   readonly isPartial: boolean;
 };
 
-/** `queue` starts with the holder, and has at most `MAX_QUEUE` of the `count` contenders. */
+/** A lock with `count` keys: its holder and its waiters. `queue` has up to MAX_QUEUE of them, the holder first. */
 export type LockState = { readonly prefix: Key; readonly queue: readonly Entry[]; readonly count: number };
 
 export const MAX_SCANNED_KEYS = 5_000;
 const MAX_SEARCHED_LEASES = 200;
 const MAX_QUEUE = 20;
-/** For `Reader.cost`: listing this many lease IDs, or sorting this many keys, costs as much as returning one key. */
+/** Used to estimate a member's work: listing this many lease IDs, or sorting this many keys, equals reading one key. */
 const ITEMS_PER_ROW = { ids: 4, sorted: 20 } as const;
 
 /** Formats a lease ID in hex. The ID is a signed number, but is shown as unsigned. */
@@ -47,7 +47,7 @@ export function parseLease(text: string): bigint | undefined {
 }
 
 export async function listLeases(reader: Reader): Promise<LeaseList> {
-  // A member refuses the list as soon as one lease has a key that the user may not read.
+  // Listing leases is denied if any lease has a key that the user may not read, so restricted users scan their keys.
   if (!covers(reader.readable, under(""))) return leasesOfOwnKeys(reader);
   const ids = await reader.db.leases.list({ signal: reader.signal });
   reader.charge(ids.length / ITEMS_PER_ROW.ids);

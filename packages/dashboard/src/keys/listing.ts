@@ -19,7 +19,7 @@ import {
 } from "./intervals.ts";
 import { BATCH, type Reader } from "./reader.ts";
 
-/** A key that ends with the separator has the same path as its folder. */
+/** A key or folder of the tree. The path alone is ambiguous, because `a/` can be both a key and a folder. */
 export type Node = { readonly kind: "key" | "folder"; readonly path: Key };
 
 export type Child =
@@ -35,19 +35,19 @@ export type Listing = {
 
 export type ListRequest = {
   readonly prefix: Key;
-  /** Default: `/`. */
+  /** The string that divides keys into folders. Default: `/`. */
   readonly separator?: Key;
   /** The page begins with the first child whose path is not less than this key. */
   readonly start: Key;
   readonly size: number;
-  /** An earlier result. Its folders are not searched for again. */
+  /** The previous listing of this folder. Its subfolders need not be discovered again, which saves requests. */
   readonly known?: Listing | undefined;
 };
 
 /** A key range that has not been read yet. `previous` is the path of the child before it, if that is known. */
 type Gap = Interval & { readonly limit: number; readonly previous?: Key | undefined };
 
-/** The number of following characters that `namesAfter` tries at each position. Nine covers all decimal digits. */
+/** To guess the next folder names, a character is incremented up to this many times. Nine covers all decimal digits. */
 const GUESSES = 9;
 const PROBE_LIMIT = 2;
 
@@ -83,7 +83,7 @@ export async function list(reader: Reader, request: ListRequest): Promise<Listin
   return { children, before, after };
 }
 
-/** Starts a scan with the folders of the earlier listing, so that only the gaps between them must be read. */
+/** Returns the subfolders that the previous listing found, and the key ranges between them, which must be read. */
 function firstGaps({ readable }: Reader, page: Interval, size: number, known: Listing | undefined) {
   const found: Child[] = [];
   const gaps: Gap[] = [];
@@ -128,7 +128,7 @@ async function scan(reader: Reader, { prefix, separator, size }: ListRequest, fi
   return found;
 }
 
-/** Picks the gaps for the next transaction: the leading gaps, up to a limit on the keys that they may return. */
+/** Picks the unread key ranges for the next transaction: the first ones, up to a limit on the keys that they return. */
 function nextProbes(gaps: readonly Gap[], size: number): Gap[] {
   let rows = 0;
   return gaps.slice(0, BATCH).filter(({ limit }) => {
@@ -137,12 +137,12 @@ function nextProbes(gaps: readonly Gap[], size: number): Gap[] {
   });
 }
 
-/** What is left of a gap after its first `children`, split into the gaps to probe next. */
+/** Returns the part of the key range `gap` that follows `children`, split into smaller ranges to be read next. */
 function restOf(gap: Gap, children: readonly Child[], nameStart: number, size: number): Gap[] {
   const last = children.at(-1)!;
   const rest = { from: intervalOf(last).to, to: gap.to };
   if (rest.from >= rest.to) return [];
-  // Plain keys, or small folders: many children fit into one response.
+  // If the range has plain keys or small folders, one read finds many children, so ask for more keys next time.
   const isDense = last.kind === "key" || children[0]!.path !== last.path;
   const limit = isDense ? Math.min(gap.limit * 4, size) : PROBE_LIMIT;
   const previous = children.findLast(({ path }) => path !== last.path)?.path ?? gap.previous;

@@ -52,7 +52,8 @@ export function useLive<T>(read: Read<T>, deps: readonly unknown[], options: Liv
   const state = useMemo(() => ({ ...unread(), writes: -1, readable }), deps);
   const load = async (signal: AbortSignal): Promise<T> => {
     await options.before?.(newReader(signal));
-    // A restored cluster uses its revisions again, for other values.
+    // `client.history` changes when the cluster is restored from a backup. Revision numbers are then reused for other
+    // data, so discard the cached result.
     if (state.history !== client.history) Object.assign(state, unread());
     // If the user's permissions have changed, different keys are visible even at the same revision.
     if (state.readable !== readable) Object.assign(state, { readable, revision: -1, dueMs: 0 });

@@ -9,7 +9,7 @@ import { clip, type Interval, rangeOf } from "./intervals.ts";
 
 /** The number of reads in one transaction: half of the default `--max-txn-ops`. */
 export const BATCH = 64;
-/** Estimated costs to the member. The unit is a "row", which is the work of returning one key. */
+/** The estimated costs of reads to the member, where returning one key (a "row") costs 1. */
 const COST = { request: 20, operation: 2, bytesPerRow: 1024 } as const;
 /** The limit on concurrent requests. A browser opens at most six connections to a member, shared by all tabs. */
 const PARALLEL = 3;
@@ -18,7 +18,7 @@ export class Reader {
   readonly db: Client;
   readonly readable: readonly Interval[];
   readonly signal: AbortSignal;
-  /** The estimated work of the member so far, in the units of COST. */
+  /** The estimated work that these reads have caused on the member, where returning one key costs 1. */
   cost = 0;
   /** The duration of the slowest request. It reveals work that `cost` misses, such as skipping deleted keys. */
   slowestMs = 0;
@@ -59,12 +59,12 @@ export class Reader {
     return parts.map(({ length }) => counts.splice(0, length).reduce((sum, count) => sum + count, 0));
   }
 
-  /** Adds the cost of one request that returned `rows` rows. */
+  /** Adds to `cost` for one request whose response was as large as `rows` keys. */
   charge(rows: number): void {
     this.cost += COST.request + rows;
   }
 
-  /** A learner serves ranges, but no transactions. */
+  /** True if the page talks to a learner, which serves Range requests but no transactions. */
   get #isAtLearner(): boolean {
     return this.db.endpoints.every(({ isLearner }) => isLearner);
   }
@@ -84,7 +84,7 @@ export class Reader {
       try {
         results.push(...((await this.#timed(this.db.txn({ success }, { signal: this.signal }))).results as T[]));
       } catch (error) {
-        // The member may allow fewer operations, or the keys may be very long.
+        // If the transaction exceeds the member's limit on operations or bytes, retry with batches of half the size.
         const isTooLarge = hasCode(error, "InvalidArgument") || hasCode(error, "RequestTooLarge");
         if (!isTooLarge || success.length === 1) throw error;
         return [...results, ...(await this.#batch(ops.slice(at), Math.ceil(success.length / 2)))];

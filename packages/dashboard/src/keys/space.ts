@@ -6,7 +6,7 @@ import { clip, type Interval, type Key, keyOf, only, under } from "./intervals.t
 import { intervalOf, list } from "./listing.ts";
 import { mapFew, type Reader } from "./reader.ts";
 
-/** The measured size of one child. All children beyond MAX_CHILDREN are combined into one share of kind "rest". */
+/** The space used by one key or subfolder. All children beyond MAX_CHILDREN are combined into one of kind "rest". */
 export type Share = {
   readonly kind: "key" | "folder" | "rest";
   readonly path: Key;
@@ -28,7 +28,7 @@ export function bytesOf({ count, readKeys, readBytes, unread }: Share): number {
   return unread.length === 0 || readKeys === 0 ? readBytes : (readBytes / readKeys) * Math.max(count, readKeys);
 }
 
-/** Returns a share for each child of `prefix`, with its keys counted but not yet measured. */
+/** Lists the keys and subfolders directly under `prefix`, with their key counts but without their sizes yet. */
 export async function sharesOf(reader: Reader, prefix: Key, separator: Key = "/"): Promise<Share[]> {
   const { children, after } = await list(reader, { prefix, separator, start: "", size: MAX_CHILDREN });
   const share = (kind: Share["kind"], path: Key, count: number, keys: Interval): Share => {
@@ -40,7 +40,10 @@ export async function sharesOf(reader: Reader, prefix: Key, separator: Key = "/"
   return [...shares, share("rest", last.path, after, { from: intervalOf(last).to, to: under(prefix).to })];
 }
 
-/** Reads up to BUDGET. It first samples every share, and then prefers the shares with the most unread bytes. */
+/**
+ * Measures the children of a folder by reading their keys, up to BUDGET, and yields the results as they improve. It
+ * first samples every child, and then prefers those that are estimated to have the most unread bytes.
+ */
 export async function* measure(reader: Reader, from: readonly Share[]): AsyncGenerator<readonly Share[], void> {
   let shares = from;
   const spent = (field: "readKeys" | "readBytes"): number =>

@@ -12,12 +12,12 @@ export type Row = { readonly id: string; readonly level: number; readonly folder
 );
 
 type Folder = {
-  /** Where each page up to the current one starts. */
+  /** The start key of each page of the folder, up to the page that is shown. Paging back removes the last element. */
   readonly starts: readonly Key[];
   /** The latest listing. It stays visible while a newer listing is being loaded. */
   readonly listing: Listing | undefined;
   readonly isLoaded: boolean;
-  /** The path of a child that the next read must bring onto the page. */
+  /** The path of a child that must become visible. After the next read, the folder turns to a page that has it. */
   readonly sought?: Key | undefined;
 };
 

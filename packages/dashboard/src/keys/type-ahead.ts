@@ -3,7 +3,7 @@ import { bytesFromLatin1 } from "@quorate/base";
 import { decodeUtf8 } from "@quorate/proto";
 import type { Row } from "./tree.ts";
 
-/** After a longer pause, a letter starts a new name. */
+/** A letter that is typed after a longer pause than this starts a new search. */
 const PAUSE_MS = 1_000;
 
 export class TypeAhead {
@@ -26,7 +26,7 @@ export class TypeAhead {
   }
 }
 
-/** Finds the first row from `from` on whose name begins with `start`, wrapping around after the last row. */
+/** Finds the first row whose name begins with `start`. The search begins at index `from`, and wraps around. */
 function find(rows: readonly Row[], start: string, from: number): number {
   const matches = (row: Row): boolean =>
     "name" in row && (decodeUtf8(bytesFromLatin1(row.name)) ?? row.name).toLowerCase().startsWith(start);

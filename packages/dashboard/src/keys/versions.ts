@@ -23,7 +23,10 @@ export type Versions = { readonly versions: readonly Version[]; readonly before:
 
 const PAGE_VERSIONS = 20;
 const PAGE_BYTES = 4 * 1024 * 1024;
-/** No event marks the end of a search, so it ends after this much silence, plus extra time for many revisions. */
+/**
+ * Old versions are found with a watch, which has no end marker. So the search ends when the watch has been silent for
+ * this long, plus extra time if there are many revisions.
+ */
 const SEARCH_MS = 2_000;
 const REVISIONS_PER_MS = 50;
 const MAX_SEARCH_MS = 30_000;

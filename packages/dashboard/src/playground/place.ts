@@ -11,9 +11,7 @@ export const TOUR_PAGES: readonly TourPage[] = [...SCENES, ...STEPS.map(({ id })
 
 export type Place = { readonly isTour: boolean; readonly step: TourPage; readonly language: Language };
 
-/**
- * Reads the place from the URL. Missing or unknown parameters default to the first scene and the browser's language.
- */
+/** Reads the mode, tour page and language from the URL. The defaults are the first page and the browser's language. */
 export function currentPlace(): Place {
   const { section, params } = route.value;
   return {

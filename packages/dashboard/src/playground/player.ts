@@ -7,7 +7,9 @@ import { type Action, Timeline } from "./model/timeline.ts";
 
 /** At speed 1 a message takes about half a second. */
 const REAL_MS_PER_MODEL_MS = 45;
-/** A longer frame means that the tab was hidden or busy. The model does not catch up. */
+/**
+ * The model advances by at most this much real time per frame. A longer frame means that the tab was hidden or busy.
+ */
 const LONGEST_FRAME_MS = 250;
 /** The run begins shortly before the first election timer can run out. */
 const HEAD_START_MS = 110;
@@ -17,7 +19,7 @@ export class Player {
   #seed = 2;
   #timeline = new Timeline(starter(this.#seed));
   readonly state = signal(this.#cluster.state());
-  /** Changes in every frame; `state` changes only when something has happened. */
+  /** The model's time. It changes in every animation frame, whereas `state` changes only when an event has happened. */
   readonly now = signal(this.#cluster.now);
   /** The index of the current point among the points to which the run can be rewound. */
   readonly position = signal(0);
@@ -30,7 +32,7 @@ export class Player {
     this.isRunning = signal(isRunning);
   }
 
-  /** A rewind repeats the action, so it must depend on nothing but the cluster. */
+  /** Applies a user action. A rewind replays the action, so it must depend on nothing but the cluster. */
   act(action: Action): void {
     this.#timeline.act(action);
     this.#publish();

@@ -8,7 +8,7 @@ export type Election = {
   /** Undefined if no member knows of a winner. */
   readonly leader: bigint | undefined;
   readonly candidates: readonly bigint[];
-  /** The leader, and the others that are known to have voted for it. */
+  /** The winner, and the other members that are known to have voted for it. */
   readonly voters: readonly bigint[];
   /** How long ago the first member learned of the winner or, if there was no winner, entered the term. */
   readonly ageMs: number;
@@ -40,7 +40,10 @@ export function electionsOf(witnesses: readonly Witness[]): Election[] {
   });
 }
 
-/** Returns how long ago a member lost its previous leader, if it was leaderless before it knew the leader of `term`. */
+/**
+ * Returns how many milliseconds ago a member lost the leader that preceded the leader of `term`. Returns undefined if
+ * the member's role changes show no leaderless period between the two.
+ */
 function lossBefore(term: number, changes: readonly RoleChange[]): number | undefined {
   const found = changes.findIndex((change) => change.term === term && change.leader !== 0n);
   const previous = changes.slice(0, Math.max(0, found)).findLastIndex(({ leader }) => leader !== 0n);

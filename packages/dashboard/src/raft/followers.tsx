@@ -21,7 +21,7 @@ export function Followers({ cluster }: { readonly cluster: ClusterReport }) {
 }
 
 function Progress({ cluster: { members } }: { readonly cluster: ClusterReport }) {
-  // A leader that is cut off may not know yet that there is a later term.
+  // Prefer the leader with the highest term, because an old leader that is cut off may still report that it leads.
   const logs = members.flatMap(({ report }) => report?.raft ?? []).sort((a, b) => b.term - a.term);
   const leader = logs.find(({ role }) => role === RaftRole.LEADER);
   if (leader === undefined) {
@@ -44,7 +44,7 @@ function Progress({ cluster: { members } }: { readonly cluster: ClusterReport })
         columns={[
           { title: "Member", cell: ({ ID }) => <MemberName id={ID} members={members} /> },
           { title: "State", cell: (peer) => <State peer={peer} /> },
-          // A new leader starts with a match index of 0, whatever a follower has.
+          // Show 0 as unknown: a new leader starts with a match index of 0, whatever the follower has stored.
           count("Match", ({ match }) => match || undefined),
           count("Next", ({ next }) => next),
           count("Behind", ({ match }) => (match === 0 ? undefined : Math.max(0, leader.storedIndex - match))),

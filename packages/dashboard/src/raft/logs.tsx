@@ -1,4 +1,4 @@
-/** The end of each member's log, with the marks up to which it is stored, committed and applied. */
+/** Draws the end of each member's log, with the indexes up to which it is stored, committed and applied. */
 import { formatBytes } from "@quorate/base";
 import type { ClusterReport, EntrySummary, RaftReport, ReportedMember } from "@quorate/proto";
 import { leaderOf, roleOf } from "../cluster/report-facts.ts";
@@ -85,7 +85,7 @@ function Log({ raft, axis }: { readonly raft: RaftReport; readonly axis: LogAxis
   const ends = Array.from({ length: CELLS }, (_, i) => axis.start + (i + 1) * axis.step);
   const entries = axis.step === 1 ? raft.entries.filter(({ index }) => index > axis.start) : [];
   const termStarts = entries.filter(({ term }, i) => term !== entries[i - 1]?.term);
-  // A member may know that entries are committed before it has stored them.
+  // End all bars at the stored index, because a member may learn that entries are committed before it stores them.
   const fills = MARKS.map(([mark, field]) => [mark, Math.min(raft[field], raft.storedIndex)] as const);
   return (
     <div class="raft-log-body">

@@ -30,7 +30,7 @@ export function TraceDiagram({ trace: { members }, steps, chosen }: DiagramProps
   const x: ToX = (us) => `${(100 * (us - firstUs)) / (lastUs - firstUs)}%`;
   const height = AXIS_HEIGHT + members.length * LANE_HEIGHT;
   const leaderLane = steps.find(({ kind }) => kind === "append")?.lane;
-  // Bars first, so that they hide no arrow or dot.
+  // Draw the bars of disk writes first, so that they hide no arrow or dot.
   const layerOf = (step: Step): number => (step.kind === "disk" ? 0 : "toLane" in step ? 1 : 2);
   return (
     <div class="raft-diagram">

@@ -38,7 +38,7 @@ async function copyText(text: string): Promise<boolean> {
     await navigator.clipboard.writeText(text);
     return true;
   } catch {
-    // A page that is served over plain HTTP has no clipboard API.
+    // A page that is served over plain HTTP has no clipboard API, so fall back to `execCommand`.
     const fill = (event: ClipboardEvent): void => {
       event.clipboardData?.setData("text/plain", text);
       event.preventDefault();

@@ -41,7 +41,7 @@ export function unescapeBytes(text: string): Uint8Array {
 
 /** Escapes a name or message for display. The result is never parsed again, so backslashes are not doubled. */
 export function escapeText(text: string): string {
-  // A mark at the start would combine with whatever is shown before the text.
+  // Escape leading combining marks, such as accents, which would attach to whatever is shown before the text.
   const rest = text.replace(FIRST_MARKS, escapeAll);
   return (isNormal(rest) ? rest : rest.replace(CLUSTER, escapeCluster)).replace(INVISIBLE, escapeAll);
 }

@@ -26,7 +26,7 @@ export function Dialog({ title, onClose, wide, footer, children }: DialogProps) 
     return () => dialog?.close();
   }, []);
   const cancel = (event: Event): void => {
-    // A file input reports a cancelled choice with the same event.
+    // Ignore the "cancel" event that bubbles up from a file input when the user closes the file picker.
     if (event.target !== element.current) return;
     event.preventDefault();
     onClose?.();
@@ -102,7 +102,7 @@ type ConfirmProps = Pick<DialogProps, "title" | "children"> & {
 export function Confirm({ title, action, danger, disabled = false, isForm, run, onClose, children }: ConfirmProps) {
   const state = useAction();
   const body = useRef<HTMLDivElement>(null);
-  // The user may close the dialog while the action runs.
+  // The user may close the dialog while the action runs. `body.current` is then null, and errors go to a toast.
   const perform = async (): Promise<void> => {
     try {
       await run();

@@ -18,7 +18,7 @@ export async function saveFile(name: string, chunks: AsyncIterable<Uint8Array> |
     pending = [];
     pendingBytes = 0;
   }
-  // A browser never shows a blob of this type as a page.
+  // With this type, the browser always downloads the blob and never renders it as a page.
   const file = new Blob([...parts, ...pending], { type: "application/octet-stream" });
   // Read the last byte, because a browser that has run out of space for blobs reports the error only on a read.
   await file.slice(-1).arrayBuffer();

@@ -41,7 +41,10 @@ export function holdersOf({ users }: Accounts, role: string): string[] {
   return users.filter(({ roles }) => roles.includes(role)).map(({ name }) => name);
 }
 
-/** Whether the page is logged in as `user`. If `ownName` is unknown, any user with the root role is a "perhaps". */
+/**
+ * Returns whether the page is logged in as `user`. With a client certificate, the page may not know its user's name.
+ * The result is then "perhaps" for every user with the root role.
+ */
 export function isSelf({ isEnabled }: Accounts, user: Account, ownName: string | undefined): "yes" | "perhaps" | "no" {
   if (!isEnabled) return "no";
   if (ownName !== undefined) return ownName === user.name ? "yes" : "no";

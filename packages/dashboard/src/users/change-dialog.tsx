@@ -9,7 +9,7 @@ import { Notice } from "../ui/states.tsx";
 import { toast } from "../ui/toast.tsx";
 import type { Accounts } from "./accounts.ts";
 
-/** `onChanged` reads the accounts again. */
+/** The props of every dialog of the Users view. `onChanged` reloads the users and roles. */
 export type DialogProps = { readonly accounts: Accounts; readonly onChanged: () => void; readonly onClose: () => void };
 
 /** Opens a dialog. */
@@ -25,7 +25,7 @@ type ChangeProps = DialogProps & {
   /** A warning that the change can lock the user out. If it is set, the user must tick a box to continue. */
   readonly lockOut?: string | undefined;
   readonly change: (auth: Auth) => Promise<unknown>;
-  /** Replaces `onChanged` after a change that ends the session. */
+  /** If set, this is called instead of `onChanged` on success. It is for changes that end the login session. */
   readonly afterwards?: (() => unknown) | undefined;
   readonly children?: ComponentChildren;
 };

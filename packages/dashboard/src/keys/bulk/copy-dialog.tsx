@@ -13,7 +13,7 @@ import { separator } from "../separator.ts";
 import { ExistingField, JobDialog, useLoadOnce, useWriteJob } from "./job-dialog.tsx";
 import { type Copy, copiedRows, sourceOf, targetOf } from "./sources.ts";
 
-/** `existing` is the number of keys that start with the new prefix. */
+/** What a copy would affect: `count` source keys, and `existing` keys that already start with the new prefix. */
 type Preview = {
   readonly revision: number;
   readonly count: number;

@@ -26,7 +26,7 @@ import {
 type Run = {
   readonly status: "running" | "done" | "stopped" | "failed";
   readonly tally: Tally;
-  /** The expected number of rows. */
+  /** The number of keys that the job is expected to process. */
   readonly total: number;
   readonly error?: unknown;
 };
@@ -52,7 +52,7 @@ const REASONS: Readonly<Record<SkipReason, string>> = {
   compacted: "the last value has been compacted",
 };
 
-/** A job continues in a hidden tab. It stops if its dialog disappears, and then reports in a toast. */
+/** Runs a bulk write, even in a hidden tab. If its dialog is unmounted, it stops and reports its result in a toast. */
 export function useWriteJob(verb: string): WriteJob {
   const { client } = useSession();
   const { writable } = useRights();

@@ -1,4 +1,4 @@
-/** The rows that a copy, a rename, an import and a restore write, and the lines that an export writes. */
+/** Produces the keys and values ("rows") for a copy, a rename, an import or a restore, and the lines of an export. */
 import { bytesFromLatin1, hasCode, latin1FromBytes } from "@quorate/base";
 import { dumpRecordsOf, dumpRowsOf, type Entry, type Keyspace } from "@quorate/client";
 import { type Deletion, entryBefore } from "../find/deleted.ts";

@@ -33,11 +33,11 @@ export type Tally = {
   /** The number of keys written. `replaced` counts how many of them already existed. */
   readonly written: number;
   readonly replaced: number;
-  /** Rows that have replaced an earlier row of the same key. */
+  /** The number of input rows that overwrote a key which an earlier row of the same job had written. */
   readonly repeated: number;
   /** For each reason, the number of skipped keys and the first few of those keys. */
   readonly skipped: ReadonlyMap<SkipReason, { readonly count: number; readonly keys: readonly Key[] }>;
-  /** Every row up to this one is written or skipped. No later row is written, except perhaps those of `uncertain`. */
+  /** The last input row that is known to be written or skipped. Of the later rows, only `uncertain` may be written. */
   readonly last: Row | undefined;
   /** The rows of a transaction whose outcome is unknown: all or none of it was applied. */
   readonly uncertain: readonly Row[];
@@ -45,7 +45,7 @@ export type Tally = {
 
 export type WriterOptions = {
   readonly writable: readonly Interval[];
-  /** An existing key is overwritten only if it has not changed after this revision. By default, no key is. */
+  /** An existing key is overwritten only if its mod revision is at most this. If unset, no key is overwritten. */
   readonly replaceUpTo?: number | undefined;
   /** Called after each batch with the keys that were written. */
   readonly onWritten?: ((keys: readonly Key[]) => void) | undefined;
@@ -82,7 +82,7 @@ export class Writer {
 
   /** Writes in order, so the last row of a key wins. `signal` stops it only between transactions. */
   async write(rows: AsyncIterable<Row | Skip>, signal: AbortSignal): Promise<void> {
-    // A transaction must not put a key twice.
+    // The rows of the next transaction. They are indexed by key, because a transaction must not put a key twice.
     const batch = new Map<Key, Row>();
     let bytes = 0;
     for await (const row of rows) {

@@ -20,11 +20,11 @@ import { EditorView } from "@codemirror/view";
 import { BYTE_ORDER_MARK, type LineEnding, lineEndingOf, lineEndingsIn } from "../value-text.ts";
 
 type Edit = { readonly from: number; readonly to: number; readonly insert: string };
-/** The byte order mark and line ending of the initial text. `ending` applies while the document has only one line. */
+/** The byte order mark and line ending of the initial text. `ending` is used if the user deletes all line breaks. */
 type Original = { readonly hasMark: boolean; readonly ending: LineEnding | undefined };
 
 const original = Facet.define<Original, Original>({ combine: ([only]) => only! });
-/** The last text that an editor has put on the clipboard. Some systems change its line endings there. */
+/** The last text copied from an editor. Pasting uses it, because some clipboards change line endings. */
 let copied = "";
 
 export function exactState(text: string, extensions: Extension = []): EditorState {

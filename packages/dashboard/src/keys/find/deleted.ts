@@ -1,7 +1,7 @@
 /**
  * Finds deleted keys, newest first. Only a watch reports deletions, and it reports the oldest first. So the search
- * watches one window of revisions at a time, each older and larger than the last. The watch does not filter out puts,
- * because silence must mean that the watch has reached the end of its window.
+ * watches one window of revisions at a time, each older and larger than the last. A watch that stays silent is taken to
+ * be finished, so puts are not filtered out: a long run of them would look like silence.
  */
 import { bytesFromLatin1 } from "@quorate/base";
 import { type Entry, type Keyspace, readHistory, type WatchEvent } from "@quorate/client";
@@ -23,7 +23,7 @@ export type DeletedSearch = {
   readonly compacted: number | undefined;
 };
 
-/** Revision 1 is the empty store. */
+/** The first revision that can contain a change. Revision 1 is the empty store. */
 const FIRST_REVISION = 2;
 const WINDOW = { first: 1_000, growth: 4 } as const;
 
@@ -76,7 +76,10 @@ async function currentRevision({ db, readable, signal }: Reader): Promise<number
   return (await db.range({ ...rangeOf(only(readable[0]!.from)), keysOnly: true, signal })).revision;
 }
 
-/** Adds the events of revisions `from` to `to` to `newest`. Returns the compaction revision if some were compacted. */
+/**
+ * Watches the revisions in [from, to], and adds their events to `newest`. If some of these revisions have been
+ * compacted, returns the revision of the compaction.
+ */
 async function readWindow(
   reader: Reader,
   keys: Interval,
@@ -109,15 +112,15 @@ function compareDeletions(a: Deletion, b: Deletion): number {
 }
 
 /**
- * Collects the first `size` deletions from `start` on, as ordered by `compareDeletions`. The events of different keys
- * may arrive in any order.
+ * Collects up to `size` deletions, newest first, beginning at the position `start`. The events of different keys may
+ * arrive in any order.
  */
 class NewestDeletions {
   readonly #start: Deletion;
   readonly #size: number;
   readonly #isWanted: (key: Key) => boolean;
   readonly #byKey = new Map<Key, Deletion>();
-  /** The first deletion that did not fit. */
+  /** The newest deletion that was dropped because the list was full. The search can resume there. */
   #omitted: Deletion | undefined;
 
   constructor(start: Deletion, size: number, isWanted: (key: Key) => boolean) {

@@ -1,7 +1,7 @@
 /** Which indexes the table of logs shows, so that it stays narrow when the members are far apart. */
 import type { MemberState } from "../model/state.ts";
 
-/** A column of the table. A gap column covers all indexes since the previous column, which exist only in snapshots. */
+/** A column of the table of logs. If `isGap`, it stands for all compacted entries since the previous column. */
 export type LogColumn = { readonly index: number; readonly isGap: boolean };
 
 export function logColumns(members: readonly Pick<MemberState, "compacted" | "entries">[]): LogColumn[] {

@@ -24,7 +24,7 @@ import type { Surroundings } from "./surroundings.ts";
 const LONGEST_SILENCE_MS = (2 * ELECTION_TICKS + 2) * TICK_MS;
 const KEYS = ["x", "y", "z"];
 
-/** A point in a run. Several events can have the same time, so they are counted too. */
+/** A point in a simulated run: its time, and the number of events so far, because several events can share a time. */
 export type Moment = { readonly events: number; readonly now: number };
 
 export class Cluster {
@@ -61,7 +61,7 @@ export class Cluster {
     return this.#lastArrival;
   }
 
-  /** Returns the state of the cluster. It may also be called from a trace point, while a member is at work. */
+  /** Returns the state of the cluster. It is also safe to call from a trace callback, in the middle of an event. */
   state(): ClusterState {
     return {
       now: this.#now,
@@ -82,7 +82,7 @@ export class Cluster {
     return hasChanged;
   }
 
-  /** Lets time pass up to a moment that an identical run has reached. */
+  /** Runs events until the given point, which an earlier run with the same seed and actions has recorded. */
   advanceTo({ events, now }: Moment): void {
     while (this.#eventsRun < events) assert(this.runNext(now), "the same run has the same events");
     this.#now = now;
@@ -178,7 +178,7 @@ export class Cluster {
   }
 }
 
-/** The voters are in a snapshot at index 0, so that the logs have no configuration entries to explain. */
+/** Returns a new disk. Its voters are in a snapshot at index 0, so the logs show no configuration entries. */
 function emptyDisk(): MemoryStorage {
   const disk = new MemoryStorage();
   const confState = newConfState({ voters: MEMBER_IDS.map(BigInt) });

@@ -15,7 +15,7 @@ export function roleOf(state: StateType): Role {
   return ROLES[state];
 }
 
-/** A running member's state without its queues. */
+/** Returns the state of a running member, except for its waiting requests and unsent messages. */
 export function stateOfRaft(
   { id, raftState, hardState, lead, progress }: Status,
   inspection: Inspection,
@@ -25,7 +25,8 @@ export function stateOfRaft(
   const { electionElapsed, electionTimeout, firstIndex, entries } = inspection;
   const role = roleOf(raftState);
   const compacted = firstIndex - 1;
-  // Until its next sync the disk may have entries that raft has replaced, or lack a snapshot that raft has received.
+  // Find the last entry that is on the disk, comparing terms too. Until its next sync, the disk may have entries that
+  // raft has replaced, or lack a snapshot that raft has received.
   const lastStored = entries.findLast(({ index, term }) => index <= disk.lastIndex() && disk.term(index) === term);
   return {
     id: Number(id),

@@ -31,7 +31,7 @@ type Serving = { readonly ready: Ready; readonly waitsFor: "disk" | "store"; rea
 type Request = { readonly write: Write; readonly deadline: number; proposal?: Proposal };
 type Outcome = "succeeded" | "refused" | "timedOut" | "disconnected";
 
-/** At this trace point raft has handled its input, and its messages are still in its outbox. */
+/** The trace event just before a Ready is built, when raft has handled its input but not handed over its messages. */
 export const BEFORE_READY = "playground.beforeReady";
 
 export class RunningMember {
@@ -193,7 +193,7 @@ export class RunningMember {
     const { raftState, hardState } = this.#raw.basicStatus();
     const { term, commit } = hardState;
     const role = roleOf(raftState);
-    // A follower that only adopts a new term is not recorded, because such events would flood the history.
+    // Do not record that a follower only adopted a new term, because such events would flood the History panel.
     if (role !== this.#role || (term !== this.#term && role !== "follower")) this.#record({ kind: "role", role, term });
     if (role === "leader" && commit > this.#committed) this.#record({ kind: "committed", index: commit });
     this.#role = role;

@@ -52,7 +52,7 @@ export type MemberState = {
   readonly afterSync: readonly Message[];
   /** The Ready that the member is handling, until it calls `advance`. */
   readonly ready: Ready | undefined;
-  /** The messages in the transport's send queues. The list is empty except when it is read at a trace point. */
+  /** The messages in the transport's send queues. Each event flushes them, so only a trace callback can see any. */
   readonly unflushed: readonly Message[];
   readonly isSyncing: boolean;
 };

@@ -1,4 +1,4 @@
-/** What the parts of the model share: one clock, seeded randomness, the trace points and the history. */
+/** What the parts of the model share: one clock, seeded randomness, the trace callback and the recording of events. */
 import type { Prng, TracePoints } from "@quorate/base";
 import type { Duration, MemberId } from "./settings.ts";
 import type { Happening } from "./state.ts";

@@ -19,7 +19,7 @@ export class Timeline {
   readonly #start: () => Cluster;
   readonly #limits: typeof LIMITS;
   readonly #actions: { readonly moment: Moment; readonly action: Action }[] = [];
-  /** After a rewind, the later marks and actions stay until the run continues. */
+  /** The points to which the run can be rewound. After a rewind, the later points are kept until the run continues. */
   #marks: Mark[];
   #position = 0;
   #cluster: Cluster;
@@ -38,12 +38,12 @@ export class Timeline {
     return this.#cluster;
   }
 
-  /** The number of marks: the start, each action, and each call of `pass` in which a message arrived. */
+  /** The number of rewind points: the start, each user action or pause, and each `pass` in which a message arrived. */
   get length(): number {
     return this.#marks.length;
   }
 
-  /** The newest mark that the cluster has reached. */
+  /** The index of the latest rewind point that the cluster has reached. */
   get position(): number {
     return this.#position;
   }
@@ -56,7 +56,7 @@ export class Timeline {
     this.#addMark();
   }
 
-  /** Lets time pass by calling `run`. It must not act on the cluster in any other way, because it is not replayed. */
+  /** Calls `run`, which must only advance the cluster's clock. Any other change would be lost in a rewind. */
   pass<T>(run: (cluster: Cluster) => T): T {
     this.#forgetFuture();
     const { lastArrival } = this.#cluster;
@@ -65,13 +65,13 @@ export class Timeline {
     return result;
   }
 
-  /** Marks the present moment, unless it has a mark. */
+  /** Adds a rewind point for the present moment, unless there already is one. */
   mark(): void {
     const [{ events, now }, marked] = [this.#cluster.moment, this.#marks[this.#position]!];
     if (events !== marked.events || now !== marked.now) this.#addMark();
   }
 
-  /** Replays the run from its start up to the mark at `position`, if that mark exists. */
+  /** Rewinds to the point with index `position`, if it exists, by replaying the run from its start. */
   seek(position: number): void {
     const mark = this.#marks[position];
     if (mark === undefined || this.#isTooLong) return;
@@ -92,7 +92,7 @@ export class Timeline {
   #addMark(): void {
     const mark = { ...this.#cluster.moment, actions: this.#actions.length };
     const { maxEvents, maxActions } = this.#limits;
-    // The marks are limited too, because pausing adds a mark without an event or an action.
+    // Limit the number of rewind points too, because each pause adds a point without an event or an action.
     this.#isTooLong ||= Math.max(mark.events, this.#marks.length) > maxEvents || mark.actions > maxActions;
     if (this.#isTooLong) this.#marks = [];
     this.#position = this.#marks.push(mark) - 1;

@@ -16,7 +16,7 @@ type ContentsProps = {
   readonly member: MemberState;
   readonly frame: Frame;
   readonly width: number;
-  /** The moving marker that represents the request is in this part. */
+  /** True if the moving marker that represents the request is in this box. */
   readonly isHere: boolean;
 };
 
@@ -124,7 +124,7 @@ function Tasks({ current }: { current: Step["task"] }) {
   );
 }
 
-/** Draws each member's `match` below its name. Members that have saved the write have the colour of its entry. */
+/** Draws the leader's match index for each member. Members that have saved the tour's put are highlighted. */
 function Matches({ member: { progress, entries } }: { member: MemberState }) {
   const written = entries.find(({ write }) => write !== undefined)?.index;
   return (
@@ -150,7 +150,7 @@ function ReadAcks({ acks }: { acks: readonly MemberId[] }) {
   );
 }
 
-/** Draws a value below the name of a member, in the colour of `form`. */
+/** Draws a value below the name of a member. `form` is the kind of message or entry whose colour it gets. */
 function MemberChip({ id, text, form }: { id: MemberId; text: string; form?: Form | undefined }) {
   return (
     <g class={form ? `pg-chip pg-form-${form}` : "pg-chip"} transform={`translate(${33 + 18 * id} 0)`}>
@@ -206,7 +206,7 @@ function heldBack({ afterSync, ready }: MemberState, { form }: Step): ComponentC
   return held && form !== "MsgAppResp" && <Label x={7} y={29} text={messageTitle(held)} />;
 }
 
-/** A leader's acknowledgement of its own entries waits until the Ready that saves them is advanced. */
+/** Draws the leader's MsgAppResp to itself, which raft holds back until the Ready with its entries is advanced. */
 function setAside({ id, role, ready }: MemberState, t: Translate): ComponentChildren {
   if (role !== "leader" || !ready?.entries.length) return undefined;
   return (

@@ -7,7 +7,7 @@ import { type Form, hasReached } from "./steps.ts";
 
 export type Layer = { readonly form: Form; readonly fields: string };
 
-/** Returns the layers of the request at this frame, outermost first. */
+/** Returns how the request is wrapped at this step, outermost first: for example MsgApp, entry and bytes. */
 export function layersOf(frame: Frame, frames: readonly Frame[]): Layer[] {
   const { step, state, value } = frame;
   const queued = frames.find((each) => each.step.point === "raft.send")?.state.members[LEADER - 1];
@@ -18,7 +18,7 @@ export function layersOf(frame: Frame, frames: readonly Frame[]): Layer[] {
   const isCommitted = committed >= index;
   const bytes: Layer = { form: "bytes", fields: writeText(write) };
   const entry: Layer = { form: "entry", fields: `term=${term} index=${index}${isCommitted ? " committed" : ""}` };
-  // Step 15 fills in the sender and the term.
+  // The MsgApp has no sender and no term until `raft.send` queues it, in step 15 of the tour.
   const address = hasReached(step, "leader.msgs") ? `${addressOf(append)} term=${append.term}` : `to=${append.to}`;
   const message: Layer = { form: "MsgApp", fields: `${address} ${previousOf(append)}` };
   const { form } = step;

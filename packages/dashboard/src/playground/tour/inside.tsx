@@ -20,7 +20,7 @@ import {
 import { FOLLOWER, type Frame, LEADER } from "./recording.ts";
 import { destinationOf, goes, isRead, type Side, type Spot, type Step, touches } from "./steps.ts";
 
-/** The labels of the parts. They are not translated, because they match the names in this source and in etcd. */
+/** The labels of the boxes in the picture. They are not translated, because they are names from the source code. */
 const NAMES: Readonly<Record<Part, string>> = {
   api: "HTTP API",
   store: "store",
@@ -110,7 +110,7 @@ function Member({ side, member, frame }: MemberProps) {
 }
 
 function isShown(part: Part, side: Side, step: Step): boolean {
-  // Only a leader admits proposals and tracks the others' logs, and a read uses neither.
+  // These boxes show the leader's checks of a proposal and its match indexes. Hide them for followers and for reads.
   if (part === "member" || part === "config" || part === "match") return side === "leader" && !isRead(step);
   return part !== "acks" || touches(step, `${side}.acks`);
 }

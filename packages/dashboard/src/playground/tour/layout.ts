@@ -11,7 +11,7 @@ export const HEIGHT = 352;
 export const MEMBER: Box = box(0, 0, 514, HEIGHT);
 export const LIBRARY: Box = box(5, 196, 504, 151);
 
-/** A part is listed before those that are drawn inside it. */
+/** The boxes of the leader's components. A box is listed before the boxes that are drawn inside it. */
 const BOXES = {
   api: box(10, 28, 106, 50),
   store: box(130, 28, 140, 50),
@@ -41,7 +41,7 @@ const BOXES = {
 
 export type Part = keyof typeof BOXES;
 
-/** These parts are drawn as rows inside `raft`. In a read, `acks` takes the place of `match`. */
+/** These boxes are drawn as rows inside the `raft` box. In the steps of a read, `acks` replaces `match`. */
 export const ROWS: readonly Part[] = ["term", "role", "member", "config", "match", "acks"];
 
 export type Arrow = { readonly from: Part; readonly to: Part; readonly points: readonly Point[] };
@@ -73,7 +73,7 @@ export const ARROWS: readonly Arrow[] = [
 
 /** The follower's queues are swapped, so that each connection is a straight line. */
 const FACING: Partial<Record<Part, Part>> = { inQueue: "outQueue", outQueue: "inQueue" };
-/** These parts have no space beside their title, so the request's marker is drawn at their bottom. */
+/** These boxes have no space beside their title, so the marker that represents the request is drawn at their bottom. */
 const NARROW: readonly Part[] = ["propc", "recvc", "msgs", "ready"];
 
 export function boxOf(part: Part, isFollower: boolean): Box {
@@ -84,7 +84,10 @@ export function mirrored(original: Box): Box {
   return { ...original, x: WIDTH - original.x - original.width };
 }
 
-/** Returns the centre of the request's marker in a part. ROWS have no free space, so they use the top of `raft`. */
+/**
+ * Returns the centre of the marker that shows the request in the box of `part`. The rows inside the `raft` box have no
+ * free space, so for them the marker is at the top of that box.
+ */
 export function slotOf(part: Part, isFollower: boolean, tokenWidth: number): Point {
   const { x, y, width, height } = boxOf(ROWS.includes(part) ? "raft" : part, isFollower);
   if (NARROW.includes(part)) return [x + width / 2, y + height - 12];

@@ -18,7 +18,10 @@ const SEED = 99;
 /** After this time the election is over, and the answers to the leader's first heartbeats have arrived. */
 const SETTLE_MS = 130;
 const LONGEST_TOUR_MS = 150;
-/** These steps keep the state at their trace point, because the rest of the same event belongs to other steps. */
+/**
+ * The tour shows these steps with the state at the moment when they are traced. Other steps of the write also show the
+ * changes that follow, but here those changes belong to different steps.
+ */
 const RECORDED_AT_ONCE: readonly StepId[] = [13, 20, 22];
 const KEY = "greeting";
 
@@ -40,7 +43,7 @@ export function recordTour(): readonly Frame[] {
   return new Recording(STEPS.at(-1)!.id).frames;
 }
 
-/** Returns a cluster to play with, stopped as soon as possible after this step. */
+/** Returns a cluster for the free play mode, which has run the tour until just after the given step. */
 export function clusterAfter(id: StepId): Cluster {
   return new Recording(id).cluster;
 }
@@ -48,7 +51,10 @@ export function clusterAfter(id: StepId): Cluster {
 class Recording {
   readonly frames: Frame[] = [];
   #isRecording = false;
-  /** The last frame is still being updated, until the next step, the next Ready, or the end of the current event. */
+  /**
+   * True while changes of the cluster are still added to the state of the last recorded step. That ends with the next
+   * step, the next Ready, or the end of the current model event.
+   */
   #isOpen = false;
   #value: string | undefined;
   readonly #readAcks = new Set([LEADER]);
@@ -103,7 +109,10 @@ class Recording {
   }
 }
 
-/** Raft has no trace points for a read, so those steps are recognized by the message that they put into the outbox. */
+/**
+ * Returns true if the trace event `point` on this member is the given step of the tour. Raft emits no trace events for
+ * a read, so those steps are recognized by the message that they queue.
+ */
 function isReportedBy(step: Step, point: string, { id, outbox }: MemberState): boolean {
   if (step.point !== point || id !== (step.side === "follower" ? FOLLOWER : LEADER)) return false;
   return point !== BEFORE_READY || outbox.some((m) => messageTypeName(m.type) === step.form && !isPlainHeartbeat(m));

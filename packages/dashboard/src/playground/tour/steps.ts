@@ -8,11 +8,11 @@ import type { Part } from "./layout.ts";
 /** The steps of the write are 1 to 28, and the steps of the reads are R1 to R5. */
 export type StepId = number | `R${number}`;
 export type Side = "leader" | "follower";
-/** A spot is a part of one of the two members, or the connection between them. */
+/** A place in the tour's picture: a component of the leader or the follower, or the connection between them. */
 export type Spot = `${Side}.${Part}` | "wire";
 export type Route = readonly Spot[];
 
-/** `bytes` is the store's encoding of the put, and `frame` the transport's encoding of the MsgApp. */
+/** The forms that the put takes on its way. "bytes" is its encoding by the store, and "frame" is an encoded MsgApp. */
 type WriteForm = "PUT" | "bytes" | "MsgProp" | "entry" | "MsgApp" | "Ready" | "frame" | "MsgAppResp" | "204";
 export type Form = WriteForm | "404" | "MsgReadIndex" | "MsgHeartbeat" | "MsgReadIndexResp" | "200";
 
@@ -24,9 +24,9 @@ export type Step = {
   readonly point: string;
   readonly side: Side;
   readonly form: Form;
-  /** The spots that the request passes through in this step, ending at its new position. */
+  /** The components that the request passes through in this step, ending at its new position. */
   readonly route: Route;
-  /** Branches lead to or from the other parts that the step changes or reads. */
+  /** Further paths to highlight, which lead to or from other components that the step changes or reads. */
   readonly branches?: readonly Route[];
   readonly task?: (typeof TASKS)[number];
 };
@@ -114,7 +114,7 @@ export function isRead({ id }: Step): boolean {
   return typeof id === "string";
 }
 
-/** Returns the part at which the step ends, or undefined if it ends between the members. */
+/** Returns the component in which the request is after the step, or undefined if it is on the network. */
 export function destinationOf({ route }: Step): Part | undefined {
   return route.at(-1)!.split(".")[1] as Part | undefined;
 }
@@ -127,12 +127,12 @@ export function touches(current: Step, spot: Spot): boolean {
   return routesOf(current).some((route) => route.includes(spot));
 }
 
-/** Tells whether the step goes directly from one spot to the other, in that direction. */
+/** Returns true if a path of this step leads directly from the first place in the picture to the second. */
 export function goes(current: Step, from: Spot, to: Spot): boolean {
   return routesOf(current).some((route) => route.some((spot, i) => spot === from && route[i + 1] === to));
 }
 
-/** Tells whether the write has been at a spot, in this step or in an earlier one. */
+/** Returns true if the tour's put has passed through `spot`, in this step or in an earlier one. */
 export function hasReached(current: Step, spot: Spot): boolean {
   return !isRead(current) && STEPS.slice(0, STEPS.indexOf(current) + 1).some(({ route }) => route.includes(spot));
 }

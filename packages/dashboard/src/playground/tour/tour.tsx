@@ -18,7 +18,7 @@ const WALKTHROUGHS = { en: parseWalkthrough(english), "zh-CN": parseWalkthrough(
 
 const WRITE_STEPS = STEPS.filter((step) => !isRead(step)).length;
 
-/** A note says what has happened since the previous picture, or why the numbers jump. */
+/** Extra notes for some steps. They say what has happened since the previous step, or why the step numbers jump. */
 const NOTES: Readonly<Record<StepId, TextKey>> = {
   1: "tour.note.1",
   14: "tour.note.14",
@@ -96,7 +96,7 @@ function Layers({ layers: [outer, ...inner] }: { layers: readonly Layer[] }) {
   );
 }
 
-/** Code spans are the only markup in the walkthrough's tables. */
+/** Renders the text of a step. It supports only code spans, which are the only markup in the walkthrough's tables. */
 function Markdown({ text }: { text: string }) {
   return <>{text.split("`").map((part, i) => (i % 2 === 0 ? part : <code key={i}>{part}</code>))}</>;
 }
