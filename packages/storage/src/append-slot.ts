@@ -1,7 +1,7 @@
 /**
- * Passes one short append to the storage thread through shared memory. For a single write, a message between threads
- * costs more than the write's own work. Under load the slot is occupied or too small, so a message is used, but that
- * message then carries many writes.
+ * Passes one short WAL append to the storage thread through a slot: a buffer in shared memory that holds one request.
+ * For a single write, a message between threads costs more than the write itself. Under load the slot is occupied or
+ * too small, so a message is used, but that message then carries many writes.
  *
  * Only the owning thread fills the slot, and only while it is free. Only the storage thread frees it. The flag is set
  * atomically and last, which makes the other fields visible to the other thread.
@@ -35,7 +35,7 @@ export class AppendSlot {
     this.#bytes = new Uint8Array(memory, BYTES_AT);
   }
 
-  /** Returns false if the request must be sent as a message. */
+  /** Copies the request into shared memory. Returns false if that is occupied or too small; send a message then. */
   offer({ id, batch }: AppendRequest): boolean {
     if (batch.bytes.length > MAX_BYTES || Atomics.load(this.#flag, 0) !== FREE) return false;
     const fields = this.#fields;

@@ -25,7 +25,7 @@ export function hasWal(disk: Disk, dir: DataDir): boolean {
 }
 
 /**
- * Creates the directories where they are missing, names synced.
+ * Creates the missing directories, and syncs their parents.
  * @throws StorageError `BadDataDir` for a directory that holds something else, or cannot be read or written.
  */
 export function prepareDataDir(disk: Disk, dir: DataDir): void {

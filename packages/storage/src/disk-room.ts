@@ -38,7 +38,10 @@ export function judgeDiskRoom(freeBytes: number, before: DiskRoom): DiskRoom {
   return before === "low" && freeBytes < RECOVERED_BYTES ? "low" : "enough";
 }
 
-/** Whether a temporary file of this size leaves the reserve free. So a low disk can still be defragmented. */
+/**
+ * Returns true if a temporary file of this size leaves `RESERVE_BYTES` free. That is less than `LOW_DISK_BYTES`, so a
+ * member that already refuses writes can still defragment.
+ */
 export function hasRoomFor(fileBytes: number, freeBytes: number): boolean {
   return freeBytes - fileBytes >= RESERVE_BYTES;
 }

@@ -1,7 +1,6 @@
 /**
- * The owner's side of the storage thread: numbers the requests, and notifies their callers when they are durable. A
- * save that changes only the commit index is deferred until the next write. The host decides how a request reaches the
- * thread.
+ * Tracks the requests to the storage thread: numbers them, and notifies their callers when they are durable. A save
+ * that changes only the commit index is deferred until the next write. `LogRequestsDeps.post` delivers the requests.
  */
 import { type Cancel, RingQueue, type Timers } from "@quorate/base";
 import { type Entry, type EntryBatch, encodeSnapshot, type HardState, type Snapshot } from "@quorate/proto";
@@ -11,7 +10,10 @@ import { encodeBatch } from "./wal/batch.ts";
 
 /** The limit of requests in flight; raft has one or two. */
 const MAX_PENDING_REQUESTS = 1_024;
-/** A deferred commit index is written by itself after one to two of these intervals without another request. */
+/**
+ * A new commit index is normally saved with the next write. If no request comes for one to two of these intervals, it
+ * is written by itself.
+ */
 const DEFERRED_STATE_MS = 100;
 
 type Done = () => void;
@@ -154,7 +156,7 @@ export class LogRequests {
     });
   }
 
-  /** Writes a deferred state now. Nobody waits for it; a failure reaches every later call. */
+  /** Writes the HardState that was waiting for the next write, if any. If that fails, all later requests fail. */
   #flushDeferred(): void {
     if (this.#deferredState === undefined) return;
     this.#append(this.#deferredState, [], false, { done: ignore, failed: ignore });

@@ -1,6 +1,6 @@
 /**
- * A member's log and snapshots, opened together and kept consistent. Synchronous over the Disk port: servers run it on
- * its own thread (node-storage-thread.ts), tests and simulators directly.
+ * A member's WAL and snapshots, opened together and kept consistent. All calls block on the `Disk` interface, so a
+ * server runs this class on a separate thread (node-storage-thread.ts). Tests and simulators call it directly.
  */
 import { type Disk, freeBytes, hasCode, type Logger, messageOf } from "@quorate/base";
 import type { Entry, EntryBatch, HardState, Snapshot, WalSnapshot } from "@quorate/proto";
@@ -93,7 +93,10 @@ export class MemberStorage {
     while (save());
   }
 
-  /** Returns a function that saves one piece of the snapshot, and says if more remain. Appends may interleave. */
+  /**
+   * Returns a function that saves the next piece of the snapshot, and returns true while more remain. The caller may
+   * append to the WAL between pieces.
+   */
   beginSnapshot(snapshot: Snapshot): () => boolean {
     const writer = this.#snapshotter.write(snapshot);
     return () => {
@@ -127,9 +130,7 @@ export class MemberStorage {
 
 type SnapshotAndLog = { readonly snapshot: Snapshot | undefined; readonly read: WalRead };
 
-/**
- * The fast path at startup: reads the WAL from the newest snapshot file on. Returns undefined if that is impossible.
- */
+/** The fast path at startup: reads only the WAL after the newest snapshot. Returns undefined if that fails. */
 function readFromNewestSnapshot(disk: Disk, dir: DataDir, snapshotter: Snapshotter): SnapshotAndLog | undefined {
   const newest = disk
     .list(dir.snap)

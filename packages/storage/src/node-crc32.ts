@@ -1,4 +1,4 @@
-/** gzip's CRC-32. Long inputs use the vector code of `@node-rs/crc32`; Node's is cheaper to call, and always there. */
+/** gzip's CRC-32. Long inputs use `@node-rs/crc32` if it loads. Short inputs use zlib, which is cheaper to call. */
 import { createRequire } from "node:module";
 import { crc32 as zlibCrc32 } from "node:zlib";
 

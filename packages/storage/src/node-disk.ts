@@ -1,6 +1,6 @@
 /**
- * The Disk port over Node's synchronous file calls. For a thread that may block. A file that is open for writing is
- * locked, as Go's etcd locks its own: that keeps an etcd from writing a log that is in use here.
+ * Implements `Disk` with Node's synchronous file calls, so use it on a thread that may block. A file that is open for
+ * writing is locked in the same way as in etcd. That keeps an etcd process from writing to a WAL that is in use here.
  */
 import * as fs from "node:fs";
 import type { Disk, DiskFile, OpenMode } from "@quorate/base";

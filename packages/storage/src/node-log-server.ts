@@ -94,7 +94,7 @@ function closeQuietly(storage: MemberStorage): void {
   }
 }
 
-/** The memory of the entries, which is transferred because this thread does not need it. */
+/** Returns the buffers of the restored entries, so that they can be transferred to the main thread without a copy. */
 function buffersOf({ entries }: Restored): ArrayBuffer[] {
   const buffers = new Set<ArrayBuffer>();
   for (const { data } of entries) if (data !== undefined && data.length > 0) buffers.add(bufferOf(data));

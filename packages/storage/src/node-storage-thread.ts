@@ -1,4 +1,4 @@
-/** The owner's side of the storage thread: starts it, passes on requests and replies, and settles promises. */
+/** Starts the storage thread, which writes the WAL, and wraps its requests and replies in promises. */
 
 import type { Cancel, Logger } from "@quorate/base";
 import { AppendSlot } from "./append-slot.ts";
@@ -24,7 +24,7 @@ export type StorageThreadOptions = WalOptions & {
   readonly logger: Logger;
   /** Snapshot files that are kept; Infinity for all. etcd's --max-snapshots. */
   readonly keepSnapshots?: number;
-  /** A write that finds the disk full waits until there is space, or for `endWaits`, instead of failing. */
+  /** If true, a write to a full disk waits for space instead of failing, until `endWaits` is called. */
   readonly waitsForRoom?: boolean;
   readonly observer?: LogObserver;
   /** The data is thrown away with the process. It is written on the calling thread, and never synced. */
@@ -131,7 +131,7 @@ class StorageThread {
       this.#worker.postMessage({ ...request, data }, [data.buffer as ArrayBuffer]);
     } else this.#worker.postMessage(request);
     Atomics.add(this.#signal, 0, 1);
-    // Wake the thread only after this step's peer messages are sent, because it may take over this CPU core.
+    // Wake the thread in a microtask, after the caller has sent its raft messages. The thread may take this CPU core.
     void Promise.resolve().then(this.#wake);
   }
 

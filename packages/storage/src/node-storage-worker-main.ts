@@ -60,7 +60,7 @@ function serve(port: MessagePort, { signal, slot, dir }: StorageThreadInit, serv
   }
 }
 
-/** Merges the requests from the shared slot and from the message port, in the order of their ids. */
+/** Merges the requests that arrive through shared memory and through the message port, in the order of their ids. */
 class Inbox {
   readonly #port: MessagePort;
   readonly #slot: AppendSlot;

@@ -24,7 +24,7 @@ export type StoredLog = {
   readonly snapshot: Snapshot | undefined;
   /** The entries after the snapshot. */
   readonly entries: readonly Entry[];
-  /** The segments from the snapshot's record on. `lastBytes` is the valid part of the last segment. */
+  /** The WAL segments, starting with the one that covers the snapshot. `lastBytes` is the last one's valid part. */
   readonly segments: readonly SegmentName[];
   readonly lastBytes: Uint8Array;
 };

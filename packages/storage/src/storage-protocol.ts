@@ -14,9 +14,12 @@ export type StorageThreadInit = {
   readonly keepSegments: number;
   readonly keepSnapshots: number;
   readonly waitsForRoom: boolean;
-  /** [0] counts the posted requests; the thread sleeps on it. [1] is set when writes must stop waiting for space. */
+  /**
+   * Element 0 counts the posted requests, and the storage thread sleeps until it changes. Element 1 is set to 1 when
+   * writes must stop waiting for disk space.
+   */
   readonly signal: Int32Array<SharedArrayBuffer>;
-  /** The threads share this memory for the `AppendSlot`. */
+  /** Shared memory through which short appends are passed without a message. See `AppendSlot`. */
   readonly slot: SharedArrayBuffer;
 };
 
@@ -50,7 +53,7 @@ export type DoneReply = [
   saves: number,
 ];
 
-/** The result of a read. It comes before the reply that counts the request as done. */
+/** The result of a read. It is sent before the `DoneReply` that covers the same request. */
 export type ReadReply = { readonly kind: "read"; readonly id: number; readonly batch: EntryBatch | undefined };
 
 export type StorageReply =

@@ -51,7 +51,8 @@ export class BackendMaintenance<B extends MaintainedBackend> {
   }
 
   /**
-   * Switches to a new backend, which must be ahead of every awaited index. The old backend stays open until `retire`.
+   * Switches to a new backend, which must already include every log index that pending work waits for. The old backend
+   * stays open until `retire`.
    */
   replace(backend: B): void {
     this.#backend = backend;
@@ -71,7 +72,7 @@ export class BackendMaintenance<B extends MaintainedBackend> {
   }
 
   /**
-   * Exports an image that includes at least entry `index`.
+   * Exports an image (a full copy of the backend) that includes the log entries up to at least `index`.
    * @throws StoppedError, StorageError
    */
   exportImage(index: number): Promise<ImageExport> {
@@ -106,7 +107,10 @@ export class BackendMaintenance<B extends MaintainedBackend> {
     await Promise.all(this.#retired.values());
   }
 
-  /** Work that fails because its backend was replaced is retried on the new one. */
+  /**
+   * Runs `work` once the backend has committed entry `index`. If the work fails and a snapshot has replaced the backend
+   * meanwhile, it is retried on the new backend.
+   */
   async #run<T>(index: number, work: (backend: B) => Promise<T>): Promise<T> {
     for (;;) {
       await this.#whenCommitted(index);

@@ -6,7 +6,10 @@ import type { BackendObserver } from "../observer.ts";
 export type LmdbBackendOptions = {
   /** Path of the file; its directory exists and belongs to this backend. */
   readonly file: string;
-  /** The wanted size of the memory map, from `mapSizeForQuota`. More data raises it; scarce address space lowers it. */
+  /**
+   * The wanted size of the memory map, from `mapSizeForQuota`. The actual map is larger if the data needs more, and
+   * smaller if the process is short of address space.
+   */
   readonly mapSizeBytes: number;
   /** Called after each finished commit. */
   readonly onCommitted?: (position: AppliedPosition) => void;

@@ -7,7 +7,10 @@ export type CopySource = { readonly file: string; readonly sizeInUseBytes: numbe
 export type BackendWriterInit = {
   readonly file: string;
   readonly mapSizeBytes: number;
-  /** A backend to copy into a new file first, without its free pages. "opened" is sent when all rows are there. */
+  /**
+   * For defragmentation: the backend whose rows the writer first copies into `file`. The writer replies "opened" once
+   * all rows are copied.
+   */
   readonly copyOf?: CopySource;
   /** The data is thrown away with the process. The writer runs on its owner's thread, and does not sync commits. */
   readonly isDisposable?: boolean | undefined;
@@ -28,13 +31,16 @@ export type BackendStats = {
 
 export type BackendRequest =
   /**
-   * Write these changes in one transaction. A writer that is still copying replies "followed" instead of "committed",
-   * and includes the changes in its copy before it replies "opened".
+   * Write these changes in one transaction. A writer that is still copying a backend for defragmentation replies
+   * "followed" instead of "committed", and includes the changes in its copy before it replies "opened".
    */
   | { readonly kind: "commit"; readonly chunks: Chunk[] }
   /** The file has been renamed. */
   | { readonly kind: "renamed"; readonly file: string }
-  /** Verify the rest of the file between commits. After each step, pause for `restFactor` times the step's duration. */
+  /**
+   * Between commits, verify the part of the file that was not checked when it was opened. After each step, pause for
+   * `restFactor` times the step's duration.
+   */
   | { readonly kind: "verify"; readonly restFactor: number }
   | { readonly kind: "close" };
 

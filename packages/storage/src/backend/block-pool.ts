@@ -2,7 +2,7 @@
 import { freeBytes } from "@quorate/base";
 
 const BLOCK_BYTES = 256 * 1024;
-/** Up to 32 MiB are kept, which is enough for the change log and the overlay of a large commit. */
+/** Up to 32 MiB of unused blocks are kept, which is enough to buffer the changes of a large commit. */
 const MAX_SPARE_BLOCKS = 128;
 
 type Block = Uint8Array<ArrayBuffer>;
@@ -16,7 +16,7 @@ export class BlockPool {
     return this.#spare.length > 0;
   }
 
-  /** A block of at least `bytes`, with any content. */
+  /** Returns a block that is at least `bytes` long. It may still hold old data. */
   take(bytes: number): Block {
     if (bytes > BLOCK_BYTES) return new Uint8Array(bytes);
     const block = this.#spare.pop() ?? new Uint8Array(BLOCK_BYTES);

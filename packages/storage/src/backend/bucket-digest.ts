@@ -1,7 +1,8 @@
 /**
- * The row count and digest that every commit stores for each bucket (format 3). A digest is a sum over the rows, so a
- * change updates it without reading any other row. The records are rows of LMDB's main tree and as long as its tree
- * records: earlier releases ignore them, and they are part of no bucket, hash or bbolt image.
+ * The row count and digest that every commit stores for each bucket (format 3). A digest is the sum of the rows'
+ * hashes, so a change updates it without reading any other row. Each digest is a row of LMDB's main tree (the tree that
+ * lists the buckets), and has the same size as the other rows there. Earlier releases ignore these rows, and they are
+ * not part of any bucket, hash or bbolt image.
  *
  *     "digest:BUCKET\0" -> format (4) | digest (4) | rows (8) | transaction (8) | zeros | CRC-32C (4)   little-endian
  */

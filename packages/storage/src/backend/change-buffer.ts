@@ -10,7 +10,7 @@ export class ChangeBuffer {
   readonly pool: BlockPool = new BlockPool();
   readonly log: ChangeLog = new ChangeLog(this.pool);
   readonly overlay: Overlay = new Overlay(this.pool);
-  /** Changes since the last `seal`. */
+  /** The number of changes since the last commit was started. */
   count = 0;
   isCommitRequested = false;
 
@@ -23,7 +23,10 @@ export class ChangeBuffer {
     this.isCommitRequested ||= !isDataBucket(bucket);
   }
 
-  /** Adds the applied position, and returns everything as one commit. The overlay keeps it until `dropSealed`. */
+  /**
+   * Adds the applied index and term, and returns all buffered changes for one commit. The changes stay readable in
+   * `overlay` until its `dropSealed` is called.
+   */
   seal({ index, term }: AppliedPosition): Chunk[] {
     this.add("meta", CONSISTENT_INDEX_KEY, uint64Bytes(index));
     this.add("meta", TERM_KEY, uint64Bytes(term));

@@ -1,6 +1,6 @@
 /**
- * Buffered changes as bytes, in order, ready to be handed to the writer's thread without a copy, so sealing a buffer
- * takes constant time. Written chunks are returned and reused.
+ * Buffers the backend's changes as bytes, in order. They can be transferred to the writer thread without a copy, so
+ * starting a commit takes constant time. The writer returns the chunks afterwards, and they are reused.
  *
  *     change = bucket (1; top bit: removal) | key length (2) | value length (4) | key | value | checksum space (4)
  */
@@ -25,7 +25,7 @@ export class ChangeLog {
     this.#pool = pool;
   }
 
-  /** Bytes of all changes that were not taken yet. */
+  /** The total size of the changes since the last `take`. */
   get sizeBytes(): number {
     return this.#fullBytes + this.#used;
   }

@@ -30,7 +30,7 @@ export class ChangeRun {
     return this.#size;
   }
 
-  /** True if `key` is above all keys, so that `add` accepts it. */
+  /** Returns true if `key` sorts after every stored key, as `add` requires. */
   isAbove(key: Uint8Array): boolean {
     return this.#size === 0 || this.#compare(this.#size - 1, key) < 0;
   }
@@ -53,7 +53,7 @@ export class ChangeRun {
     this.#size++;
   }
 
-  /** Releases the blocks; the run must not be used afterwards. */
+  /** Returns the memory to the pool. This object must not be used afterwards. */
   free(): void {
     for (const block of this.#blocks.splice(0)) this.#pool.give(block);
   }
@@ -109,7 +109,7 @@ export class ChangeRun {
     return length - key.length;
   }
 
-  /** Ensures that the last block has `need` free bytes. */
+  /** Reserves `need` bytes in the last block, starting a new block if necessary. Returns their offset. */
   #reserve(need: number): number {
     if (this.#block === undefined || this.#used + need > this.#block.length) {
       this.#block = this.#pool.take(need);

@@ -1,26 +1,26 @@
 /**
- * The passes over a backend's content: planning its bbolt image, listing the image's rows, and hashing. Each is a
- * generator that yields so that its driver can do other work; its view must not change until it ends. All buckets are
- * included, even empty ones, in name order as in etcd.
+ * Scans all rows of a backend, to plan its bbolt image, to write that image, or to hash the rows. Each scan is a
+ * generator, so that its caller can do other work in between. The rows must not change until the scan ends. All buckets
+ * are included, even empty ones, in name order as in etcd.
  */
 import { type BackendReader, BUCKETS, type BucketName, bytesFromLatin1, crc32c, EMPTY_BYTES } from "@quorate/base";
 import { type ImagePlan, ImagePlanner } from "../bbolt/plan.ts";
 import type { BucketPairs, Pair } from "../bbolt/writer.ts";
 
-/** The limits of one fetch, in rows and in bytes. They keep a fetch to about 0.3 ms, and bound its memory. */
+/** Rows are read in batches of at most about this many rows and bytes, so a batch takes about 0.3 ms. */
 export const FETCH_ROWS = 128;
 export const FETCH_BYTES: number = 256 * 1024;
 
-/** One view of a backend, for reading all of it. */
+/** Reads all rows of a backend, as of one commit. */
 export type AllRows = {
   /** The rows of a bucket, some at a time. */
   readonly fetches: (bucket: BucketName) => Iterable<readonly Pair[]>;
-  /** Reports the lengths of all rows; yields periodically. */
+  /** Calls `tell` with the key length and value length of each row in the bucket. Yields periodically. */
   readonly sizes: (bucket: BucketName, tell: TellSizes) => Iterable<void>;
 };
 export type TellSizes = (keyBytes: number, valueBytes: number) => void;
 
-/** First pass: plans the image of this content. Yields periodically. */
+/** The first pass of an export: computes the page layout of the bbolt image. Yields periodically. */
 export function* planContent(all: AllRows): Generator<void, ImagePlan, void> {
   const planner = new ImagePlanner();
   const add: TellSizes = (keyBytes, valueBytes) => planner.add(keyBytes, valueBytes);
@@ -31,7 +31,7 @@ export function* planContent(all: AllRows): Generator<void, ImagePlan, void> {
   return planner.finish();
 }
 
-/** Second pass: the rows, for `encodeImage`, which pauses after each chunk. */
+/** The second pass of an export: yields each bucket with its rows, as input for `encodeImage`. */
 export function* contentOf(all: AllRows): Generator<BucketPairs, void, void> {
   for (const bucket of BUCKETS) yield { name: bytesFromLatin1(bucket), pairs: rowsOf(all, bucket) };
 }
@@ -42,12 +42,12 @@ export type HashIgnores = (bucket: BucketName, key: Uint8Array) => boolean;
 /** Rows of bucket `meta` that may differ between members whose content is the same. etcd's list. */
 const PRIVATE_META: ReadonlySet<string> = new Set(["consistent_index", "term", "storageVersion"]);
 
-/** What etcd's Maintenance.Hash leaves out. */
+/** Returns true for the rows that etcd's Maintenance.Hash leaves out. */
 export function ignorePrivateMeta(bucket: BucketName, key: Uint8Array): boolean {
   return bucket === "meta" && PRIVATE_META.has(String.fromCharCode(...key.subarray(0, 32)));
 }
 
-/** CRC-32C over each bucket's name and its keys and values: etcd's Maintenance.Hash. Pauses after each fetch. */
+/** Computes etcd's Maintenance.Hash: a CRC-32C of each bucket's name, keys and values. Yields periodically. */
 export function* hashContent(all: AllRows, ignores: HashIgnores = ignorePrivateMeta): Generator<void, number, void> {
   let sum = 0;
   for (const bucket of BUCKETS) {
@@ -64,7 +64,7 @@ function* rowsOf(all: AllRows, bucket: BucketName): Generator<Pair, void, void> 
   for (const rows of all.fetches(bucket)) yield* rows;
 }
 
-/** The content of any `BackendReader`. */
+/** Adapts a `BackendReader` to the `AllRows` interface. */
 export function allRowsOf(reader: BackendReader): AllRows {
   return {
     fetches: (bucket) => fetches(reader, bucket),

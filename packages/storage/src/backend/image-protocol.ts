@@ -21,7 +21,7 @@ export type ImageRequest =
   | { readonly kind: "stop" };
 
 export type ImageReply =
-  /** The thread has pinned one commit. Later commits do not affect the image or the hash. */
+  /** The thread has opened a read transaction. Later commits do not affect the image or the hash. */
   | { readonly kind: "pinned"; readonly applied: AppliedPosition; readonly confState: Uint8Array | undefined }
   | { readonly kind: "planned"; readonly byteLength: number }
   | { readonly kind: "chunk"; readonly bytes: Uint8Array<ArrayBuffer> }
@@ -30,7 +30,7 @@ export type ImageReply =
   | { readonly kind: "hash"; readonly hash: number }
   | { readonly kind: "failed"; readonly code: StorageErrorCode; readonly message: string };
 
-/** One commit, pinned until the receiver's format is known. */
+/** A commit of the backend that is kept readable, to be exported once the receiver's format is known. */
 export type PinnedImage = {
   readonly applied: AppliedPosition;
   /** The name of the native (LMDB) format. A receiver must support it to be sent a native image. */
@@ -43,7 +43,7 @@ export type PinnedImage = {
   readonly close: () => Promise<void>;
 };
 
-/** An image being sent. All chunks come from one view of the backend. */
+/** An image (a full copy of the backend) that is being sent. All chunks come from the same commit. */
 export type ImageExport = {
   /** The last log entry whose changes are in the image. */
   readonly applied: AppliedPosition;
@@ -52,11 +52,11 @@ export type ImageExport = {
   /** The total size of all chunks. */
   readonly byteLength: number;
   /**
-   * Iterable once; ending the iteration closes the image. Chunks are up to 256 KiB (native: 1 MiB) unless a value is
-   * larger.
+   * The bytes of the image. They can be iterated only once, and ending the iteration closes the image. A chunk has up
+   * to 256 KiB in bbolt format and 1 MiB in native (LMDB) format, unless a single value is larger.
    * @throws StorageError during the iteration
    */
   readonly chunks: AsyncIterable<Uint8Array>;
-  /** Releases the view. Required if the chunks are not iterated; harmless otherwise. */
+  /** Releases the commit that is being read. Required if the chunks are not iterated; harmless otherwise. */
   readonly close: () => Promise<void>;
 };

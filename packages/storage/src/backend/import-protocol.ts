@@ -2,7 +2,7 @@
 import type { AppliedPosition, BucketName } from "@quorate/base";
 import type { StorageErrorCode } from "../errors.ts";
 
-/** A row that overrides the image's; without a value it is removed. */
+/** A row to write after the image's rows are imported. If `value` is undefined, the key is removed instead. */
 export type ImportRow = {
   readonly bucket: BucketName;
   readonly key: Uint8Array;
@@ -10,7 +10,7 @@ export type ImportRow = {
 };
 
 export type ImportOptions = {
-  /** Path of the bbolt image, without a digest. It stays as it is. */
+  /** The path of the bbolt file, which has no trailing SHA-256. The import does not modify it. */
   readonly image: string;
   /** The backend's file, which must not be open. An existing file is replaced once the new one is complete. */
   readonly file: string;
@@ -26,7 +26,7 @@ export type ImportOptions = {
 export type ImportProgress = { readonly readBytes: number; readonly totalBytes: number };
 
 export type Imported = {
-  /** The image's applied position; index 0 if it has none. */
+  /** The index and term of the last log entry in the image. The index is 0 if the image stores none. */
   readonly applied: AppliedPosition;
   /** The number of rows that were imported. */
   readonly rows: number;

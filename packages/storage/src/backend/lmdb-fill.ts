@@ -69,7 +69,7 @@ export class PageRun {
     return this.#number(at, 1);
   }
 
-  /** Adds a value and four trailing bytes on overflow pages. Returns the first page and the count. */
+  /** Writes a value and its checksum to overflow pages. Returns the first page's number and the page count. */
   addValue(value: Uint8Array, sum: number): { readonly first: number; readonly pages: number } {
     const bytes = value.length + SUM_BYTES;
     const pages = overflowPages(bytes, this.pageBytes);
@@ -165,7 +165,7 @@ export class TreeFill {
     this.#rows++;
   }
 
-  /** Writes the pending pages and the tree's record. */
+  /** Writes the pending pages, and stores the tree's root, depth and counts in `record`. */
   finish(record: DataView): void {
     if (this.#leaf.count > 0) this.#writeLeaf();
     let root = NO_PAGE;
@@ -237,7 +237,7 @@ export class TreeFill {
   }
 }
 
-/** The bytes that a node takes of its page, including its offset. */
+/** Returns the space that a node needs in a page, including its entry in the page's table of offsets. */
 function nodeBytes(bytes: number): number {
   return even(NODE_HEADER_BYTES + bytes) + PLACE_BYTES;
 }
@@ -264,7 +264,10 @@ class NodePage {
     return PAGE_HEADER_BYTES + this.count * PLACE_BYTES + nodeBytes(bytes) <= this.#start;
   }
 
-  /** Adds a node with this key and `room` bytes after it. Returns its offset; the caller fills its first six bytes. */
+  /**
+   * Adds a node with this key, and reserves `room` bytes for its value. Returns the node's offset. The caller writes
+   * the node's first six bytes: the value's length and flags in a leaf, or the child's page number in a branch.
+   */
   add(key: Uint8Array, room: number): number {
     this.#start -= even(NODE_HEADER_BYTES + key.length + room);
     const at = this.#start;

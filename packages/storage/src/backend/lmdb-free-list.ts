@@ -1,6 +1,6 @@
 /**
- * Accounts for the pages of one commit. LMDB trusts its free list: a wrong entry makes it overwrite rows some time
- * later.
+ * Checks that no page of an LMDB file is both free and in use, or is listed as free twice. LMDB trusts its free list,
+ * so a wrong entry would make it overwrite rows some time later. A row of the free list is:
  *
  *     transaction (8) -> count (8) | entries (8 each)        an entry is 0, a page, or -length and a run's first page
  */
@@ -11,7 +11,7 @@ import { LmdbWalk } from "./lmdb-walk.ts";
 
 const WORD_BYTES = 8;
 
-/** A set of page numbers. */
+/** The set of claimed pages: those that have been found so far in a tree or in the free list. */
 export class PageClaims {
   claimed = 0;
   readonly #limit: number;
@@ -22,7 +22,7 @@ export class PageClaims {
     this.#bits = new Uint8Array(Math.ceil(limit / 8));
   }
 
-  /** Whether all these pages exist, and none is claimed. */
+  /** Returns true if all these pages are within the file, and none of them is in the set yet. */
   isUnclaimed(first: number, count: number): boolean {
     if (first < HEADER_PAGES || first + count > this.#limit) return false;
     for (let page = first; page < first + count; page++)
@@ -30,7 +30,7 @@ export class PageClaims {
     return true;
   }
 
-  /** Claims these pages. Returns false, and claims nothing, if any is out of range or already claimed. */
+  /** Adds these pages to the set. Returns false, and adds nothing, if any is out of range or already in the set. */
   claim(first: number, count: number): boolean {
     if (!this.isUnclaimed(first, count)) return false;
     for (let page = first; page < first + count; page++) this.#bits[page >>> 3]! |= 1 << (page & 7);
@@ -40,7 +40,7 @@ export class PageClaims {
 }
 
 /**
- * Claims every page that the free list names.
+ * Adds every page on LMDB's free list to `claims`.
  * @throws StorageError `Corrupt`
  */
 export function claimFreePages(pages: LmdbPages, claims: PageClaims): void {

@@ -18,8 +18,8 @@ const LAST_PAGE_AT = META_AT + 120;
 const TRANSACTION_AT = LAST_PAGE_AT + 8;
 const HEADER_BYTES = TRANSACTION_AT + 8;
 /**
- * LMDB stores the environment's flags with those of the free tree. This mask selects the flags that change how the file
- * is read. Of these, exactly `INTEGER_KEYS` must be set.
+ * LMDB stores the flags of the whole file in the same field as the flags of its free list. This mask selects the flags
+ * that change how the file is read. Of these, only `INTEGER_KEYS` may be set, and it must be.
  */
 const LAYOUT_FLAGS = 0x207f;
 const INTEGER_KEYS = 0x08;
@@ -35,11 +35,11 @@ export type LmdbHeader = {
   readonly usedBytes: number;
   /** The id of the transaction that wrote this header. */
   readonly transaction: bigint;
-  /** The record of its main tree. */
+  /** The encoded root page, depth and counts of LMDB's main tree, which lists the buckets. */
   readonly mainTree: Uint8Array;
-  /** The record of its free list. */
+  /** The encoded root page, depth and counts of the tree that lists the free pages. */
   readonly freeTree: Uint8Array;
-  /** The file offset of the last page's number. */
+  /** The file offset of the header field that holds the number of the last used page. */
   readonly lastPageAt: number;
   /** The header as it is stored. */
   readonly bytes: Uint8Array;
@@ -92,8 +92,8 @@ export function packedHeaderPages(
 }
 
 /**
- * Returns the name of the file's format. Members can exchange LMDB files only if their names are equal, so the name
- * must change whenever the layout of rows does.
+ * Returns the name of the file's format. Two members can exchange LMDB files only if their format names are equal, so
+ * the name must change whenever the layout of rows does.
  */
 export function nativeFormatOf({ pageBytes }: LmdbHeader): string {
   return `lmdb${DATA_VERSION}-${pageBytes}`;
@@ -102,8 +102,8 @@ export function nativeFormatOf({ pageBytes }: LmdbHeader): string {
 type Meta = { readonly pageBytes: number; readonly lastPage: number; readonly transaction: bigint };
 
 /**
- * Whether the two headers are consistent. Commit N writes header N % 2, so they must hold consecutive commits in that
- * order. The exception is a freshly received native image, which has the same commit in both.
+ * Returns true if the two headers are consistent. Commit N writes header N % 2, so they must hold consecutive commits
+ * in that order. The exception is a file just received as a snapshot, which has the same commit in both.
  */
 function arePair(start: Uint8Array, first: Meta, second: Meta): boolean {
   if (first.pageBytes !== second.pageBytes) return false;

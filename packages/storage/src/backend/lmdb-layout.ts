@@ -26,7 +26,7 @@ export const RUN_PAGES_AT = 20;
 
 export const PageKind = { Branch: 1, Leaf: 2, Overflow: 4, Header: 8 } as const;
 
-/** Flags of a leaf's node: its value is on overflow pages, or is the record of a tree. */
+/** Flags of a leaf node. `Overflow`: the value is on overflow pages. `Tree`: the value describes another tree. */
 export const NodeFlag = { Overflow: 1, Tree: 2 } as const;
 
 /** The size of a node's reference to overflow pages: the first page, the transaction and the number of pages. */
@@ -43,7 +43,7 @@ export const TREE_ROOT_AT = 40;
 /** The root of a tree without rows. */
 export const NO_PAGE: bigint = 2n ** 64n - 1n;
 
-/** What the record of a tree says about it. An empty tree has no root. */
+/** The decoded form of the 48-byte record with which LMDB describes a tree. An empty tree has no root. */
 export type TreeShape = {
   readonly root: number | undefined;
   readonly flags: number;

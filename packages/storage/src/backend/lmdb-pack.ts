@@ -20,7 +20,7 @@ import {
 import { childOf, keyOf, nodeAt, type Page } from "./lmdb-page.ts";
 import type { LmdbPages } from "./lmdb-pages.ts";
 
-/** After the headers come the free list and the one page that it lists. */
+/** The number of the copy's only free page. It follows the header pages and the page of the free list. */
 const FREE_PAGE = HEADER_PAGES + 1;
 const CHUNK_BYTES = 1024 * 1024;
 
@@ -28,7 +28,7 @@ const CHUNK_BYTES = 1024 * 1024;
 type RowCheck = (bucket: BucketName, key: Uint8Array, stored: Uint8Array) => void;
 /** Yields chunks; each has its own memory. */
 type Chunks<T> = Generator<Uint8Array, T, void>;
-/** The tree that is being copied. The main tree has no bucket. */
+/** The tree that is being copied. `bucket` is undefined for LMDB's main tree, which lists the buckets. */
 type Tree = { readonly bucket: BucketName | undefined; lastKey: Uint8Array; rows: number };
 
 export class PagePacker {
@@ -112,7 +112,7 @@ export class PagePacker {
     } else this.#check(tree.bucket, key, sliceOf(page, valueAt, length));
   }
 
-  /** Copies the pages of a long value, points `place` at the copy, and returns them. */
+  /** Copies the overflow pages that the reference `place` points to, and updates it. Returns the pages' bytes. */
   #copyOverflow(place: DataView): Uint8Array {
     const { pageBytes } = this.#pages.header;
     const count = Number(place.getBigUint64(16, true));

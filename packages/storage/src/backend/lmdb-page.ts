@@ -1,4 +1,4 @@
-/** A branch or leaf of an LMDB tree, and the rules LMDB assumes. A page that breaks one can crash the process. */
+/** Parses and validates a branch or leaf page of an LMDB tree. LMDB itself can crash on an invalid page. */
 import {
   even,
   NODE_HEADER_BYTES,
@@ -20,10 +20,13 @@ export type Page = {
   readonly count: number;
 };
 
-/** The main tree has the records of the buckets. The free list is keyed by transaction, as a little-endian number. */
+/**
+ * The kinds of tree in an LMDB file. "main" lists the buckets, and "bucket" holds one bucket's rows. "free" lists the
+ * free pages, and its keys are little-endian transaction ids.
+ */
 export type TreeKind = "main" | "free" | "bucket";
 
-/** Where in its page a node starts. */
+/** Returns the offset, within the page, of the node with index `at`. */
 export function nodeAt({ view }: Page, at: number): number {
   return PAGE_HEADER_BYTES + view.getUint16(PAGE_HEADER_BYTES + at * PLACE_BYTES, true);
 }
@@ -50,7 +53,10 @@ export function compareNodes(tree: TreeKind, left: Page, leftNode: number, right
   return leftBytes - rightBytes;
 }
 
-/** What is wrong with the nodes of a page, if anything. They must fill the end of the page exactly, and be in order. */
+/**
+ * Checks that a page's nodes are in key order, and exactly fill the end of the page. Returns a phrase for an error
+ * message, or undefined if they are valid.
+ */
 export function nodesProblem(page: Page, tree: TreeKind): string | undefined {
   const { view, bytes, count, isLeaf } = page;
   const start = PAGE_HEADER_BYTES + view.getUint16(NODES_START_AT, true);

@@ -26,13 +26,13 @@ import {
 import { nodesProblem, type Page, type TreeKind } from "./lmdb-page.ts";
 import { LmdbWalk } from "./lmdb-walk.ts";
 
-/** A row of the main tree, and where its value is in the file. */
+/** A row of LMDB's main tree, which describes a bucket or holds its digest. `at` is the file offset of `record`. */
 export type TreeRecord = { readonly at: number; readonly record: Uint8Array; readonly shape: TreeShape };
 
 export type PagesOptions = {
   /** Called for the pages that are read. Returns false if they cannot be part of this tree. */
   readonly mayUse?: (first: number, count: number, transaction: bigint, tree: TreeKind) => boolean;
-  /** How many checked branches are kept, for a caller that seeks often. */
+  /** How many validated branch pages to cache. This helps a caller that seeks often. */
   readonly cachedBranches?: number;
 };
 
@@ -54,7 +54,7 @@ export class LmdbPages {
   }
 
   /**
-   * The record of a bucket's tree.
+   * Returns the record that holds the root page, depth and counts of a bucket's tree.
    * @throws StorageError where there is no such bucket
    */
   tree(bucket: BucketName): TreeRecord {
@@ -67,7 +67,7 @@ export class LmdbPages {
     return this.#records.get(digestName(bucket));
   }
 
-  /** The digest that this commit stored; undefined if it stored none. */
+  /** Returns the row count and hash sum that this commit stored for a bucket, or undefined if it stored none. */
   digest(bucket: BucketName): Digest | undefined {
     const stored = this.digestRecord(bucket);
     const digest = stored === undefined ? "stale" : decodeDigest(stored.record, this.header.transaction);
@@ -75,7 +75,10 @@ export class LmdbPages {
     return digest === "stale" ? undefined : digest;
   }
 
-  /** Compares a bucket's rows with the committed digest or, if none is stored, only with LMDB's own count. */
+  /**
+   * Throws if `found`, which was computed from a bucket's rows, differs from the stored digest or from LMDB's own row
+   * count. If no digest is stored, only the count is checked.
+   */
   checkDigest(bucket: BucketName, found: Digest): void {
     const stored = this.digest(bucket);
     for (const rows of [stored?.rows ?? found.rows, this.tree(bucket).shape.rows])
@@ -84,7 +87,7 @@ export class LmdbPages {
       throw this.damaged(`the rows of bucket "${bucket}" do not match their digest`);
   }
 
-  /** A cursor before the first row of a bucket, or before the first whose key is not below `from`. */
+  /** Returns a cursor whose first `next` moves to the bucket's first row, or to the first key >= `from`. */
   walk(bucket: BucketName, from?: Uint8Array): LmdbWalk {
     return new LmdbWalk(this, "bucket", this.tree(bucket).shape, from);
   }
@@ -145,7 +148,7 @@ export class LmdbPages {
       throw this.damaged(`page ${number} is part of a tree, but is also free or part of another`);
   }
 
-  /** The keys of the main tree are names with a zero byte after them. */
+  /** Reads the rows of LMDB's main tree, by name. Each key is a bucket's or digest's name and a zero byte. */
   #readRecords(): Map<string, TreeRecord> {
     const records = new Map<string, TreeRecord>();
     const walk = new LmdbWalk(this, "main", shapeOf(this.header.mainTree));

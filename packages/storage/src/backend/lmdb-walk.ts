@@ -3,7 +3,7 @@ import { compareBytes, EMPTY_BYTES } from "@quorate/base";
 import { NODE_HEADER_BYTES, NodeFlag, type TreeShape } from "./lmdb-layout.ts";
 import { childOf, compareNodes, keyOf, nodeAt, type Page, type TreeKind } from "./lmdb-page.ts";
 
-/** The validated pages of one commit: `LmdbPages`. */
+/** The part of `LmdbPages` that the cursor uses to read validated pages. */
 type PageSource = {
   page(number: number, tree: TreeKind): Page;
   longValue(page: Page, placeAt: number, length: number): Uint8Array;
@@ -67,8 +67,9 @@ export class LmdbWalk {
   }
 
   /**
-   * After a seek: checks the other pages that LMDB may touch when it changes this leaf. These are the siblings of each
-   * page on the path, and the leaf's overflow pages. Returns the leaf's last key.
+   * Validates the other pages that LMDB may touch when it changes the leaf at which this cursor was opened. These are
+   * the siblings of each page between the root and the leaf, and the leaf's overflow pages. Returns the leaf's last
+   * key.
    */
   checkNeighbours(): Uint8Array | undefined {
     for (const [level, page] of this.#path.entries()) {
@@ -109,7 +110,7 @@ export class LmdbWalk {
     return page;
   }
 
-  /** A child of the path's page at `level`. Its keys must be between the separators of all its ancestors. */
+  /** Reads child `index` of the page `#path[level]`, and checks that its keys are in the range of each ancestor. */
   #child(level: number, index: number): Page {
     const parent = this.#path[level]!;
     const child = this.#pageAt(level + 1, childOf(parent, nodeAt(parent, index)));
@@ -136,7 +137,7 @@ export class LmdbWalk {
   }
 }
 
-/** In a branch, the child that would hold `key`. In a leaf, the last node below `key`, or -1. */
+/** Returns the index of the child that would hold `key` or, in a leaf, of the last key below `key` (-1 if none). */
 function seekIn(page: Page, key: Uint8Array): number {
   let low = page.isLeaf ? 0 : 1;
   let high = page.count;

@@ -9,7 +9,7 @@ const GIB: number = 1024 * MIB;
 const MAP_PER_DATA = 4;
 /** A process has at most 2^47 bytes of address space. */
 const MAX_MAP_BYTES = 2 ** 44;
-/** The most that is mapped for data that does not exist yet. A 39-bit kernel gives a process 512 GiB in all. */
+/** The limit for mapping space ahead of the data. With 39-bit addresses, a process has only 512 GiB in total. */
 const MAX_ADVANCE_BYTES: number = 32 * GIB;
 /** Up to three files are mapped at once: the backend, its defragmented copy and a received snapshot. */
 const OPEN_FILES = 3;
@@ -24,7 +24,7 @@ export type MapPlan = {
   readonly freeAddressBytes: number;
 };
 
-/** A map that a backend within this quota never fills. */
+/** Returns a size of LMDB's memory map that is large enough for any backend within this quota. */
 export function mapSizeForQuota(quotaBytes: number): number {
   return Math.min(MAX_MAP_BYTES, Math.max(GIB, MAP_PER_DATA * quotaBytes));
 }

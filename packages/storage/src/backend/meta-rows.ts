@@ -1,11 +1,11 @@
-/** The rows of bucket `meta` that the backend itself reads, and the two that it writes: its applied position. */
+/** The rows of bucket `meta` that the backend itself uses: the applied index and term, and raft's configuration. */
 import { type AppliedPosition, type BackendReader, bytesFromLatin1, viewOf } from "@quorate/base";
 
 export const CONSISTENT_INDEX_KEY: Uint8Array = bytesFromLatin1("consistent_index");
 export const TERM_KEY: Uint8Array = bytesFromLatin1("term");
 export const CONF_STATE_KEY: Uint8Array = bytesFromLatin1("confState");
 
-/** The applied position in the rows; zero if there is none. Undefined if a row is invalid. */
+/** Reads the index and term of the last applied entry. A missing row counts as 0; an invalid row gives undefined. */
 export function appliedOf(reader: Pick<BackendReader, "get">): AppliedPosition | undefined {
   const index = uint64Of(reader.get("meta", CONSISTENT_INDEX_KEY));
   const term = uint64Of(reader.get("meta", TERM_KEY));

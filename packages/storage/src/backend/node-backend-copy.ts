@@ -15,7 +15,7 @@ import type { BackendWriter } from "./node-backend-writer.ts";
 import { LiveScan } from "./node-live-scan.ts";
 import { CHECKSUM_BYTES } from "./row-layout.ts";
 
-/** Bound of the changes that the scan has missed: enough for a compaction of 9 million revisions. */
+/** The limit of buffered changes to rows that were already copied. It fits a compaction of 9 million revisions. */
 const MAX_MISSED_BYTES = 256 * 1024 * 1024;
 
 export class BackendCopy {

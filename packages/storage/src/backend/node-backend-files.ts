@@ -31,7 +31,7 @@ export function mapBytes(quotaBytes: number): number {
   return Number.isFinite(quotaBytes) ? mapSizeForQuota(quotaBytes) : UNLIMITED_MAP_BYTES;
 }
 
-/** The backend in use; undefined where there is none. */
+/** Returns the path of the newest complete backend, or undefined if there is none. */
 export function findBackend(dir: DataDir): string | undefined {
   const root = rootOf(dir);
   if (!existsSync(root)) return undefined;
@@ -52,7 +52,7 @@ export function newBackendFile(dir: DataDir, index: number): string {
   return join(own, FILE_NAME);
 }
 
-/** Removes every other backend: older ones and unfinished ones. */
+/** Removes every backend except `file`, whether it is older or unfinished. */
 export function removeOtherBackends(dir: DataDir, file: string): void {
   const root = rootOf(dir);
   for (const name of readdirSync(root)) {
@@ -70,21 +70,21 @@ export function discardBackend(file: string): Promise<void> {
   return rm(dirname(file), { recursive: true, force: true });
 }
 
-/** An image's position in the log, and raft's configuration as the backend's rows hold it. */
+/** The last log entry that a snapshot's database includes, and the value for its `confState` row. */
 export type ImagePosition = { readonly index: number; readonly term: number; readonly confState: string };
 
-/** The image that belongs to a received snapshot: the native one if it exists, otherwise the bbolt one. */
+/** Returns the path of the database received with a snapshot: the LMDB file if it exists, else the bbolt file. */
 export function imageFile(dir: DataDir, { index }: Pick<ImagePosition, "index">): string {
   return findNativeImage(dir, index) ?? join(dir.snap, snapDbName(index));
 }
 
-/** The received native image of the snapshot at `index`, which can be read like a closed backend. */
+/** Returns the path of the LMDB file received with the snapshot at `index`, if any. It reads like a closed backend. */
 export function findNativeImage(dir: DataDir, index: number): string | undefined {
   const image = join(dir.snap, nativeImageName(index));
   return existsSync(image) ? image : undefined;
 }
 
-/** Makes a backend out of a received image. Returns its path. */
+/** Creates a backend from the database file that was received with a snapshot. Returns the backend's path. */
 export async function importSnapshot(dir: DataDir, position: ImagePosition, quotaBytes: number): Promise<string> {
   const native = findNativeImage(dir, position.index);
   if (native !== undefined) return installNativeImage(native, newBackendFile(dir, position.index));
@@ -93,8 +93,8 @@ export async function importSnapshot(dir: DataDir, position: ImagePosition, quot
 }
 
 /**
- * Turns a native image into the backend with a single rename, so a crash leaves either the image or the backend. No row
- * needs updating, because the snapshot's metadata was taken from these rows.
+ * Turns a received LMDB file into the backend with a single rename, so after a crash the file has one name or the
+ * other. No row needs updating, because the sender took the snapshot's metadata from these rows.
  */
 async function installNativeImage(image: string, file: string): Promise<string> {
   try {
@@ -143,18 +143,18 @@ export async function makeBackendOf(
     const imported = await importImage({ image, file, mapSizeBytes: mapBytes(quotaBytes), rows, without }, onProgress);
     return { ...imported, file };
   } catch (error) {
-    // A refused image changes nothing, and leaves no directory behind.
+    // The import failed, so remove the empty directories that were created for it.
     for (const made of [dirname(file), rootOf(dir)]) if (readdirSync(made).length === 0) rmdirSync(made);
     throw error;
   }
 }
 
-/** Removes images that have been imported. */
+/** Removes the database files that were received with snapshots up to this index. */
 export async function removeImages(dir: DataDir, upToIndex: number): Promise<void> {
   await cleanSnapDir(dir.snap, { belowIndex: upToIndex + 1 });
 }
 
-/** Removes imported images, and partial ones too, because no image is being received while the member starts. */
+/** Like `removeImages`, but also removes partly received files. That is safe only while the member starts. */
 export async function removeImagesAtStart(dir: DataDir, upToIndex: number): Promise<void> {
   await cleanSnapDir(dir.snap, { belowIndex: upToIndex + 1, backendName: ETCD_BACKEND_NAME });
 }

@@ -1,7 +1,7 @@
 /**
- * Fills a new backend file with all its rows, for imports and defragmentation. The library creates the file with empty
- * buckets; their pages are written here, and the library takes over afterwards. It blocks its thread. The file has a
- * temporary name until its owner renames it, and is removed otherwise.
+ * Fills a new backend file with all its rows, for imports and defragmentation. LMDB creates the file with empty
+ * buckets, this class writes the buckets' pages directly, and LMDB then reopens the file. The work blocks its thread.
+ * The file has a temporary name, and the caller must either rename or discard it.
  */
 import { closeSync, fdatasync, fsyncSync, openSync, writeSync } from "node:fs";
 import { promisify } from "node:util";
@@ -25,7 +25,7 @@ type Open = { readonly name: BucketName; readonly tree: TreeFill; readonly diges
 export class BackendFiller {
   readonly #file: string;
   readonly #mapSizeBytes: number;
-  /** The empty backend that is filled. */
+  /** The header and bucket records of the empty file, as LMDB created it. */
   readonly #template: LmdbPages;
   readonly #run: PageRun;
   #fd: number | undefined;
@@ -92,7 +92,7 @@ export class BackendFiller {
     this.#syncing.catch(() => {});
   }
 
-  /** Makes everything durable, and opens the file with the library, which owns it from now on. */
+  /** Makes all rows durable, and reopens the file through LMDB. Returns the writer for all further changes. */
   async finish(): Promise<BackendWriter> {
     this.#finishBucket();
     this.#run.flush();

@@ -32,8 +32,8 @@ import { KEY_BUCKET } from "./row-layout.ts";
  */
 const SLACK_BYTES = 16 * 1024 * 1024;
 /**
- * LMDB copies changed pages, and reuses the old ones only two commits later. So even a small file has some free pages;
- * they do not count as size, or small quotas would be full at once.
+ * LMDB copies changed pages, and reuses the old ones only two commits later, so even a small file has some free pages.
+ * This many are left out of the reported size, because they would exhaust a small quota at once.
  */
 const SPARE_PAGES = 10;
 const APPEND = { append: true } as const;
@@ -41,7 +41,7 @@ const APPEND = { append: true } as const;
 export class BackendWriter {
   #file: string;
   readonly #mapPlan: MapPlan;
-  /** What LMDB has mapped. */
+  /** The current size of LMDB's memory map. */
   #mappedBytes = 0;
   /** The file's size when it was opened, or the highest size in use since then if that is more. */
   #peakBytes: number;
@@ -92,7 +92,7 @@ export class BackendWriter {
   }
 
   /**
-   * Continues the verification of the file until `isOver`.
+   * Continues to verify the file, until it is done or `isOver` returns true.
    * @throws StorageError `Corrupt`
    */
   verify(isOver: () => boolean): void {
@@ -174,7 +174,7 @@ export class BackendWriter {
     if (bucket === KEY_BUCKET) this.#scan?.changed(key, hash, sign);
   }
 
-  /** The library doubles a full map, and crashes if there is no address space for that. */
+  /** Throws if the batch may outgrow the memory map and no larger map fits. LMDB would crash when doubling it. */
   #checkMapCanGrow(batchBytes: number): void {
     const neededBytes = this.#stats.sizeInUseBytes + 2 * batchBytes + SLACK_BYTES;
     if (neededBytes > this.#mappedBytes) checkAddressSpace(this.#file, 2 * neededBytes);

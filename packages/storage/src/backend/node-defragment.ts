@@ -24,9 +24,9 @@ import { LmdbReader } from "./node-lmdb-reader.ts";
 import type { SnapshotPins } from "./node-snapshot-pins.ts";
 import { WriterThread } from "./node-writer-thread.ts";
 
-/** The limit of changes kept for the copy. Beyond it commits outpace the copy, and the attempt is aborted. */
+/** The limit of changes that wait to be replayed on the copy. If more pile up, the defragmentation is aborted. */
 const MAX_KEPT_BYTES = 256 * 1024 * 1024;
-/** Commits are held back for the final replay once only this much is left, which takes about 10 ms to replay. */
+/** Once the copy lags by only this much, commits are paused while it catches up. That takes about 10 ms. */
 const LAST_REPLAY_BYTES = 1024 * 1024;
 
 /** The operations of the backend that a defragmentation uses. */
@@ -41,7 +41,7 @@ export type DefragmentHost = {
   readonly release: () => void;
   /** Returns memory for reuse. */
   readonly recycle: (chunks: readonly Chunk[]) => void;
-  /** Switches the backend to the replacement, within one turn. */
+  /** Synchronously switches the backend's reads and writes to the defragmented copy. */
   readonly switchTo: (copy: Copy) => void;
   /** The backend can no longer be trusted. */
   readonly fail: (error: StorageError) => void;
@@ -74,7 +74,10 @@ export function removeUnfinishedCopy(file: string): void {
   removeLmdbFile(`${fresh}.tmp`);
 }
 
-/** Closes a replaced file once it has no readers; the writer first, as in the backend's `close`. */
+/**
+ * Closes the file that a defragmentation replaced, once it has no readers. The writer is closed first, because the last
+ * close must happen on the reader's thread.
+ */
 export async function retire(old: FileUsers, file: FileHandle | undefined, isReplaced: () => boolean): Promise<void> {
   await old.writer.close();
   await Promise.all(old.jobs.map((job) => job.whenEnded));
@@ -150,7 +153,7 @@ export class Defragmentation {
     );
   }
 
-  /** Takes changes that were committed during the copy, and recycles their memory. */
+  /** Queues changes that the backend has just committed, to replay them on the copy. Takes ownership of the chunks. */
   keep(chunks: readonly Chunk[]): void {
     if (this.#failure !== undefined) {
       this.#host.recycle(chunks);
@@ -164,7 +167,7 @@ export class Defragmentation {
     else if (this.#stats === undefined && !this.#isReplaying) this.#sendKept();
   }
 
-  /** Aborts the attempt, leaving the backend unchanged. Does nothing once the switch has begun. */
+  /** Aborts the defragmentation, leaving the backend unchanged. Does nothing once the file is being replaced. */
   abort(why: string): void {
     if (this.#isReplacing) return;
     this.#fail(new StorageError("Aborted", `${this.#file}: defragmentation was aborted: ${why}`, { path: this.#file }));
@@ -172,13 +175,13 @@ export class Defragmentation {
   }
 
   /**
-   * Resolves when the copy is the backend.
+   * Runs the defragmentation. Resolves when the copy has replaced the backend's file.
    * @throws StorageError if the old file stays in use
    */
   async run(): Promise<void> {
     try {
       this.#stats = await this.#thread.whenOpen;
-      // The file must be closed for the rename, so let running image jobs finish. Jobs that start later are aborted.
+      // If the file must be closed for the rename, let running exports and hashes finish. Later ones are aborted.
       if (!this.#host.renamesOpenFiles) await Promise.all(this.#host.users().jobs.map((job) => job.whenEnded));
       await this.#catchUp();
       await this.#host.hold();
@@ -197,7 +200,9 @@ export class Defragmentation {
     }
   }
 
-  /** Replays while new commits continue, for as long as that shortens the backlog. */
+  /**
+   * Replays queued changes on the copy while the backend still commits, until the queue is short or stops shrinking.
+   */
   async #catchUp(): Promise<void> {
     await this.#whenReplayed();
     let before = Number.POSITIVE_INFINITY;

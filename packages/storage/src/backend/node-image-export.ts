@@ -17,7 +17,7 @@ import type { ImageExport } from "./image-protocol.ts";
 import { CONF_STATE_KEY } from "./meta-rows.ts";
 import { inSlices, Slices } from "./node-slices.ts";
 
-/** The image of a snapshot. It takes ownership: the snapshot is closed with the image, or if this throws. */
+/** Exports `snapshot` as a bbolt image. The snapshot is closed when the image is closed, or if this throws. */
 export async function exportImage(snapshot: BackendSnapshot): Promise<ImageExport> {
   try {
     const confState = snapshot.get("meta", CONF_STATE_KEY)?.slice();

@@ -1,6 +1,6 @@
 /**
- * The owner's side of a thread that reads a whole backend. Chunks are pulled, so at most a window of them is in flight,
- * however slow the consumer is.
+ * Starts and controls a thread that exports or hashes a whole backend. The thread produces a chunk only on request, so
+ * at most `WINDOW` chunks are in memory, however slow the consumer is.
  */
 
 import type { Worker } from "node:worker_threads";
@@ -13,7 +13,7 @@ import { startLmdbThread } from "./node-lmdb-thread.ts";
 /** How many chunks the thread may produce ahead of the consumer. */
 const WINDOW = 8;
 
-/** An image is aborted if no chunk is read for this long, because it keeps pages from being reused. */
+/** An export is aborted if no chunk is read for this long, because it keeps LMDB from reusing free pages. */
 const MAX_IDLE_MS = 120_000;
 
 type Pinned = ImageReply & { readonly kind: "pinned" };
@@ -61,7 +61,7 @@ export class ImageJob {
     });
   }
 
-  /** Resolves when the thread has pinned a commit, or has failed to. Never rejects. */
+  /** Resolves when the thread has opened the commit that it will read, or has failed to. Never rejects. */
   async pinned(): Promise<void> {
     if (this.#pinned !== undefined || this.#hasEnded || this.#failure !== undefined) return;
     await new Promise<void>((resolve) => {
@@ -70,7 +70,7 @@ export class ImageJob {
   }
 
   /**
-   * Returns the applied position of the pinned commit.
+   * Returns the index and term of the last log entry in the commit that the thread reads.
    * @throws StorageError
    */
   async applied(): Promise<Pinned["applied"]> {
@@ -79,7 +79,7 @@ export class ImageJob {
   }
 
   /**
-   * The image, once its size is known.
+   * Starts the export in this format. Resolves as soon as the image's size is known.
    * @throws StorageError
    */
   async image(format: ImageFormat = "bbolt"): Promise<ImageExport> {

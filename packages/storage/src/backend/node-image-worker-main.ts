@@ -17,8 +17,8 @@ import { inSlices } from "./node-slices.ts";
 /** The size of one chunk. Chunks are large because a transfer to the main thread costs the same at any size. */
 const CHUNK_BYTES = 256 * 1024;
 /**
- * This nice value gives a tenth of a normal thread's CPU share. So even on a saturated member the job finishes, and
- * releases its pinned commit.
+ * This nice value gives a tenth of a normal thread's CPU share. So the job finishes even on a saturated member, and
+ * does not hold its read transaction for ever.
  */
 const BACKGROUND_NICE = 10;
 const MAX_NICE = 19;
@@ -45,7 +45,7 @@ async function readOneCommit(
   const view = new PinnedPages(file, mapSizeBytes);
   try {
     reply({ kind: "pinned", applied: view.applied, confState: view.confState });
-    // Lower the priority only after pinning, because the backend holds its commits back until then.
+    // Lower the priority only now, because the backend pauses its commits until it receives the reply above.
     if (isBackground === true) lowerThreadPriority();
     if (work === "hash") await sendHash(view.rows, requests, reply);
     else await sendImage(view, requests, reply);
@@ -69,7 +69,7 @@ async function sendHash(rows: AllRows, requests: Requests, reply: Reply): Promis
   if (hash !== undefined) reply({ kind: "hash", hash });
 }
 
-/** Undefined if the job was stopped. */
+/** Waits for the main thread to choose a format, and starts the image. Returns undefined if the job was stopped. */
 async function encode(view: PinnedPages, requests: Requests): Promise<EncodedImage | undefined> {
   const format = await requests.format();
   if (format === undefined) return undefined;
@@ -91,7 +91,7 @@ async function sendImage(view: PinnedPages, requests: Requests, reply: Reply): P
   reply({ kind: "end" });
 }
 
-/** The owner's requests, in order. */
+/** Tracks the requests that this thread receives from its `ImageJob`. */
 class Requests {
   isStopped = false;
   #format: ImageFormat | undefined;
@@ -117,7 +117,7 @@ class Requests {
     });
   }
 
-  /** Waits until the owner pulls a chunk. Returns false if the job was stopped. */
+  /** Waits until the next chunk is requested. Returns false if the job was stopped. */
   async next(): Promise<boolean> {
     while (this.#pulls === 0 && !this.isStopped) await this.#nextRequest();
     this.#pulls--;

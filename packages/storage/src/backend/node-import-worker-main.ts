@@ -16,7 +16,7 @@ import { lmdbFailure, MAX_KEY_BYTES, putInPlace } from "./node-lmdb-file.ts";
 import { parkOnExit } from "./node-lmdb-thread.ts";
 import { BUCKET_NUMBER } from "./row-layout.ts";
 
-/** A bucket of etcd's own tests, which some versions make. */
+/** Some etcd versions create this bucket for their own tests. It is not imported. */
 const TEST_BUCKET = "test";
 
 async function main(port: MessagePort, options: ImportOptions): Promise<void> {
@@ -59,7 +59,7 @@ async function importFrom(
   }
 }
 
-/** Rows that override the image's, for a commit. */
+/** Encodes rows as the changes of one commit. */
 function changesOf(rows: readonly ImportRow[]): Chunk[] {
   const log = new ChangeLog();
   for (const { bucket, key, value } of rows) {

@@ -32,7 +32,7 @@ export class LiveScan {
     return this.#bucket === ORDER.length;
   }
 
-  /** True if no later step reads this key. */
+  /** Returns true if the scan is already beyond this key, and so will not see a change to it. */
   hasPassed(bucket: BucketName, key: Uint8Array): boolean {
     const at = ORDER.indexOf(bucket);
     return at < this.#bucket || (at === this.#bucket && compareBytes(key, this.#from) < 0);

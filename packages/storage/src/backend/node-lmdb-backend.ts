@@ -45,11 +45,14 @@ import { SnapshotPins } from "./node-snapshot-pins.ts";
 import { type Committed, type WriterEvents, WriterThread } from "./node-writer-thread.ts";
 import { overlaid, visitRows } from "./row-cursor.ts";
 
-/** The limit of concurrent images and hashes; each has its own thread. */
+/** The limit of concurrent exports and hashes; each has its own thread. */
 const MAX_IMAGE_JOBS = 4;
 /** Open snapshots keep free pages from being reused, so they expire once the file exceeds this fraction of its map. */
 const MAX_PINNED_SHARE = 0.75;
-/** The ratio of pauses to work in the verification. It is lower after a crash, as reads are slow until it finishes. */
+/**
+ * The background verification pauses this many times as long as it works. After a crash it pauses less, because reads
+ * are then slow until it finishes.
+ */
 const REST_FACTOR = { afterStop: 9, afterCrash: 1 } as const;
 
 /**
@@ -90,9 +93,9 @@ class LmdbBackend implements HostBackend {
   #stats: BackendStats = { sizeBytes: 0, sizeInUseBytes: 0, mapSizeBytes: 0 };
   #committed: AppliedPosition = { index: 0, term: 0 };
   #committing: AppliedPosition | undefined;
-  /** The number of callers that are holding commits back. */
+  /** The number of callers that have paused commits. No commit is sent to the writer thread until it is 0. */
   #holds = 0;
-  /** The current commit, while it is held back from the writer. */
+  /** The changes of a commit that was started while commits are paused. */
   #heldBack: Chunk[] | undefined;
   /** Commits that were started. */
   #commits = 0;
@@ -122,8 +125,9 @@ class LmdbBackend implements HostBackend {
   }
 
   /**
-   * Verifies in the background what opening skipped, and reports damage to `onFailure`. Reads bypass LMDB until this is
-   * called. After a crash, which damage may have caused, they bypass it until the verification has finished.
+   * Verifies in the background the pages that were not checked at opening, and reports damage to `onFailure`. LMDB can
+   * crash on a damaged page, so reads use a slower, validating reader until this is called. If the previous run
+   * crashed, they use that reader until the verification has finished.
    * @returns false if the backend fails or closes first.
    */
   async verify(): Promise<boolean> {
@@ -138,7 +142,7 @@ class LmdbBackend implements HostBackend {
     return this.#options.file;
   }
 
-  /** Members with the same native format send each other their files without a conversion. */
+  /** The name of this file's LMDB format. Members with the same format exchange snapshots without converting them. */
   get nativeFormat(): string {
     return nativeFormatOf(readHeader(this.file));
   }
@@ -147,7 +151,7 @@ class LmdbBackend implements HostBackend {
     return this.#buffer.count;
   }
 
-  /** The size of the buffered changes. The host limits it only between entries, since one entry may need any amount. */
+  /** The size of the buffered changes. The member checks it only between log entries, as one may need any amount. */
   get bufferedBytes(): number {
     return this.#buffer.log.sizeBytes;
   }
@@ -255,7 +259,7 @@ class LmdbBackend implements HostBackend {
   }
 
   /**
-   * The image, and a snapshot of the same commit for callers that need more than its position. The caller closes both.
+   * Like `exportImage`, but also returns a snapshot for reading the rows of the same commit. The caller closes both.
    * @throws StorageError like `exportImage`
    */
   async exportSnapshot(): Promise<{ readonly snapshot: BackendSnapshot; readonly image: ImageExport }> {
@@ -296,7 +300,7 @@ class LmdbBackend implements HostBackend {
     }
   }
 
-  /** etcd's Maintenance.Hash over the same view as `exportImage` would take, by a thread of its own. */
+  /** Computes etcd's Maintenance.Hash of the committed rows, on a separate thread. */
   async hash(): Promise<{ readonly hash: number; readonly applied: AppliedPosition }> {
     const job = await this.#startJob("hash");
     return job.hash();
@@ -323,7 +327,7 @@ class LmdbBackend implements HostBackend {
     return { sizeBytesBefore: before.sizeBytes, sizeBytesAfter: this.#stats.sizeBytes };
   }
 
-  /** Settles when the images and hashes now in progress have ended. */
+  /** Settles when the exports and hashes now in progress have ended. */
   async whenRead(): Promise<void> {
     await Promise.all(Array.from(this.#jobs, (job) => job.whenEnded));
   }
@@ -352,7 +356,7 @@ class LmdbBackend implements HostBackend {
   #finish({ chunks, stats, seconds }: Committed): void {
     const position = this.#committing;
     assert(position !== undefined, "a finished commit was started");
-    // Let reads see the new commit before its changes are dropped from the overlay.
+    // Let reads see the new commit in the file before its changes are dropped from memory.
     this.#reader?.renew();
     this.#buffer.overlay.dropSealed();
     if (this.#defragmentation === undefined) this.#buffer.log.recycle(chunks);
@@ -446,7 +450,7 @@ class LmdbBackend implements HostBackend {
         this.#writer = writer;
         this.#reader = reader;
         this.#stats = stats;
-        // A file that was reopened is verified like any other.
+        // Without `oldFile`, the copy was closed for the rename and reopened, so it needs the usual verification.
         if (oldFile === undefined) void writer.verify(REST_FACTOR.afterStop);
         // Retire the old file only after the defragmentation has made the rename durable, or has failed the backend.
         const before = Promise.all([this.#retired, this.#defragmentation?.finished]);

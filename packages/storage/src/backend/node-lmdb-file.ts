@@ -25,9 +25,7 @@ const DIGEST_KEYS = BUCKETS.map(digestKey);
 const DAMAGED = /MDB_(CORRUPTED|INVALID|PAGE_NOTFOUND|VERSION_MISMATCH|INCOMPATIBLE)/;
 
 export type LmdbFile = { readonly root: LmdbRoot; readonly tables: Readonly<Record<BucketName, LmdbTable>> };
-/**
- * Decodes stored keys and values. The library reuses the memory that it passes. In a range it decodes each key first.
- */
+/** Decodes stored keys and values. LMDB reuses the memory that it passes. In a range, `key` runs before `value`. */
 export type RowReader = {
   readonly key: (memory: Uint8Array, start: number, end: number) => Uint8Array;
   readonly value: (bucket: BucketName, stored: Uint8Array) => Uint8Array;
@@ -118,7 +116,7 @@ export function readHeader(file: string): LmdbHeader {
   return header;
 }
 
-/** The tree records and digests of the newest commit. No rows can be read from the result. */
+/** Reads each bucket's counts and digest from the newest commit. The result cannot read rows: its file is closed. */
 export function readRecords(file: string): LmdbPages {
   const source = openFileSource(file);
   try {
@@ -128,7 +126,7 @@ export function readRecords(file: string): LmdbPages {
   }
 }
 
-/** Any failure while opening or committing, as a sentence for an operator. */
+/** Converts any failure to open or write the file into a StorageError with a message for an operator. */
 export function lmdbFailure(file: string, doing: string, error: unknown): StorageError {
   if (error instanceof StorageError) return error;
   if (DAMAGED.test(messageOf(error))) return unusable(file, messageOf(error));
@@ -152,7 +150,7 @@ export function unusable(file: string, problem: string): StorageError {
 
 function openTables(options: OpenOptions, create: boolean): LmdbFile {
   const { file, mapSizeBytes, readOnly, rows, skipsSyncs = false } = options;
-  // Readers join the environment that the writer has opened, and with it its map.
+  // A reader shares the memory map that the writer has opened, so the size computed here matters only to the writer.
   const plan = { wantedBytes: mapSizeBytes, freeAddressBytes: readOnly ? 0 : freeAddressBytes() };
   const mapSize = firstMapBytes(plan, create || readOnly ? 0 : readHeader(file).usedBytes);
   if (!readOnly) checkCanOpen(file, mapSize, FILE_MODE);

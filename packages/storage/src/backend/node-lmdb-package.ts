@@ -25,7 +25,7 @@ export function requireLmdb(): unknown {
   }
 }
 
-/** If there is a global `document`, as under jsdom, the package looks for its addon at the URL of that page. */
+/** Hides a global `document`, such as jsdom's. Otherwise `lmdb` would look for its addon at the document's URL. */
 function hideDocument(): Restore | undefined {
   const descriptor = Object.getOwnPropertyDescriptor(globalThis, "document");
   if (descriptor === undefined || !Reflect.deleteProperty(globalThis, "document")) return undefined;

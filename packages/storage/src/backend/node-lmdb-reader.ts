@@ -22,14 +22,14 @@ export class LmdbReader {
   /** The key of the row being read. Its checksum needs the key, but the library decodes key and value separately. */
   #key: Uint8Array = FIRST_KEY;
   /**
-   * A read transaction on the last reported commit. Keeping it open is free, because the writer cannot reuse those
-   * pages anyway. Without it the library would begin a transaction in each turn of the event loop, and set a timer to
-   * end it.
+   * A read transaction on the last commit that the writer has reported. Keeping it open costs nothing, because the
+   * writer cannot reuse those pages anyway. Without it, `lmdb` would begin a transaction in each turn of the event
+   * loop, and set a timer to end it.
    */
   #current: { readonly transaction: Transaction } | undefined;
   #pins = 0;
   #pageReader: PageReader | undefined;
-  /** Set while reads bypass LMDB. */
+  /** While this is set, reads use it instead of LMDB. See `bypassLibrary`. */
   #view: PageView | undefined;
   #isDetached = false;
 
@@ -56,7 +56,10 @@ export class LmdbReader {
     if (!this.#isDetached) this.#view = undefined;
   }
 
-  /** Closes the file, and reads the pages of `copy` instead, which has the same rows. Nothing may be pinned. */
+  /**
+   * Closes the file so that it can be replaced. Reads continue without LMDB from the file `copy`, which has the same
+   * rows. No transaction from `pin` may be open.
+   */
   detach(copy: string): Promise<void> {
     const pageReader = new PageReader(copy);
     const closed = this.close();
@@ -125,7 +128,7 @@ export class LmdbReader {
     if (this.#view !== undefined) this.bypassLibrary();
   }
 
-  /** The newest commit, kept readable until `unpin`. While it is kept, the pages it needs are not reused. */
+  /** Opens a read transaction on the newest commit. LMDB does not reuse that commit's pages until `unpin`. */
   pin(): Transaction {
     if (this.#isDetached)
       throw new StorageError("SnapshotExpired", `${this.#file} is being replaced`, { path: this.#file });
@@ -148,9 +151,9 @@ export class LmdbReader {
     this.#pins--;
   }
 
-  /** Reads through a pinned commit. */
+  /** Returns a reader for a transaction that `pin` has opened. */
   at(transaction: Transaction): BackendReader {
-    // The page view may be one commit older than the transaction, but the transaction protects its pages too.
+    // `#view`, which bypasses LMDB, may be one commit older than the transaction. Its pages are still safe from reuse.
     const view = this.#view;
     return {
       get: (bucket, key) => (view === undefined ? this.get(bucket, key, transaction) : view.get(bucket, key)),

@@ -10,7 +10,7 @@ import { startThread } from "../node-start-thread.ts";
 
 /** The exit waits at most this long, because a thread may have crashed, or may be verifying a whole file. */
 const MAX_WAIT_MS = 5_000;
-/** A thread that has finished counts as parked. */
+/** A thread is parked when it can no longer call LMDB: it is blocked until the process exits, or has finished. */
 const State = { running: 0, parkRequested: 1, parked: 2 } as const;
 
 type Shared = { readonly exitState: Int32Array };
@@ -18,11 +18,11 @@ type Shared = { readonly exitState: Int32Array };
 /** The state of each live thread that this thread has started, in shared memory. */
 const states = new Set<Int32Array>();
 
-/** `main` must call `parkOnExit` first. It finds the fields of `init` in its `workerData`. */
+/** Starts a thread that uses LMDB, with `init` in its `workerData`. The module `main` must call `parkOnExit` first. */
 export function startLmdbThread(main: URL, init: object): Worker {
   const exitState = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   const worker = startThread(main, { workerData: { ...init, exitState } satisfies Shared });
-  // Park the threads before other exit listeners remove unfinished files, which a running thread could create again.
+  // Block the threads before other exit listeners remove unfinished files, which a running thread could create again.
   if (states.size === 0) process.prependListener("exit", parkAll);
   states.add(exitState);
   worker.once("exit", () => {
@@ -41,7 +41,7 @@ function parkAll(): void {
   for (const state of states) Atomics.wait(state, 0, State.parkRequested, deadlineMs - performance.now());
 }
 
-/** The thread's side of `startLmdbThread`. It does not keep the thread alive. */
+/** Makes the calling thread block outside LMDB when the process exits. This does not keep the thread alive. */
 export function parkOnExit(): void {
   const { exitState } = workerData as Shared;
   const reportParked = (): void => {

@@ -104,8 +104,8 @@ const lmdb = loadLmdb();
 
 export const openLmdb: LmdbModule["open"] = lmdb.open;
 /**
- * Wraps a value for `putSync` of the root, and for nothing else. Without it the library checks the value with
- * `instanceof`, which fails in the realms of test runners.
+ * Marks a value as raw bytes. Use it only for `putSync` on the root database. Without it, `lmdb` checks the value with
+ * `instanceof`, which fails when a test runner runs the code in a separate VM context.
  */
 export const asBinary: LmdbModule["asBinary"] = lmdb.asBinary;
 

@@ -20,7 +20,7 @@ export class PinnedPages {
   /** The rows of a bucket in key order, starting at the first key that is not below `from`. */
   readonly scan: (bucket: BucketName, from?: Uint8Array) => RowScan;
   readonly rowCount: (bucket: BucketName) => number;
-  /** The commit as a native image. Nothing else may be read from this view afterwards. */
+  /** Encodes the commit as a compact LMDB file. Nothing else may be read from this object afterwards. */
   readonly nativeImage: () => EncodedImage;
   /** The applied position of the commit, and its `confState` row. */
   readonly applied: AppliedPosition;
@@ -69,7 +69,7 @@ export class PinnedPages {
   }
 }
 
-/** A read transaction of the library. */
+/** An open LMDB read transaction, which keeps the pages of its commit from being reused. */
 type Pin = { readonly lmdb: LmdbReader; readonly transaction: Transaction };
 
 function pinNewest(file: string, mapSizeBytes: number): Pin {

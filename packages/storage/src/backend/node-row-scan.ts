@@ -7,7 +7,7 @@ import { intactValue, rowHash } from "./node-row-checksum.ts";
 import { BUCKET_NUMBER } from "./row-layout.ts";
 
 /**
- * The value of a stored row.
+ * Verifies a stored row's checksum, and returns the value without the checksum.
  * @throws StorageError `Corrupt`
  */
 export function checkedValue(file: string, bucket: BucketName, key: Uint8Array, stored: Uint8Array): Uint8Array {
@@ -16,7 +16,7 @@ export function checkedValue(file: string, bucket: BucketName, key: Uint8Array, 
   return value;
 }
 
-/** Starts at the first key not below `from`; without it, scans the whole bucket. Adds each row to `digest`. */
+/** Scans a bucket, starting at the first key >= `from` if that is given. Adds each row to `digest`. */
 export function scanRows(
   pages: LmdbPages,
   bucket: BucketName,

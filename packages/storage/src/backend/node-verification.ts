@@ -14,7 +14,7 @@ import { LmdbPages, type PagesOptions } from "./lmdb-pages.ts";
 import { MAX_KEY_BYTES, readHeader } from "./node-lmdb-file.ts";
 import { scanRows } from "./node-row-scan.ts";
 
-/** Bucket `key` is verified at once up to this size, which takes some milliseconds. */
+/** If bucket `key` is at most this large, all of it is verified at opening, which takes some milliseconds. */
 const VERIFY_AT_OPEN_BYTES = 4 * 1024 * 1024;
 const CACHED_BRANCHES = 64;
 /** Rows between two checks of the clock. */
@@ -22,9 +22,7 @@ const STEP_ROWS = 8;
 const ABOVE_ALL_KEYS = new Uint8Array(MAX_KEY_BYTES + 1).fill(0xff);
 
 export type Verified = {
-  /**
-   * The digests by bucket number. If the file has no digest for bucket `key`, it is undefined until `rest` finishes.
-   */
+  /** The digests by bucket number. If the file stores none for bucket `key`, that element is undefined. */
   readonly digests: (Digest | undefined)[];
   /** The scan that verifies the rest of bucket `key`, or undefined if everything is verified. */
   readonly rest: KeyScan | undefined;
@@ -63,8 +61,8 @@ export function verifyAtOpen(file: string): Verified {
       rmSync(suspectMarker(file), { force: true });
       return { digests, rest: undefined };
     }
-    // The scan must not reach a claimed page, with two exceptions. The main tree was claimed above, and is read again.
-    // And a later commit may have reused a page that was claimed as free.
+    // `claims` now holds the free pages and the pages of the other trees, so the scan of bucket `key` must not reach
+    // any of them. There are two exceptions: the scan rereads the main tree, and a later commit may reuse a free page.
     const rest = new KeyScan(
       file,
       (first, count, transaction, tree) =>
@@ -82,12 +80,12 @@ function verifyBucket(pages: LmdbPages, bucket: BucketName): Digest {
   return digest;
 }
 
-/** The scan of bucket `key`. Its methods throw StorageError `Corrupt`. */
+/** Verifies bucket `key` in steps, between commits. Its methods throw StorageError `Corrupt`. */
 export class KeyScan {
   readonly #file: string;
   readonly #inode: bigint;
   readonly #options: PagesOptions;
-  /** This digest covers the rows up to `#last`, as they are now. */
+  /** The digest of the rows scanned so far (up to the key `#last`), including later changes to them. */
   readonly #scanned = new Digest();
   #last: Uint8Array = EMPTY_BYTES;
   /** The keys of the leaf that `beforeChange` checked last. */
@@ -114,12 +112,12 @@ export class KeyScan {
     this.#checked = { from: key.slice(), to };
   }
 
-  /** A row was added (1) or removed (-1). */
+  /** Reports that a row was added (1) or removed (-1). If the scan is already beyond it, the digest is corrected. */
   changed(key: Uint8Array, hash: number, sign: 1 | -1): void {
     if (this.#hasPassed(key)) this.#scanned.update(hash, sign);
   }
 
-  /** Scans at least one row, and then until `isOver`. Returns the digest of the bucket after its last row. */
+  /** Scans rows until `isOver` returns true, but at least one. Returns the bucket's digest if the scan is complete. */
   step(isOver: () => boolean): Digest | undefined {
     try {
       const pages = this.#pages();
@@ -136,7 +134,7 @@ export class KeyScan {
     }
   }
 
-  /** Closes its view of the last commit. Call it after every commit. */
+  /** Closes the file, so that the scan next reads the newest commit. Call it after every commit. */
   release(): void {
     this.#view?.source.close();
     this.#view = undefined;

@@ -1,7 +1,7 @@
 /**
  * Serves a backend's writer on a message port: takes batches in order, replies to each when it is durable, and stops at
- * the first failure. It may start with a copy of another backend, whose commits it then follows. Between commits it
- * verifies the file.
+ * the first failure. For a defragmentation, it first copies another backend, including the commits that are made to
+ * that backend meanwhile. Between commits it verifies the file.
  */
 import { dirname } from "node:path";
 import type { MessagePort } from "node:worker_threads";
@@ -131,7 +131,7 @@ class WriterServer {
     const { code, message } = lmdbFailure(this.#file, doing, error);
     clearTimeout(this.#verifyTimer);
     if (code === "Corrupt" && this.#writer?.isVerified === false) markSuspect(this.#file);
-    // LMDB closes a thread's files when the thread exits. A disposable writer has no thread of its own, so close here.
+    // LMDB closes a thread's files when the thread exits. With `isDisposable` there is no such thread, so close here.
     if (this.#init.isDisposable) this.#writer?.close().catch(() => {});
     this.#reply({ kind: "failed", code, message });
     this.#port.close();

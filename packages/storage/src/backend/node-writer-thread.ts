@@ -1,4 +1,4 @@
-/** The owner's side of a backend's writer thread. At most one failure is reported, after which the thread exits. */
+/** Starts and controls a backend's writer thread. At most one failure is reported, after which the thread exits. */
 
 import { unreachable } from "@quorate/base";
 import { StorageError } from "../errors.ts";
@@ -65,7 +65,10 @@ export class WriterThread {
     );
   }
 
-  /** Verifies the rest of an open file. Settles when done or when the thread exits; damage goes to `onFailure`. */
+  /**
+   * Verifies the pages that were not checked at opening, and reports damage to `onFailure`. Resolves when that is done,
+   * or when the thread exits.
+   */
   verify(restFactor: number): Promise<void> {
     this.#verified ??= new Promise((resolve) => {
       this.#settleVerified = resolve;

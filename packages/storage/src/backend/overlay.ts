@@ -17,7 +17,7 @@ type Rows = { readonly puts: ChangeRun; readonly removals: ChangeRun; readonly o
 /** The changes of one commit, by bucket. A bucket without changes has no entry. */
 type Layer = Map<BucketName, Rows>;
 
-/** Changes fetched from a layer at a time. */
+/** How many changes a `MapCursor` fetches at a time. */
 const FETCH = 64;
 
 export class Overlay {
@@ -42,13 +42,13 @@ export class Overlay {
     return changeIn(this.#open.get(bucket), key) ?? changeIn(this.#sealed?.get(bucket), key);
   }
 
-  /** Seals the open layer for a commit, and starts a new layer. The previous sealed layer must have been dropped. */
+  /** Sets the buffered changes aside for a commit. `dropSealed` must have been called for the previous commit. */
   seal(): void {
     this.#sealed = this.#open;
     this.#open = new Map();
   }
 
-  /** Drops the sealed layer. Call it once reads can see its changes in the file. */
+  /** Drops the changes that `seal` set aside for a commit. Call it once reads can see them in the file. */
   dropSealed(): void {
     for (const { puts, removals } of this.#sealed?.values() ?? []) {
       puts.free();
@@ -57,7 +57,7 @@ export class Overlay {
     this.#sealed = undefined;
   }
 
-  /** The changes of a range in key order, the newest of each key; undefined where there are none. */
+  /** Returns a cursor over the newest change of each key in [from, to), or undefined if there are no changes. */
   changes(bucket: BucketName, from: Uint8Array, to: Uint8Array | undefined): ChangeCursor | undefined {
     const start = latin1FromBytes(from);
     const end = to === undefined ? undefined : latin1FromBytes(to);

@@ -47,8 +47,8 @@ export class PageIds {
 export type PageSink = (level: number, id: number, count: number, bytes: number) => void;
 
 /**
- * The elements of one tree level that are not in a page yet. `bytes` is their size plus a page header. Invariant: 0 <=
- * cut < count, or both are 0.
+ * The elements of one tree level that are not in a page yet. `bytes` is their size plus a page header. Invariant: `cut`
+ * is less than `count`, or both are 0.
  */
 class Level {
   /** The minimum number of elements in a page. */
@@ -60,13 +60,14 @@ class Level {
   lastKey = 0;
   lastBytes = 0;
   /**
-   * How many elements fill the next page, or 0 if it is not full yet. It is written once `min` more elements follow.
+   * How many elements fill the next page, or 0 if they do not fill it yet. The page is written once `min` more elements
+   * have followed.
    */
   cut = 0;
   cutBytes = 0;
-  /** Length of the first key after the cut. */
+  /** The key length of the first element that does not fit the full page. */
   cutKey = 0;
-  /** Key and size of the last element before the cut. */
+  /** The key length and size of the last element that fits the full page. */
   beforeKey = 0;
   beforeBytes = 0;
   /** True once a page of this level is written. */
@@ -95,8 +96,8 @@ export class TreeLayout {
   }
 
   /**
-   * Returns the size of the only leaf if the tree can be inlined, and otherwise undefined. Call `finish` only
-   * afterwards, and only if the result is undefined.
+   * Returns the size of the tree's only leaf, if that is small enough to be stored inside the bucket's value. Otherwise
+   * it returns undefined, and the caller must call `finish` to write the tree to pages.
    */
   inlineBytes(): number | undefined {
     const leaves = this.#levels[0]!;
@@ -136,7 +137,10 @@ export class TreeLayout {
     return level;
   }
 
-  /** Writes a full branch without its last child. That child joins the one left over, because a branch needs two. */
+  /**
+   * A branch page needs two children, but only one is left for the last page of this level. So this writes the full
+   * page before it without its last child, which moves to the last page.
+   */
   #giveSibling(at: number, level: Level): void {
     assert(level.count - level.cut === 1, "a full page waits only until the next one has its fewest elements");
     level.cutKey = level.beforeKey;

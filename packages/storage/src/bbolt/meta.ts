@@ -23,12 +23,12 @@ export type Meta = {
   readonly root: number;
   /** The freelist's page, or undefined if it is not stored, as in etcd. Then every page outside the trees is free. */
   readonly freelist: number | undefined;
-  /** Pages of the image, the two metas included. bbolt's high-water mark. */
+  /** The number of pages in the file, including the two meta pages. bbolt calls it the high-water mark. */
   readonly pageCount: number;
   readonly txid: number;
 };
 
-/** Writes meta page `page` (0 or 1) at `at`. */
+/** Writes meta page 0 or 1 into `bytes`, at the offset `at`. */
 export function putMetaPage(bytes: Uint8Array, at: number, page: number, meta: Meta): void {
   const view = viewOf(bytes);
   putPageHeader(view, at, { id: page, flags: PageFlag.Meta, count: 0, overflow: 0 });
@@ -74,7 +74,7 @@ export function readMetaPage(bytes: Uint8Array): MetaRead {
   return { kind: "meta", meta: { pageSize, root, freelist, pageCount, txid } };
 }
 
-/** The later of the valid meta pages. Throws the first one's error if neither is valid. */
+/** Returns the newer of the valid meta pages. Throws the first page's error if neither is valid. */
 export function chooseMeta(first: MetaRead, second: MetaRead): Meta {
   if (first.kind === "bad" && second.kind === "bad") throw new BboltError(first.code, first.problem, 0);
   if (first.kind === "bad") return (second as { readonly meta: Meta }).meta;

@@ -99,7 +99,7 @@ export class PageReader {
     return new PageReader(header, id, head, runBytes, { source, offset, endMin, maxValueBytes: space.maxValueBytes });
   }
 
-  /** The page inside a bucket's value. */
+  /** Opens the leaf of a small bucket, which is stored inside the bucket's value on page `owner`. */
   static inline(bytes: Uint8Array, owner: number): PageReader {
     if (bytes.length < PAGE_HEADER_BYTES) throw new BboltError("BadElement", "a bucket without a page", owner);
     const header = readPageHeader(viewOf(bytes));

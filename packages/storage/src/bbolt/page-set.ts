@@ -1,4 +1,4 @@
-/** The pages that a walk has visited, one bit each. A second visit means a cycle or two owners, so every walk ends. */
+/** The pages visited so far, one bit each. Visiting a page twice is an error, so a cycle cannot hang the reader. */
 import { BboltError } from "./errors.ts";
 import { FIRST_TREE_PAGE } from "./format.ts";
 

@@ -47,12 +47,12 @@ export class BboltImage {
     return this.pageSize * this.pageCount;
   }
 
-  /** True once bbolt has committed to the file, as every etcd does at its start; false for an image as we wrote it. */
+  /** True if bbolt has committed to the file, as etcd does at every start. False for a file as Quorate exported it. */
   get isModified(): boolean {
     return this.txid > WRITTEN_TXID;
   }
 
-  /** The buckets in order. One iteration reads each page at most once, those of the buckets included. */
+  /** Yields the buckets in name order. No page is read twice in one iteration, even if the buckets' pairs are read. */
   *buckets(): Generator<BucketReader, void, void> {
     const pages = new PageSet(this.pageCount);
     const maxValueBytes = this.#maxValueBytes;
@@ -62,7 +62,7 @@ export class BboltImage {
     for (let leaf = root.next(); leaf !== undefined; leaf = root.next()) yield bucketOf(space, leaf);
   }
 
-  /** The bucket of this name, or undefined. Reads the root bucket up to it. */
+  /** Returns the bucket of this name, or undefined. It searches the buckets in order. */
   bucket(name: Uint8Array): BucketReader | undefined {
     for (const bucket of this.buckets()) if (compareBytes(bucket.name, name) === 0) return bucket;
     return undefined;

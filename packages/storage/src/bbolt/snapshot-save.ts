@@ -1,6 +1,6 @@
 /**
- * The form in which etcd saves a snapshot: the image, and its SHA-256 after it. The hash is a port, so that this stays
- * pure.
+ * The form in which etcd saves a snapshot: a bbolt image, followed by its SHA-256. The caller supplies the hash
+ * function, so that this file needs no Node API.
  *
  *     | image: pageSize * pageCount bytes | SHA-256 of the image: 32 bytes |
  */
@@ -37,7 +37,7 @@ export function hasDigest(size: number): boolean {
 }
 
 /**
- * The image of a file without its digest, for callers that have verified it.
+ * Returns a snapshot file without its trailing SHA-256. It does not verify the hash.
  * @throws BboltError `NoDigest`.
  */
 export function withoutDigest(file: ImageSource): ImageSource {

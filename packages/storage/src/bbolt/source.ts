@@ -4,11 +4,11 @@ import { BboltError } from "./errors.ts";
 /** A file, or part of one, of known size. */
 export interface ImageSource {
   readonly size: number;
-  /** `length` bytes from `offset` on; the range is within `size`. The bytes must not change afterwards. */
+  /** Reads `length` bytes at `offset`. The range is within `size`. The returned bytes must not change afterwards. */
   read(offset: number, length: number): Uint8Array;
 }
 
-/** An image in memory. What is read shares its memory. */
+/** Returns a source that reads from memory. Its reads return views of `bytes`, not copies. */
 export function bytesSource(bytes: Uint8Array): ImageSource {
   return { size: bytes.length, read: (offset, length) => bytes.subarray(offset, offset + length) };
 }

@@ -27,7 +27,7 @@ export class Stage {
     this.#data = new Uint8Array(2 * pageSize);
   }
 
-  /** Creates a stage for leaves, whose elements are either key-value pairs or buckets. */
+  /** Creates a buffer for leaf elements, which are either key-value pairs or buckets. */
   static leaf(kind: "pairs" | "buckets", pageSize: number): Stage {
     return new Stage(PageFlag.Leaf, kind === "buckets" ? BUCKET_ELEMENT : 0, pageSize);
   }
@@ -58,7 +58,7 @@ export class Stage {
     return this.#count;
   }
 
-  /** Returns the first buffered key, as a view that is valid until the stage changes. */
+  /** Returns the first buffered key, as a view that is valid until an element is added or a page is written. */
   firstKey(): Uint8Array {
     return this.#data.subarray(0, this.#keyBytes[0]!);
   }

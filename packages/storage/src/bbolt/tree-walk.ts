@@ -30,7 +30,7 @@ export class TreeWalk {
     return walk;
   }
 
-  /** The tree that is one page in a bucket's value. `owner` is the page that holds the value. */
+  /** Walks a small bucket, whose only leaf is stored inside its value. `owner` is the page that holds the value. */
   static ofInline(bytes: Uint8Array, owner: number): TreeWalk {
     const walk = new TreeWalk(undefined);
     walk.#enter(PageReader.inline(bytes, owner));
@@ -55,7 +55,7 @@ export class TreeWalk {
     }
   }
 
-  /** The last key of the tree, for a walk that has not begun. Reads one page of each level. */
+  /** Returns the last key of the tree, reading one page of each level. `next` must not have been called. */
   lastKey(): Uint8Array | undefined {
     for (let branch = this.#branches.at(-1); this.#leaf === undefined; branch = this.#branches.at(-1)) {
       while (branch!.next());

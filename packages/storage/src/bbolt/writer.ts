@@ -83,7 +83,7 @@ function bucketValue(bucket: TreeWriter, sequence: number): Uint8Array {
   return value;
 }
 
-/** One tree, written as its layout decides. */
+/** Writes the pages of one B+tree. `TreeLayout` decides which elements go into each page. */
 class TreeWriter {
   readonly #out: Output;
   readonly #layout: TreeLayout;
@@ -101,7 +101,10 @@ class TreeWriter {
     this.#layout.add(key.length, value.length);
   }
 
-  /** Returns the bucket as an inline page with id 0, or undefined if it is too large. An inlined tree is finished. */
+  /**
+   * Returns the tree as one leaf to store inside the bucket's value; `finish` must then not be called. Returns
+   * undefined if the tree is too large for that.
+   */
   takeInline(): Uint8Array | undefined {
     const length = this.#layout.inlineBytes();
     if (length === undefined) return undefined;

@@ -1,5 +1,6 @@
 /**
- * Sends and receives a native image together with an index checkpoint (format 1):
+ * Sends and receives a snapshot's LMDB file (its native image) together with a checkpoint: a saved copy of the
+ * in-memory key index, which spares the receiver from rebuilding that index. This is format 1:
  *
  *     length of the image (8 bytes, big-endian) | native image | checkpoint, to the end
  *
@@ -21,12 +22,12 @@ export function indexedFormatOf(nativeFormat: string): string {
   return `${nativeFormat}-index${FORMAT}`;
 }
 
-/** Returns the path of the checkpoint that came with the snapshot at `index`, if one did. */
+/** Returns where the saved key index that comes with the snapshot at `index` is stored. The file may not exist. */
 export function receivedCheckpointPath(dir: string, index: number): string {
   return join(dir, receivedCheckpointName(index));
 }
 
-/** The caller closes the image and the checkpoint. */
+/** Yields the image's length, the image, and then the checkpoint file. The caller closes both inputs. */
 export async function* encodeIndexedImage(
   { byteLength, chunks }: Pick<ImageExport, "byteLength" | "chunks">,
   checkpoint: FileHandle,
@@ -43,7 +44,7 @@ export async function* encodeIndexedImage(
 }
 
 /**
- * The sink owns the chunks that it is given, and frees them.
+ * Opens a sink that splits the output of `encodeIndexedImage` into its two files. It frees the chunks it is given.
  * @param onDropped is called if the checkpoint cannot be stored.
  */
 export async function openIndexedSink(

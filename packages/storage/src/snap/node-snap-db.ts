@@ -24,7 +24,7 @@ const BATCH_CHUNKS = 256;
 /** Bytes written between two background syncs, which keep the last sync short. */
 const UNSYNCED_BYTES = 16 * 1024 * 1024;
 
-/** Receives the bytes of one image: the sink that rafthttp needs. */
+/** Writes a file as its bytes arrive. rafthttp passes it the database that comes with a snapshot. */
 export type SnapDbSink = {
   /** Await each call before making the next. The sink keeps the chunk for a while, so do not modify it. */
   readonly write: (chunk: Uint8Array) => Promise<void>;
@@ -46,7 +46,7 @@ export function snapDbSink(dir: string): { readonly openSink: (index: number) =>
 /** Counts the sinks, so that temporary names are unique even if several members share a process. */
 let opened = 0;
 
-/** A sink for the image that will be `dir/name`. It has a temporary name of its own. */
+/** Opens a sink for a bbolt file. The file has a unique temporary name until `commit` renames it to `dir/name`. */
 export function openImageSink(dir: string, name: string): Promise<SnapDbSink> {
   return openSink(dir, name, checkBbolt);
 }
@@ -59,7 +59,7 @@ export function openFileSink(dir: string, name: string, release?: Release): Prom
   return openSink(dir, name, () => {}, release);
 }
 
-/** A sink for the native image of the snapshot at `index`. */
+/** Opens a sink for the LMDB file that comes with the snapshot at `index`. */
 export async function openNativeSink(dir: string, index: number, release?: Release): Promise<SnapDbSink> {
   let crc = 0;
   const sink = await openSink(dir, nativeImageName(index), (path) => checkNative(path, crc, index), release);
@@ -73,7 +73,7 @@ export async function openNativeSink(dir: string, index: number, release?: Relea
   };
 }
 
-/** Throws if the complete file is not a usable image, so that it is refused while its sender can still be told. */
+/** Throws if a fully received file is unusable. It runs before the transfer ends, so the sender sees the failure. */
 type ImageCheck = (path: string) => void | Promise<void>;
 
 async function openSink(dir: string, name: string, check: ImageCheck, release?: Release): Promise<SnapDbSink> {

@@ -1,4 +1,4 @@
-/** The bytes of a snapshot file: a raftpb.Snapshot inside a wrapper with its CRC-32C. Pure bytes. */
+/** Names, encodes and decodes snapshot files. Each is a raftpb.Snapshot inside a wrapper with its CRC-32C. */
 import { crc32c } from "@quorate/base";
 import {
   decodeSnapFile,
@@ -28,7 +28,10 @@ export function nativeImageName(index: number): string {
   return `${hex16(index)}.snap.lmdb`;
 }
 
-/** Names the index checkpoint that came with a snapshot. Its prefix makes the next start of any release remove it. */
+/**
+ * Returns the file name for the saved key index that came with a snapshot. It starts with "tmp", so every release
+ * removes the file at its next start.
+ */
 export function receivedCheckpointName(index: number): string {
   return `tmp-${hex16(index)}.checkpoint`;
 }
@@ -39,7 +42,7 @@ export function parseReceivedCheckpointName(name: string): number | undefined {
   return match === null ? undefined : Number.parseInt(match[1]!, 16);
 }
 
-/** Index of a received backend's name, or undefined for another file. */
+/** Returns the snapshot index in a `.snap.db` or `.snap.lmdb` file name, or undefined for another file. */
 export function parseSnapDbName(name: string): number | undefined {
   const match = /^([0-9a-f]{16})\.snap\.(?:db|lmdb)$/.exec(name);
   return match === null ? undefined : Number.parseInt(match[1]!, 16);

@@ -1,6 +1,6 @@
 /**
- * The snapshot files of one directory: saves one atomically, finds the newest valid one, and removes old ones.
- * Synchronous over the Disk port, like the log.
+ * The snapshot files of one directory: saves a snapshot atomically, finds the newest valid file, and removes old files.
+ * All calls block until the disk has finished.
  */
 import { type Disk, hasCode, type Logger, messageOf } from "@quorate/base";
 import type { Snapshot, WalSnapshot } from "@quorate/proto";

@@ -6,7 +6,7 @@
 import { Slab } from "@quorate/base";
 import { copyEntryBatch, type Entry, encodeHardState, entryBatches, type HardState } from "@quorate/proto";
 
-/** Allocating a buffer for a short batch costs more than filling it. */
+/** Short batches share larger buffers, because allocating a buffer for each would cost more than filling it. */
 const slab = new Slab(32 * 1024);
 
 /** What one `save` appends. */
@@ -26,7 +26,7 @@ export type WalBatch = {
 };
 
 /**
- * Entries, then the HardState, as etcd orders them.
+ * Encodes the entries and then the HardState, in the order in which etcd writes them.
  * @param mustSync as `Ready.mustSync`.
  */
 export function encodeBatch(hardState: HardState | undefined, entries: readonly Entry[], mustSync: boolean): WalBatch {

@@ -19,11 +19,11 @@ export type DecodeOptions = {
   readonly bytes: Uint8Array;
   /** The offset from which `bytes` is known to hold only zeros. It defaults to the length of `bytes`. */
   readonly zerosFrom?: number;
-  /** The CRC chain after the previous segment; undefined for the first one read. */
+  /** The running CRC at the end of the previous segment; undefined if this is the first segment that is read. */
   readonly previousCrc: number | undefined;
-  /** Only the last segment may end torn. */
+  /** Whether this is the WAL's last segment. Only that segment may end in a write that a crash has torn. */
   readonly isLast: boolean;
-  /** Takes each record in order. `data` is a view of `bytes`. May throw to refuse it. */
+  /** Called with each record in order, and may throw to reject it. `record.data` shares memory with `bytes`. */
   readonly visit: (record: Record, offset: number, end: number) => void;
 };
 
@@ -53,7 +53,10 @@ export function decodeSegment(options: DecodeOptions): Decoded {
   }
 }
 
-/** Why the end of the last segment cannot be a torn write; undefined if it can. */
+/**
+ * Examines the invalid frame at `at` in the last segment. Returns undefined if a write torn by a crash can explain it,
+ * and otherwise a description of the damage.
+ */
 function damageOf(bytes: Uint8Array, at: number, frame: FrameResult, crc: number | undefined): string | undefined {
   switch (frame.kind) {
     case "end":
@@ -118,7 +121,7 @@ export function committedAfter(bytes: Uint8Array, from: number, zerosFrom: numbe
   return commit;
 }
 
-/** True if a readable frame before `at` ends there and `record` continues its checksum. */
+/** Returns true if a readable frame ends exactly at `at`, and the CRC of `record` continues that frame's CRC. */
 function isPrecededBy(bytes: Uint8Array, from: number, at: number, record: Record): boolean {
   for (let before = at - LENGTH_WORD_BYTES; before >= from; before -= LENGTH_WORD_BYTES) {
     const frame = readFrame(bytes, before);
@@ -152,7 +155,7 @@ function sectorEnd(at: number): number {
   return at + SECTOR_BYTES - (at % SECTOR_BYTES);
 }
 
-/** True if [start, end) holds only zeros. Eight words at a time: the last segment is mostly zeros. */
+/** Returns true if [start, end) is all zeros. It checks 32 bytes at a time, as the last segment is mostly zeros. */
 export function isZero(bytes: Uint8Array, start: number, end: number): boolean {
   let at = start;
   for (; at < end && (bytes.byteOffset + at) % WORD_BYTES !== 0; at++) if (bytes[at] !== 0) return false;

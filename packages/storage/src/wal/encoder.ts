@@ -1,4 +1,4 @@
-/** Frames records one after the other into a buffer that is kept from batch to batch, and carries the CRC chain. */
+/** Encodes WAL records into a reusable buffer. Each record's CRC continues from the CRC of the previous record. */
 import { crc32cOfView } from "@quorate/base";
 import { ENTRY_PREFIX_BYTES, readEntryPrefix } from "@quorate/proto";
 import { frameSizeMax, RecordType, writeFrame, writeFrameWithCrc } from "./record.ts";
@@ -10,7 +10,7 @@ const KEEP_BYTES = 4 * 1024 * 1024;
 const FRAMES_BYTES = 4 * 1024;
 
 export class WalEncoder {
-  /** CRC of all data of the chain so far. */
+  /** The running CRC of all records' data so far. */
   crc: number;
   #buffer: Uint8Array = new Uint8Array(INITIAL_BYTES);
   #length = 0;
@@ -19,7 +19,7 @@ export class WalEncoder {
     this.crc = crc;
   }
 
-  /** Reserves a whole batch at once: growing by doubling would copy a large one repeatedly. */
+  /** Reserves space for `bytes` more bytes in one go, because repeated doubling would copy a large batch many times. */
   expect(bytes: number): void {
     const needed = this.#length + bytes + FRAMES_BYTES;
     if (needed > this.#buffer.length) this.#grow(needed);

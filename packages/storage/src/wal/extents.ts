@@ -7,14 +7,17 @@ import { decodeEntry, type EntryBatch, joinEncodedEntries } from "@quorate/proto
 import { corrupt } from "../errors.ts";
 import { RecordType, readFrame } from "./record.ts";
 
-/** The size limit of an extent, because appends wait while an extent is read. Only a single large append exceeds it. */
+/**
+ * Entries are read back in file ranges (extents) of at most this size, because appends wait during a read. Only a
+ * single large append makes a longer extent.
+ */
 const EXTENT_BYTES = 512 * 1024;
 
 export type Extent = {
   readonly segment: string;
   readonly start: number;
   end: number;
-  /** The CRC chain before `start`. */
+  /** The WAL's running CRC just before the offset `start`. */
   readonly crc: number;
   readonly firstIndex: number;
   lastIndex: number;
@@ -25,7 +28,8 @@ export class Extents {
   #extents: Extent[] = [];
 
   /**
-   * Adds the extent of newly written entries, and takes ownership of it. They replace all entries from `firstIndex` on.
+   * Records the file range of newly written entries, and takes ownership of `added`. The new entries replace all
+   * earlier entries with an index >= `added.firstIndex`.
    */
   add(added: Extent): void {
     const extents = this.#extents;
@@ -52,7 +56,7 @@ export class Extents {
 type ReadExtent = { readonly path: string; readonly extent: Extent; readonly bytes: Uint8Array };
 
 /**
- * The entries of [lo, hi) that are in the extent, which holds `lo`.
+ * Decodes a range of a segment, and returns those of its entries that are in [lo, hi). It must contain entry `lo`.
  * @throws StorageError `Corrupt`; ProtoError.
  */
 export function decodeExtent({ path, extent, bytes }: ReadExtent, lo: number, hi: number): EntryBatch {

@@ -34,7 +34,7 @@ export type WalContent = {
 
 /** The content of a WAL, with what `Wal.open` needs to continue writing at its end. */
 export type WalRead = WalContent & {
-  /** All segments, including older ones that were not read: releasing begins with the oldest. */
+  /** All segments, including older ones that were not read, so that `Wal.release` can delete those later. */
   readonly segments: readonly SegmentName[];
   /** Bytes of the last segment up to its valid end. */
   readonly lastBytes: Uint8Array;
@@ -47,7 +47,7 @@ export type WalRead = WalContent & {
 };
 
 /**
- * Reads the WAL from the snapshot `start` on. If `start` is undefined, it reads all segments.
+ * Reads the part of the WAL that follows the snapshot `start`. If `start` is undefined, it reads all segments.
  * @throws StorageError `NotFound`, `SnapshotNotFound`, `Corrupt`.
  */
 export function readWal(disk: Disk, dir: string, start: WalSnapshot | undefined): WalRead {
@@ -103,7 +103,7 @@ class ReadState {
   #hardState: HardState = newHardState();
   #entries: Entry[] = [];
   #matched = false;
-  /** Holds the term of the last entry that was read at the index of `#start`. */
+  /** The term of the entry at the starting snapshot's index, if the WAL has such an entry. */
   #termAtStart: number | undefined;
 
   constructor(start: WalSnapshot | undefined) {
@@ -176,7 +176,8 @@ class ReadState {
   }
 
   /**
-   * Adds an entry. If its index exists, it replaces the log from there on: a new leader overwrote uncommitted entries.
+   * Adds an entry. If its index already exists, a new leader has overwritten uncommitted entries, so the old entry and
+   * all later entries are dropped.
    */
   #takeEntry(entry: Entry, path: string, offset: number): void {
     const base = this.#start?.index ?? (this.#entries[0]?.index ?? entry.index) - 1;
@@ -236,7 +237,7 @@ class ReadState {
 }
 
 /**
- * The snapshots that a restart may use: recorded, and not beyond the known commit index.
+ * Returns the snapshots that a restart may use: those recorded in the WAL whose index is known to be committed.
  * @throws StorageError.
  */
 export function validSnapshots(disk: Disk, dir: string): WalSnapshot[] {
@@ -254,8 +255,8 @@ export function isFromStart({ snapshots, entries }: WalRead): boolean {
 }
 
 /**
- * A whole file, and the offset from which it holds only zeros. The last segment is mostly preallocated: its zeros are
- * checked once, and take no memory, because they are not written into the new array.
+ * Reads a whole file, and finds the offset after which it holds only zeros. The last segment is mostly preallocated
+ * zeros. They are not copied into the result, so the operating system allocates no memory for them.
  */
 function readWhole(disk: Disk, path: string): { readonly bytes: Uint8Array; readonly zerosFrom: number } {
   const file = disk.open(path, "read");

@@ -33,10 +33,10 @@ export function frameSizeMax(dataLength: number): number {
   return LENGTH_WORD_BYTES + RECORD_HEADER_MAX + sizeNumber(dataLength) + dataLength + ALIGNMENT;
 }
 
-/** The end of a frame, and the CRC chain after it. */
+/** The end offset of a written frame, and the running CRC that the next record continues. */
 export type Framed = { readonly end: number; readonly crc: number };
 
-/** Writes a frame at `at`, a multiple of 8, continuing the chain from `crc`. Bytes up to the end are overwritten. */
+/** Writes one framed record at the offset `at`, a multiple of 8. `crc` is the running CRC of the earlier records. */
 export function writeFrame(
   out: Uint8Array,
   at: number,
@@ -44,7 +44,7 @@ export function writeFrame(
   data: Uint8Array | undefined,
   crc: number,
 ): Framed {
-  // A crc record starts a chain and has no data: its crc is the chain's seed itself.
+  // A record of type Crc has no data. It stores the running CRC unchanged, as the starting value for its segment.
   const sum = data === undefined ? crc : crc32c(data, crc);
   return { end: writeFrameWithCrc(out, at, type, data, sum), crc: sum };
 }

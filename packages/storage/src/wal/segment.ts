@@ -30,7 +30,7 @@ export function searchIndex(segments: readonly SegmentName[], index: number): nu
   return -1;
 }
 
-/** Sequence numbers from `from` on follow each other without a gap. */
+/** Returns true if `segments[from]` and all later segments have consecutive sequence numbers. */
 export function isGapless(segments: readonly SegmentName[], from: number): boolean {
   for (let i = from + 1; i < segments.length; i++) {
     if (segments[i]!.sequence !== segments[i - 1]!.sequence + 1) return false;

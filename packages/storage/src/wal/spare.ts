@@ -48,7 +48,10 @@ export class SpareSegment {
     return !this.has(goal);
   }
 
-  /** Writes `head` to the spare file, syncs and renames it. Returns it open for writing, and its preallocated size. */
+  /**
+   * Turns the preallocated file into `segment`: writes the first records (`head`), syncs, and renames it. Returns the
+   * file, open for writing, and its preallocated size.
+   */
   install(segment: SegmentName, head: Uint8Array): { readonly file: DiskFile; readonly preparedTo: number } {
     const file = this.#file ?? this.#disk.open(this.#path, "create");
     const preparedTo = Math.max(this.#written, head.length);
@@ -62,7 +65,7 @@ export class SpareSegment {
     return { file, preparedTo };
   }
 
-  /** Closes and removes an unused spare; one that is gone already is ignored. */
+  /** Closes and removes the preallocated file, if there is one. */
   close(): void {
     if (this.#file === undefined) return;
     this.#file.close();
@@ -86,7 +89,7 @@ export class ZeroWriter {
   }
 
   /**
-   * Writes and syncs a piece of zeros at `from`. The file must have no data from there on.
+   * Writes and syncs one piece of zeros at the offset `from`. The file must have no data after that offset.
    * @returns the offset of the next piece.
    */
   write(file: DiskFile, from: number, goal: number): number {

@@ -61,7 +61,7 @@ export class Wal {
   #file: DiskFile;
   /** Where the next frame goes; a multiple of 8. */
   #offset: number;
-  /** Up to here the blocks of the segment are allocated. */
+  /** The offset up to which the current segment is preallocated. */
   #preparedTo: number;
   #lastIndex: number;
   /**
@@ -70,7 +70,7 @@ export class Wal {
    * other torn tail is safe to truncate.
    */
   #durableIndex: number;
-  /** The newest HardState, for the head of the next segment. */
+  /** The newest encoded HardState, which is repeated at the start of the next segment. */
   #state: Uint8Array | undefined;
   /** Whether the last HardState was written with a lower commit index than `#state` has. */
   #isCommitHeldBack = false;
@@ -191,7 +191,7 @@ export class Wal {
     this.append(encodeBatch(hardState, entries, mustSync));
   }
 
-  /** Appends a batch in one write, and syncs if it must. Cuts the segment afterwards if it is full. */
+  /** Appends a batch in one write, and syncs if `batch.mustSync`. Starts a new segment if this one is then full. */
   append(batch: WalBatch): void {
     this.#guard(() => {
       const { firstIndex, lastIndex } = batch;
@@ -216,7 +216,7 @@ export class Wal {
 
   /**
    * Reads a prefix of the entries in [lo, hi): up to about half a megabyte, and at least one entry. Returns undefined
-   * if their segment was released. A failure does not poison the log.
+   * if their segment was deleted. Unlike a failed write, a failed read leaves the WAL usable.
    * @throws StorageError `Corrupt`, `IoFailed`; ProtoError.
    */
   read(lo: number, hi: number): EntryBatch | undefined {
@@ -234,7 +234,7 @@ export class Wal {
     return decodeExtent({ path, extent, bytes }, lo, hi);
   }
 
-  /** Records that a snapshot is on disk. Always synced: the log before it may be deleted from here on. */
+  /** Records that a snapshot file is on disk. It always syncs, because older segments may be deleted afterwards. */
   saveSnapshot(snapshot: WalSnapshot): void {
     this.#guard(() => {
       // A snapshot counts at a restart only if the HardState says that its index is committed.
@@ -272,7 +272,7 @@ export class Wal {
     return this.needsPreallocation;
   }
 
-  /** Whether preallocated space is missing, and worth preparing. */
+  /** True if too little space is preallocated ahead of the data. Always false after a long write. */
   get needsPreallocation(): boolean {
     if (this.#wasLastWriteLong) return false;
     const goal = this.#offset + PREALLOCATED_BYTES;
@@ -292,7 +292,7 @@ export class Wal {
     return more;
   }
 
-  /** Syncs and closes. Idempotent. A poisoned log is closed without another sync. */
+  /** Syncs and closes the WAL. It may be called twice. After a failed write or sync, it closes without syncing. */
   close(): void {
     if (this.#closed) return;
     if (this.#poison === undefined)
@@ -332,7 +332,10 @@ export class Wal {
     return this.#isCommitHeldBack ? encodeHardState(newHardState({ term, vote, commit: this.#durableIndex })) : data;
   }
 
-  /** If the commit index was capped, syncs the entries and then adds the HardState with its real commit index. */
+  /**
+   * `append` caps the commit index that it writes at the last synced entry. If it has done so, this syncs the entries
+   * and then adds the HardState with its real commit index.
+   */
   #catchUpCommit(): void {
     if (!this.#isCommitHeldBack) return;
     this.#datasync();
@@ -360,7 +363,7 @@ export class Wal {
     this.#segments.push(next);
   }
 
-  /** Runs an operation unless the log is poisoned, and poisons it if the operation fails. */
+  /** Runs an operation on the WAL's files. After one operation has failed, every later call throws that error. */
   #guard(operation: () => void): void {
     if (this.#poison !== undefined) throw this.#poison;
     if (this.#closed) throw new StorageError("Poisoned", `the log in ${this.#dir} is closed`, { path: this.#dir });
@@ -378,7 +381,7 @@ export class Wal {
   }
 }
 
-/** A copy of a torn segment, for inspecting what the crash left. */
+/** Copies a segment that ends in a torn write to `PATH.broken`, so that an operator can inspect it. */
 function keepBroken(disk: Disk, dir: string, path: string): void {
   const from = disk.open(path, "read");
   const bytes = new Uint8Array(from.size());
