@@ -1,4 +1,4 @@
-/** Adds responses for waiting callers to the effects of a step. A failure carries the store's current revision. */
+/** Adds responses for waiting callers to the output of `Member.step`. A failure carries the store's revision. */
 import type { Applier } from "./applier.ts";
 import type { FailureCode } from "./errors.ts";
 import { CONFIRMED, type Effects, type Settled } from "./events.ts";
@@ -14,7 +14,7 @@ export class Answers<W> {
     this.#applier = applier;
   }
 
-  /** Sets the effects that collect the responses until the next step begins. */
+  /** Called at the start of `Member.step`. Responses are added to `effects` until the next call. */
   beginStep(effects: Pick<Effects<W>, "waiters" | "settled">): void {
     this.#effects = effects;
   }

@@ -12,7 +12,7 @@ import { type Effects, stepWithin } from "./events.ts";
 export const PACE_MS = 5;
 /** Once the appends that are held for a follower reach this size, they are sent at once. */
 const MAX_HELD_BYTES = 8 * 1024;
-/** After a follower forwards a proposal, its clients are assumed to be waiting on it for this long. */
+/** After a follower forwards a proposal, its appends are not delayed for this long, because its clients are waiting. */
 export const CLIENT_ACTIVITY_MS = 1_000;
 
 type Follower = {
@@ -45,7 +45,7 @@ export class AppendPacer {
     if (follower !== undefined) follower.hasClientsUntilMs = this.#nowMs + CLIENT_ACTIVITY_MS;
   }
 
-  /** Marks no follower as spare. After a change of leader or membership, the next commit may need any of them. */
+  /** Stops delaying appends. After a change of leader or membership, the next commit may need any follower. */
   reset(): void {
     this.#followers = this.#followers.filter(({ held }) => held.length > 0);
     for (const follower of this.#followers) follower.isSpare = false;

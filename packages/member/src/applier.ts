@@ -1,6 +1,6 @@
 /**
- * The apply queue: applies committed entries to the machine in order, in bounded slices, and responds to their waiters.
- * Owns the applied index. The queue is paused while a received snapshot is installed.
+ * The apply queue: applies committed entries to the state machine in order, a limited amount at a time, and responds to
+ * the callers that wait for them. Owns the applied index. The queue pauses while a received snapshot is installed.
  */
 import { assert, type HostBackend } from "@quorate/base";
 import {
@@ -26,7 +26,7 @@ import type { MemberFigures } from "./member-options.ts";
 import type { Proposals } from "./proposals.ts";
 import { QuotaRefusals } from "./quota-refusals.ts";
 
-/** How much one step may apply, in mvcc's work units. About 1,000 small puts keep a step to a few milliseconds. */
+/** How much one `Member.step` may apply, in mvcc's work units: about 1,000 small puts, or a few milliseconds. */
 const APPLY_BUDGET = 50_000;
 /** No further entry is applied while the write buffer of the backend holds this much. */
 const MAX_BUFFERED_BYTES = 64 * 1024 * 1024;
@@ -64,7 +64,7 @@ export type ApplierOptions = {
 };
 
 export class Applier<W> {
-  /** Requests that had a waiter and failed when they were applied. */
+  /** Counts the requests of this member's callers that failed when they were applied. */
   failures = 0;
   /** Counts the applied entries for which a caller was waiting here. */
   answered = 0;
@@ -145,19 +145,20 @@ export class Applier<W> {
     return (this.#state.backend.bufferedBytes ?? 0) >= MAX_BUFFERED_BYTES && !this.isMidEntry;
   }
 
-  /** An entry is partly applied, so the current state must not be committed. */
+  /** True while an entry is partly applied. The backend must not commit during that time. */
   get isMidEntry(): boolean {
     return this.#state.machine.isMidEntry;
   }
 
-  /** The backend is about to be replaced. */
+  /** True while a snapshot from the leader is about to replace the backend. */
   get isInstalling(): boolean {
     return this.#installing !== undefined;
   }
 
   /**
-   * Returns the apply budget of one step. The first entries add the founding members, and always get the default budget
-   * so that they are applied together. If only some were applied, a restart would see a smaller cluster.
+   * Returns how much work one `Member.step` may spend on applying. The log's first entries add the initial members, and
+   * must be applied together, or a restart could see a smaller cluster. So for them `units` is ignored in favour of the
+   * default.
    */
   newBudget(units: number = APPLY_BUDGET): Budget {
     return { left: this.#index === 0 ? APPLY_BUDGET : units };

@@ -8,9 +8,9 @@ import type { AppliedPosition, HostBackend } from "@quorate/base";
 /** A write buffer of this size is committed without waiting for the interval. */
 const COMMIT_BYTES = 8 * 1024 * 1024;
 /**
- * The commit of a write buffer above `DEFERRED_KIB` is not deferred, because a large write would delay the WAL's syncs
- * on the same disk. Each member raises the limit by up to `SPREAD_KIB`, depending on its id. So members commit at
- * different times, and the others form a quorum while one is slow.
+ * A small backend commit may wait longer than the batch interval, but only up to `DEFERRED_KIB` of changes, because a
+ * large write would delay the WAL's syncs on the same disk. Each member raises the limit by up to `SPREAD_KIB`,
+ * depending on its id. So members commit at different times, and the others form a quorum while one is slow.
  */
 const DEFERRED_KIB = 256;
 const SPREAD_KIB = 256n;

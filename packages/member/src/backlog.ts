@@ -12,7 +12,7 @@ const MAX_WAIT_MS = 1_000;
 
 export class Backlog {
   #length = 0;
-  /** A sample of the commit index, used to measure how long entries wait. A new sample is taken once it is applied. */
+  /** An earlier commit index. The time until it is applied shows how long entries wait; it is then sampled again. */
   #goal = 0;
   #goalSetMs = 0;
   #waitedMs = 0;

@@ -11,9 +11,9 @@ const DELAY_MS = 1_000;
 export class CommitSync {
   /** A lower bound of the commit index in the WAL, once all appends so far are written. */
   #written: number;
-  /** A lower bound of the commit index that those appends also sync. It is never above `#written`. */
+  /** Like `#written`, but counts only what the appends so far also sync. It is never above `#written`. */
   #synced: number;
-  /** When a tick first found an applied entry after `#synced`. */
+  /** When `tick` first noticed that an entry above the synced commit index was being applied. */
   #behindSinceMs: number | undefined;
 
   constructor(storedCommit: number) {
@@ -33,7 +33,7 @@ export class CommitSync {
     this.#behindSinceMs = undefined;
   }
 
-  /** Returns true if the sync is due. */
+  /** Returns true if the synced commit index has lagged the applied entries for `DELAY_MS`, so the WAL should sync. */
   tick(nowMs: number, applyingIndex: number): boolean {
     if (applyingIndex <= this.#synced) return false;
     this.#behindSinceMs ??= nowMs;

@@ -9,14 +9,17 @@
 import { assert } from "@quorate/base";
 import { type Effects, stepWithin } from "./events.ts";
 
-/** Rows visited in one step. */
+/** The most rows that a compaction visits in one slice: the part of its work that one `Member.step` does. */
 const SLICE_ROWS = 500;
 /** A slice also ends after this time, because a row that is not in the page cache can take a millisecond. */
 const SLICE_MS = 5;
 /** While clients write, a slice visits only this many rows. That lasts until `WRITING_MS` after the last write. */
 const GENTLE_ROWS = 100;
 const WRITING_MS = 1_000;
-/** The time limit of a slice while clients write, and the pause after it. The faster pace begins after `EARLY_MS`. */
+/**
+ * While clients write, a compaction works for up to `sliceMs` and then pauses for `pauseMs`. It switches to the faster
+ * `late` pace once it has run for `EARLY_MS`.
+ */
 const GENTLE_PACE = { early: { sliceMs: 1, pauseMs: 5 }, late: { sliceMs: SLICE_MS, pauseMs: 1 } } as const;
 const EARLY_MS = 10_000;
 /** etcd's default batch size and pause. If an operator has configured a slower pace, no pause is skipped. */
@@ -76,8 +79,8 @@ export class CompactionSchedule {
   }
 
   /**
-   * Runs a slice if one is due, and says in `effects` when to step again. Returns the duration of a compaction that
-   * ended in this step.
+   * Does the next piece of a running compaction if it is due, and sets in `effects` when to call again. If the
+   * compaction has now finished, returns its duration.
    * @param commit starts a commit of the buffered changes; returns false if the previous one is still running.
    */
   step(
@@ -104,7 +107,7 @@ export class CompactionSchedule {
     return undefined;
   }
 
-  /** Runs one slice. Returns true if the compaction has finished. */
+  /** Compacts a limited number of rows, and schedules the next call. Returns true if the compaction has finished. */
   #slice(run: Run, nowMs: number, effects: Pick<Effects<unknown>, "more" | "stepAgainMs">): boolean {
     const isGentle = this.#maySkipPauses && nowMs < this.#writingUntilMs && !isBehindWrites(run);
     const rows = isGentle ? GENTLE_ROWS : Math.min(SLICE_ROWS, run.rowsLeft);
@@ -114,7 +117,7 @@ export class CompactionSchedule {
     if (run.store.stepCompaction(rows, () => this.#now() >= endMs)) return true;
     if (isGentle || this.#pausesAfterSlice(run)) {
       const pauseMs = gentle?.pauseMs ?? this.#options.compactionPauseMs;
-      // The pause begins when the slice ends. Otherwise the next request would start another slice at once.
+      // Count the pause from the end of this work. Otherwise it could be over already when the next request arrives.
       this.#resumeMs = nowMs + (this.#now() - beganMs) + pauseMs;
       stepWithin(effects, pauseMs);
     } else effects.more = true;
@@ -127,7 +130,10 @@ export class CompactionSchedule {
     return { store, startedMs, start, visitsAtBatch: start.visits, visitsAtCommit: start.visits, rowsLeft };
   }
 
-  /** Returns false if the compaction must wait for the backend. */
+  /**
+   * Starts a backend commit if the compaction has visited enough rows since its last commit. Returns false if the
+   * compaction must wait because the previous commit is still running.
+   */
   #commitIfDue(run: Run, commit: () => boolean): boolean {
     const { compactionVisits, index } = run.store;
     const limit = Math.max(this.#options.compactionBatchRows, index.size * COMMIT_SHARE);
@@ -138,9 +144,9 @@ export class CompactionSchedule {
   }
 
   /**
-   * Returns true if a batch has ended and a pause must follow. At the default pace the pause is skipped, because this
-   * is only called when no client writes or the compaction lags behind the writes. The exception is a batch that made
-   * no progress because it waits for a read.
+   * Returns true if a batch of `compactionBatchRows` has ended, and the compaction must pause. It pauses only if the
+   * operator has configured a slower pace than the default, or if a read has blocked the whole batch. Otherwise no
+   * pause is needed, because this is called only when no client writes or the compaction lags behind the writes.
    */
   #pausesAfterSlice(run: Run): boolean {
     run.rowsLeft -= SLICE_ROWS;

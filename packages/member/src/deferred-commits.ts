@@ -35,7 +35,7 @@ export class DeferredCommits {
     this.#awaited.set(follower, Number.POSITIVE_INFINITY);
   }
 
-  /** Sends a message with this step, or keeps it for `release`. */
+  /** Adds a message to `leaving`, to be sent now. An empty MsgApp is held instead, until `release` finds it due. */
   post(message: Message, leaving: Message[]): void {
     const { to, type, entries } = message;
     const isAppend = type === MessageType.MsgApp;
@@ -48,8 +48,8 @@ export class DeferredCommits {
     this.#hasEntries ||= isAppend;
     if (deferred !== undefined) {
       this.#deferred.delete(to);
-      // Only an append replaces the held message. A follower that gets a read index, for example, still needs to learn
-      // that this index is committed.
+      // An append carries the commit index, so it makes the held empty MsgApp unnecessary. Other messages do not: a
+      // follower that gets a read index, for example, still needs to learn that this index is committed.
       if (!isAppend) leaving.push(deferred.message);
     }
     if (isAppend && this.#awaited.get(to) === Number.POSITIVE_INFINITY) {

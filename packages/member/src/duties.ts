@@ -20,7 +20,7 @@ import { AutoCompaction, type AutoCompactionOptions } from "./auto-compaction.ts
 const EXPIRY_INTERVAL_MS = 500;
 const MAX_REVOKES = 500;
 const MAX_CHECKPOINTS = 1_000;
-/** How often the leader asks for versions (etcd: monitorVersionInterval). */
+/** How often the leader asks all members for their versions (etcd: monitorVersionInterval). */
 const VERSION_INTERVAL_MS = 4_000;
 /** A lost proposal is repeated after this long. */
 const REPEAT_MS = 1_000;
@@ -39,7 +39,7 @@ export type Duty =
   | { readonly kind: "propose"; readonly body: InternalRaftRequestBody }
   /** Propose a v2 request, the format of etcd before 3.5, that puts `value` at `path`. */
   | { readonly kind: "proposeV2"; readonly path: string; readonly value: Uint8Array }
-  /** Confirm that this member still leads, then call `leaseRound`. */
+  /** Confirm that this member still leads. Then call `leaseRound`, which revokes expired leases. */
   | { readonly kind: "confirmLeadership" }
   | { readonly kind: "askVersions" };
 

@@ -16,7 +16,7 @@ const ABSTAINED_ELECTIONS = 4;
 export class ElectionClock {
   readonly #node: RawNode;
   readonly #electionTicks: number;
-  /** The ticks that the member has spent as a follower that is low on space. */
+  /** Counts the ticks spent as a follower that is low on disk space. Only some of them are passed to raft. */
   #patientTicks = 0;
   /** The ticks that raft has received since the last message from a leader. */
   #silentTicks = 0;
@@ -34,7 +34,8 @@ export class ElectionClock {
     const isPatient = disk !== "enough" && this.#node.basicStatus().raftState === StateType.Follower;
     if (isPatient && ++this.#patientTicks % LOW_DISK_PATIENCE !== 0) return;
     this.#node.tick();
-    // A learner or a joining member never campaigns, so it would report its leader forever after it is cut off.
+    // Forget a leader that has been silent for two election timeouts. Raft does so only when it campaigns, so if this
+    // member is a learner or still joining, it would otherwise report the old leader forever.
     if (++this.#silentTicks === 2 * this.#electionTicks) this.#node.forgetLeader();
   }
 

@@ -46,7 +46,7 @@ export type MemberEvent<W> =
   | { readonly kind: "receive"; readonly message: Message }
   /** An append is durable. Appends must be reported in the order in which they appeared in the effects. */
   | { readonly kind: "appended"; readonly append: Append }
-  /** The result of `readLog`: some entries from `lo` on, or undefined if they cannot be read. */
+  /** The result of `Effects.readLog`: some entries starting at index `lo`, or undefined if they cannot be read. */
   | { readonly kind: "logRead"; readonly lo: number; readonly batch: EntryBatch | undefined }
   /** The snapshot file of `saveSnapshot` is durable. */
   | { readonly kind: "snapshotSaved"; readonly metadata: SnapshotMetadata }
@@ -86,15 +86,15 @@ export type MembershipChange = {
 /** The log entries from index `lo` (inclusive) to `hi` (exclusive). */
 export type LogRange = { readonly lo: number; readonly hi: number };
 
-/** What the host has to do after a step, in any order unless a comment says otherwise. */
+/** The I/O that the caller of `Member.step` must perform, in any order unless a comment says otherwise. */
 export type Effects<W> = {
   /** Send these now. */
   readonly messages: Message[];
-  /** Send these MsgSnaps with an image of the backend. Their snapshot metadata must be replaced with the image's. */
+  /** Send each of these MsgSnaps with a copy of the backend, and replace its snapshot metadata with that copy's. */
   readonly snapshots: Message[];
-  /** Hand these to the log in this order. */
+  /** Write these to the WAL in this order. */
   readonly appends: Append[];
-  /** Responses, one per waiter. Two parallel arrays, because this is the hot path. */
+  /** Respond to each `waiters[i]` with `settled[i]`. Parallel arrays save an object per request on this hot path. */
   readonly waiters: W[];
   readonly settled: Settled[];
   readonly membership: MembershipChange[];
@@ -115,7 +115,7 @@ export type Effects<W> = {
    * removal is committed, and then stop.
    */
   removed: boolean;
-  /** The error, if this step found the backend damaged. The member has frozen (`Member.freeze`). */
+  /** The error, if this step found the backend damaged. The member then applies no more entries (`Member.freeze`). */
   damage: unknown;
   /** Work is left, so step again in the next turn of the event loop, even if no event has arrived. */
   more: boolean;
@@ -143,7 +143,7 @@ export function newEffects<W>(): Effects<W> {
   };
 }
 
-/** Asks for the next step within `ms`, unless an earlier one was asked for. */
+/** Asks for another call of `Member.step` within `ms`. An earlier deadline in `effects` is kept. */
 export function stepWithin(effects: Pick<Effects<never>, "stepAgainMs">, ms: number): void {
   effects.stepAgainMs = Math.min(effects.stepAgainMs ?? ms, ms);
 }

@@ -16,8 +16,8 @@ export type LeaderView = {
 };
 
 /**
- * Whether the completion of the leader's own append can wait. It can if no other voter has acknowledged the entries:
- * nothing commits before such an acknowledgement arrives, and its arrival triggers a step.
+ * Returns true if the leader can put off handling the completion of its own WAL write. It can if no other voter has
+ * acknowledged the entries: nothing commits before such an acknowledgement, whose arrival triggers `Member.step`.
  */
 export function mayAppendWait({ id, node }: LeaderView, { entries, responses }: Append): boolean {
   const first = entries[0]?.index;
@@ -32,8 +32,8 @@ export function mayAppendWait({ id, node }: LeaderView, { entries, responses }: 
 }
 
 /**
- * Whether a voter's response can wait. It can if it confirms no read, and only reports that the voter has the whole
- * log, which is already committed.
+ * Returns true if the leader can put off handling a voter's response. It can if the response confirms no read, and only
+ * reports that the voter has the whole log, which is already committed.
  */
 export function mayMessageWait({ node, commitIndex, lastIndex }: LeaderView, m: Message): boolean {
   const isAck = m.type === MessageType.MsgAppResp && !m.reject && m.index === lastIndex;
@@ -50,7 +50,8 @@ export function mayMessageWait({ node, commitIndex, lastIndex }: LeaderView, m: 
 }
 
 /**
- * Whether a read replica's response to an append or a heartbeat can wait. It can if raft has no more entries to send.
+ * Returns true if the leader can put off handling a read replica's response to an append or a heartbeat. It can if raft
+ * has no more entries to send to that replica.
  */
 export function mayReplicaWait({ node, lastIndex }: LeaderView, m: Message): boolean {
   const isResponse = m.type === MessageType.MsgHeartbeatResp || (m.type === MessageType.MsgAppResp && !m.reject);

@@ -9,7 +9,7 @@ type Block = {
   readonly firstIndex: number;
   /** Bytes of all earlier blocks, including those that were dropped. */
   readonly position: number;
-  /** Empty once the block is unloaded. */
+  /** The encoded entries. Empty once `unload` has freed them. */
   pieces: readonly Uint8Array[];
   readonly capacity: number;
   byteLength: number;

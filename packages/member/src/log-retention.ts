@@ -12,7 +12,7 @@ import type { PackedLog } from "./packed-log.ts";
 export const KEEP_LOG_AFTER_SEND_MS = 30_000;
 
 export type RetentionOptions = {
-  /** The tail that every member keeps ends at whichever of these limits comes first. */
+  /** Before its newest snapshot, every member keeps some entries for slow followers, within both of these limits. */
   readonly catchUpEntries: number;
   readonly catchUpBytes: number;
   /** How far an active follower may lag before it needs a snapshot. */

@@ -11,7 +11,7 @@ export class LostProposals {
   #term = 0;
   /** The last term whose leader is known to have exited. */
   #endedTerm = -1;
-  /** Whether some tracked request went to a former leader that may be alive, and so may still forward it. */
+  /** True if some request in `#ids` went to a former leader that may be alive, and so may still forward it. */
   #mayBeForwarded = false;
   #ids: readonly bigint[] = [];
   #dueMs = Number.POSITIVE_INFINITY;
@@ -42,7 +42,7 @@ export class LostProposals {
     this.#endedTerm = this.#term;
   }
 
-  /** Called when the first entry of `term` has been applied. Sets the time at which the tracked requests fail. */
+  /** Called when the first entry of `term` is applied. Sets when the requests sent to earlier leaders will fail. */
   settle(term: number, nowMs: number): void {
     if (term !== this.#term) return;
     this.#dueMs = Math.min(this.#dueMs, this.#mayBeForwarded ? nowMs + this.#patienceMs : nowMs);

@@ -1,4 +1,4 @@
-/** The periodic work at the end of a step: backend commits, raft snapshots, and the slices of a compaction. */
+/** The periodic work at the end of `Member.step`: backend commits, raft snapshots, and continuing a compaction. */
 import type { HostBackend } from "@quorate/base";
 import { type ConfChangeOutcome, hasReplicaFormat } from "@quorate/machine";
 import type { ConfChange, ConfState, Snapshot, SnapshotMetadata } from "@quorate/proto";
@@ -38,7 +38,7 @@ export class Maintenance {
     this.#replicaFormatIndex = start.replicaFormatIndex ?? 0;
   }
 
-  /** Returns the duration of a compaction that ended in this step. */
+  /** Does the commit, snapshot and compaction work that is due. If a compaction has finished, returns its duration. */
   step<W>(applier: Applier<W>, confState: ConfState, nowMs: number, effects: Effects<W>): number | undefined {
     if (applier.isInstalling || applier.isFrozen) return undefined;
     // The backend must commit all changes of an entry together with its index, so wait for the end of the entry.
@@ -47,7 +47,8 @@ export class Maintenance {
     this.#commits.step(backend, { index, term }, nowMs);
     const { store, cluster } = machine.parts;
     this.#snapshots.require(machine.downgradeIndex);
-    // Once all read replicas are removed, an etcd member may join. It must not be sent the entries that added them.
+    // Once all read replicas are removed, an etcd member may join. etcd cannot apply the entries that added the
+    // replicas, so drop those entries from the log.
     if (this.#replicaFormatIndex > 0 && cluster.replicaCount === 0) this.#raft.retireLog(this.#replicaFormatIndex);
     // Take no snapshot in term 1. Such a snapshot marks a member as restored from a backup, and peers would then refuse
     // a founding member that starts late.
@@ -64,8 +65,8 @@ export class Maintenance {
   }
 
   /**
-   * Called when the member stops. Returns a required snapshot that is not saved yet, provided that the backend has
-   * committed up to its index.
+   * Called when the member stops. A downgrade or a change of read replicas requires a snapshot, so that etcd does not
+   * replay those entries. Returns that snapshot if it is still unsaved and the backend has committed up to its index.
    */
   lastSnapshot<W>(applier: Applier<W>, confState: ConfState): Snapshot | undefined {
     const { index, term, backend, machine, isInstalling, isMidEntry } = applier;

@@ -1,4 +1,4 @@
-/** A member's inputs at its start: options, restored state and ports; and the raft configuration derived from them. */
+/** A member's options, restored state and callbacks, and the raft configuration that is derived from them. */
 import type { HostBackend, Logger, Random } from "@quorate/base";
 import { type Machine, minLeaseTtlSeconds } from "@quorate/machine";
 import type { ConfState, InternalRaftRequestBody } from "@quorate/proto";
@@ -34,7 +34,7 @@ export type MemberOptions = {
   readonly snapshotCatchUpEntries: number;
   /** Bytes of entries that trigger a snapshot; 32 MiB by default. The limits of the in-memory log derive from it. */
   readonly snapshotBytes?: number;
-  /** The most memory that the log may take for the sake of a follower; 1 GiB by default. */
+  /** The most bytes of log that the leader keeps for a lagging follower; 1 GiB by default. */
   readonly maxLogBytes?: number;
   /**
    * How many bytes at the end of the log stay in memory. Older applied entries are read from disk when needed. If this
@@ -53,7 +53,7 @@ export type MemberOptions = {
    */
   readonly backendDeferMs?: number | undefined;
   readonly autoCompaction: AutoCompactionOptions;
-  /** Overrides the apply budget of one step, in mvcc's units. */
+  /** Overrides how much one `Member.step` may apply, in mvcc's work units. */
   readonly applyBudget?: number;
   /** Rows that a compaction removes before a pause, and the pause (etcd: CompactionBatchLimit, -SleepInterval). */
   readonly compactionBatchRows: number;
@@ -80,7 +80,8 @@ export type MemberStart = {
    */
   readonly needsSnapshot?: boolean;
   /**
-   * The index of the last applied membership entry in the format for read replicas, or 0 if none follows the snapshot.
+   * The index of the last applied membership entry in Quorate's own format for read replicas, which etcd cannot apply.
+   * It is 0 if no such entry follows the snapshot.
    */
   readonly replicaFormatIndex?: number;
   readonly confState: ConfState;
@@ -88,13 +89,13 @@ export type MemberStart = {
   readonly bootstrap: readonly Peer[] | undefined;
 };
 
-/** The functions of the host that the member calls during a step. */
+/** Callbacks into the server or the simulator, which the member calls during `Member.step`. */
 export type MemberPorts<W = never> = {
   /** Returns the size of the backend that is compared with the quota. */
   readonly backendBytes: () => number;
   /** When the connection to a peer came up, on the clock of `step`; undefined while there is none. */
   readonly activeSince: (id: bigint) => number | undefined;
-  /** A clock that also advances during a step. It is only used to limit the duration of a compaction slice. */
+  /** A clock that, unlike the time passed to `Member.step`, advances during that call. It only paces compactions. */
   readonly now?: () => number;
   /** Callbacks for metrics. They must not affect the member, or throw. */
   readonly figures?: MemberFigures;

@@ -21,7 +21,7 @@ import type { MemberOptions, MemberPorts, MemberStart } from "./member-options.t
 import { newParts, type Parts } from "./parts.ts";
 import { ReadyLoop } from "./ready-loop.ts";
 
-/** How soon a member that waits for its backend checks again. */
+/** While applying waits for a backend commit, the member checks at this interval whether it can continue. */
 const BACKEND_POLL_MS = 2;
 
 export class Member<W> {
@@ -180,17 +180,20 @@ export class Member<W> {
     return effects;
   }
 
-  /** Whether an event may wait for the next step instead of causing one. */
+  /** Returns true if this event can stay queued until another event causes a call of `step`. */
   mayWait(event: MemberEvent<W>): boolean {
     return this.#parts.raft.mayWait(event);
   }
 
-  /** Stops using the backend. Raft continues, so that a leader can hand over without losing its peers' proposals. */
+  /**
+   * Stops applying entries and committing, because the backend is damaged. Raft continues, so that a leader can
+   * transfer its leadership without losing the proposals that its peers have forwarded.
+   */
   freeze(): void {
     this.#loop.freeze();
   }
 
-  /** Fails all waiters, because this member stops. */
+  /** Fails all pending requests, because this member stops. */
   stop(): Effects<W> {
     const { proposals, answers, reads, transfer } = this.#parts;
     const effects = newEffects<W>();
@@ -211,7 +214,10 @@ export class Member<W> {
     if (index > backend.committed.index || backend.bufferedChanges > 0) backend.startCommit({ index, term });
   }
 
-  /** After the last commit: returns a snapshot that must be saved before an older etcd can use the log. */
+  /**
+   * Returns a snapshot that must be saved before an older etcd can use the WAL, if any. Call it once the commit of
+   * `commitApplied` has finished.
+   */
   lastSnapshot(): Snapshot | undefined {
     const { maintenance, applier } = this.#parts;
     return maintenance.lastSnapshot(applier, this.confState);
@@ -277,7 +283,8 @@ export class Member<W> {
     for (const { waiter, startedMs } of proposals.takeExpired(nowMs))
       answers.fail(waiter, leadership.timeoutCode(startedMs, parts.cluster.members.keys()));
     proposer.failLost(nowMs);
-    // Pass the queued proposals to raft first. `forgetAbandoned` would drop the member's own, which have no waiter.
+    // `forgetAbandoned` drops every queued proposal that no caller waits for. That would include the member's own
+    // proposals, so pass the queue to raft first.
     proposer.flush();
     proposer.forgetAbandoned();
     this.#loop.endReads(reads.tick(nowMs), "Timeout");
@@ -317,8 +324,8 @@ export class Member<W> {
     const { raft, applier, maintenance } = this.#parts;
     const { snapshot } = append;
     if (snapshot !== undefined) {
-      // Pause applying now that the snapshot is durable and raft continues after it. When raft produced the append, an
-      // earlier snapshot may still have been waiting to be installed.
+      // The received snapshot is now durable, so pause applying until it is installed. This is not done when raft
+      // produces the append, because an earlier snapshot may then still be waiting to be installed.
       applier.beginInstall(snapshot.metadata);
       effects.install = snapshot.metadata;
       maintenance.snapshotReceived(snapshot.metadata);

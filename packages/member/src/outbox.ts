@@ -27,7 +27,7 @@ export class Outbox {
     this.#entries.push(entry);
   }
 
-  /** Passes everything to raft, and returns the ids of those that it refuses. */
+  /** Passes all queued proposals to raft, and returns the ids of the proposals that raft has dropped. */
   flush(raft: { propose(entries: Entry[]): boolean }): readonly bigint[] {
     const ids = this.#ids;
     const entries = this.#entries;
@@ -42,7 +42,7 @@ export class Outbox {
     return dropped;
   }
 
-  /** Drops the proposals that no longer have a waiter. */
+  /** Drops the queued proposals whose ids are not in `waiting`. */
   keep(waiting: { has(id: bigint): boolean }): void {
     if (this.isEmpty) return;
     const kept = this.#ids.map((id) => waiting.has(id));

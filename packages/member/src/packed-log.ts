@@ -31,7 +31,7 @@ export class PackedLog extends MemoryStorage {
     this.#blocks = new LogBlocks(blockBytes);
   }
 
-  /** Returns `log` if it is packed, otherwise a packed copy that starts at its snapshot. */
+  /** Returns `log` if it is already a `PackedLog`. Otherwise copies it into a new `PackedLog`. */
   static from(log: MemoryStorage): PackedLog {
     if (log instanceof PackedLog) return log;
     const packed = new PackedLog();
@@ -117,7 +117,7 @@ export class PackedLog extends MemoryStorage {
     this.evict(index);
   }
 
-  /** Keeps the entries up to `index` as bytes only. */
+  /** Drops the decoded objects of the entries up to `index`. Their encoded bytes stay in memory. */
   evict(index: number): void {
     const count = this.#cached.length - (this.#lastIndex - index);
     if (count > 0) this.#cached = this.#cached.slice(count);

@@ -15,7 +15,10 @@ import { Reads } from "./reads.ts";
 import { RequestIds } from "./request-ids.ts";
 import { Succession } from "./succession.ts";
 
-/** The waiter of the linearizable read with which the leader confirms its leadership before it revokes leases. */
+/**
+ * Before it revokes leases, the leader confirms its leadership with a linearizable read. This symbol takes the place of
+ * that read's caller.
+ */
 export const LEASE_ROUND: unique symbol = Symbol("lease round");
 
 export type Parts<W> = {

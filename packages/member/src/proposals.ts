@@ -66,7 +66,10 @@ export class Proposals<W> {
   }
 }
 
-/** The low 30 bits are a unique key, because ids ascend and a member issues fewer than 2^30 while a proposal waits. */
+/**
+ * Returns the low 30 bits of a request id. They are unique among pending proposals, because ids ascend and a member
+ * issues fewer than 2^30 before a proposal times out.
+ */
 function keyOf(id: bigint): number {
   return lowHalf(id) & 0x3fff_ffff;
 }

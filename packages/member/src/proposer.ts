@@ -80,7 +80,7 @@ export class Proposer<W> {
     const data = this.#encode(id, duty, requester);
     // A proposal made as leader must not wait here and then be forwarded to another leader.
     if (!raft.takesProposals) return;
-    // This waiter only observes the result, so the outbox gets the id 0n, as for a proposal without a waiter.
+    // This callback only lets the audit log observe the result. No client waits, so the entry is queued with id 0n.
     const waiter = ownWaiter?.(duty);
     if (waiter !== undefined) proposals.add(id, waiter, nowMs);
     this.#outbox.add(0n, newEntry({ data }));
@@ -143,7 +143,7 @@ export class Proposer<W> {
     this.#lost.leaderEnded();
   }
 
-  /** Fails the requests that were lost with a leader. */
+  /** Fails the requests that were sent to a former leader and are no longer expected to commit. */
   failLost(nowMs: number): void {
     const { proposals, answers } = this.#parts;
     for (const id of this.#lost.takeDue(nowMs)) {

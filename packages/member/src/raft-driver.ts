@@ -216,7 +216,7 @@ export class RaftDriver {
     }
   }
 
-  /** Raft drops a proposal to remove the leader of two voters, and transfers leadership. If so, holds it for later. */
+  /** Holds a dropped proposal if raft began a leader transfer instead, as when removing the leader of two voters. */
   #holdForSuccessor(proposal: Message): boolean {
     if (this.#node.basicStatus().leadTransferee === NONE) return false;
     this.#held.add(proposal, this.#lastIndex + 1);
@@ -249,7 +249,7 @@ export class RaftDriver {
     this.#save({ hardState, entries: [], snapshot: undefined, mustSync: true, responses: [] }, effects);
   }
 
-  /** Call it after `tick`. A due sync waits until no append is pending, so the index covers only synced entries. */
+  /** Syncs a lagging commit index, but only while no append is pending, or the WAL could cap it. Call after `tick`. */
   maybeSyncCommitIndex(nowMs: number, effects: RaftEffects): void {
     const isDue = this.#commitSync.tick(nowMs, this.#applyingIndex);
     if (isDue && this.#backlog.idleTicks === 0 && !this.isDiskFull) this.syncCommitIndex(effects);
@@ -272,7 +272,7 @@ export class RaftDriver {
   }
 
   receive(message: Message): void {
-    // A full disk can store neither votes nor entries, so act as if down. With little space, refuse to become leader.
+    // Ignore peers if a full disk ("away") can store no votes or entries. With little space, refuse to become leader.
     if (this.disk === "away" || (this.disk !== "enough" && message.type === MessageType.MsgTimeoutNow)) return;
     if (isFromLeader(message) && message.term >= this.#term) this.#clock.heardLeader();
     this.#feed.received(message);
@@ -346,9 +346,9 @@ export class RaftDriver {
     }
   }
 
-  /** The end of a step: decides which commit indexes and appends are sent now. */
+  /** Called at the end of `Member.step`. Decides which outgoing MsgApps are sent now, and which wait for a batch. */
   releaseMessages(nowMs: number, cluster: Cluster, effects: Pick<Effects<never>, "messages" | "stepAgainMs">): void {
-    // While the pacer holds appends, another append will follow soon, so commit indexes share the pacer's timer.
+    // A delayed append is sent within `PACE_MS`. Let commit indexes wait as long, so that one timer serves both.
     this.#commits.release(nowMs, effects, this.#pacer.isHolding ? PACE_MS : undefined);
     this.#pacer.pace(nowMs, effects);
     if (this.#softState.raftState === StateType.Leader) this.#feed.pace(nowMs, cluster, effects);
@@ -375,7 +375,7 @@ export class RaftDriver {
     this.#retention.retiredIndex = index;
   }
 
-  /** The entries that a follower needs from disk, unless a read is in progress. */
+  /** Returns the range of entries to read from disk for a follower, if any, unless a read is in progress. */
   takeLogRead(): LogRange | undefined {
     return this.#log.reads.start();
   }
@@ -443,8 +443,8 @@ export class RaftDriver {
   }
 
   /**
-   * Tells the pacer which followers the last commit did not need. The leader applies nothing before its own sync, so it
-   * always counts as part of the quorum.
+   * Marks the followers that the last commit did not need, so that their appends can be delayed and batched. The leader
+   * applies nothing before its own sync, so it always counts as part of the quorum.
    */
   #findSpareFollowers(): void {
     let missing = Math.floor(this.#node.basicStatus().config.voters.incoming.size / 2);
@@ -456,8 +456,8 @@ export class RaftDriver {
   }
 
   /**
-   * Whether the WAL lags so much that this member must stop handling Readys. Not so on a full disk, where writes wait
-   * for space and reads continue. A sole voter also continues if its WAL is stuck, because it must stay the leader.
+   * True if the WAL lags so much that this member must stop handling Readys. It is false on a full disk, so that reads
+   * continue. If the WAL is only stuck and this is the sole voter, it is false too, as no other member could lead.
    */
   get #isLogBehind(): boolean {
     if (this.isDiskFull) return false;

@@ -8,9 +8,9 @@
  */
 import type { RequestIds } from "./request-ids.ts";
 
-/** The maximum number of reads that wait for the next round. */
+/** The maximum number of reads that wait for the next ReadIndex request. */
 export const MAX_PENDING_READS = 65_536;
-/** A round is retried after this long, in case its request or response was lost (etcd: readIndexRetryTime). */
+/** A ReadIndex request is retried after this long, in case it or its response was lost (etcd: readIndexRetryTime). */
 export const RETRY_READ_INDEX_MS = 500;
 
 export type Read<W> = { readonly waiter: W; readonly startedMs: number };
@@ -29,7 +29,7 @@ type Round<W> = {
 const NO_READS: readonly never[] = [];
 
 export class Reads<W> {
-  /** Rounds that failed or were retried, for metrics. */
+  /** Counts the ReadIndex rounds that timed out, and the retries, for metrics. */
   failedRounds = 0;
   slowRounds = 0;
   readonly #timeoutMs: number;
@@ -49,7 +49,10 @@ export class Reads<W> {
     return true;
   }
 
-  /** Starts a round for the waiting reads, unless one is in progress. Returns its id if raft must be asked now. */
+  /**
+   * Starts a round, in which all waiting reads share one ReadIndex request, unless a round is in progress. Returns a
+   * request id if the caller must send a ReadIndex request to raft now, either the first or a retry.
+   */
   startRound(nowMs: number): bigint | undefined {
     if (this.#round === undefined) {
       if (this.#waiting.length === 0) return undefined;
@@ -86,7 +89,7 @@ export class Reads<W> {
     if (this.#round !== undefined) this.#round.mustAsk = true;
   }
 
-  /** Returns the reads that have timed out, and marks a round without a response for a retry. */
+  /** Returns the reads that have timed out, and schedules a retry of an unanswered ReadIndex request. */
   tick(nowMs: number): readonly Read<W>[] {
     const overdue = this.#overdueOf(this.#waiting, nowMs);
     if (overdue.length > 0) this.#waiting = this.#waiting.slice(overdue.length);

@@ -1,6 +1,7 @@
 /**
- * The middle of a step: handles raft's Readys and applies committed entries, until both are done or the step's budget
- * is used up. Applied entries and confirmed reads may cause proposals and reads, which go to raft in the same step.
+ * The main loop of `Member.step`: handles raft's Readys and applies committed entries, until both are done or the limit
+ * of work for one call is reached. Applied entries and confirmed reads may cause new proposals and reads, which go to
+ * raft in the same call.
  */
 import type { Budget } from "@quorate/mvcc";
 import type { SoftState } from "@quorate/raft";
@@ -64,7 +65,8 @@ export class ReadyLoop<W> {
   }
 
   /**
-   * Freezes the member if `error` means that the backend is damaged, so that the step can still finish.
+   * If `error` means that the backend is damaged, stops applying entries and records the error in the effects.
+   * `Member.step` can then still return raft's messages.
    * @throws any other error.
    */
   freezeOn(error: unknown): void {

@@ -13,7 +13,7 @@ import { type Effects, stepWithin } from "./events.ts";
 
 /** The longest time that a committed entry is held while the replica has not acknowledged the previous append. */
 export const FEED_MS = 50;
-/** An append of this size does not wait. */
+/** An append of this size is sent to a read replica at once. */
 const MAX_HELD_BYTES = 64 * 1024;
 
 type Replica = {
@@ -35,7 +35,7 @@ export class ReplicaFeed {
     return this.#replicas.size > 0 && this.#replicas.has(id);
   }
 
-  /** Whether this message from a replica is the acknowledgement that a held append waits for. */
+  /** Returns true if `m` acknowledges the last append sent to a replica, and the next append is waiting for that. */
   awaits(m: Message): boolean {
     const replica = this.#replicas.get(m.from);
     return replica?.held !== undefined && isAck(m) && m.index >= replica.sentIndex;

@@ -34,7 +34,7 @@ export class SnapshotQueue {
     this.#sending.delete(id);
   }
 
-  /** Forgets all transfers when the leader changes, because the host need not report those of an earlier term. */
+  /** Forgets all transfers when the leader changes, because the end of an earlier term's transfer may go unreported. */
   reset(): void {
     this.#sending.clear();
     this.#waiting.clear();

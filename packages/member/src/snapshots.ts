@@ -37,12 +37,12 @@ export class SnapshotPolicy {
     this.#requiredIndex = Math.max(this.#requiredIndex, index);
   }
 
-  /** Whether a required snapshot is neither saved nor being saved. */
+  /** True if `require` has asked for a snapshot that is neither saved nor being saved. */
   get lacksRequired(): boolean {
     return this.#requiredIndex > this.#lastIndex;
   }
 
-  /** True if a snapshot is due at the applied `index`, which is `bytes` after the last one. */
+  /** Returns true if a snapshot is due at the applied `index`. `bytes` is the log's size since the last snapshot. */
   isDue(index: number, bytes: number): boolean {
     if (this.#captured !== undefined || this.#isSaving) return false;
     if (this.lacksRequired) return true;
@@ -56,7 +56,7 @@ export class SnapshotPolicy {
     this.#captured = newSnapshot({ data, metadata: newSnapshotMetadata({ ...applied, confState }) });
   }
 
-  /** The snapshot that can be saved now. */
+  /** Returns the snapshot from `capture`, once the backend has committed up to its index. The caller must save it. */
   takeSavable(committed: AppliedPosition): Snapshot | undefined {
     const captured = this.#captured;
     if (captured === undefined || committed.index < captured.metadata.index) return undefined;
@@ -71,7 +71,7 @@ export class SnapshotPolicy {
     this.#lastIndex = Math.max(this.#lastIndex, index);
   }
 
-  /** Notes a snapshot from the leader, and drops the captured snapshot, which is older. */
+  /** Notes a snapshot from the leader, and drops this member's own unsaved snapshot, which is older. */
   received(index: number): void {
     this.#captured = undefined;
     this.#lastIndex = Math.max(this.#lastIndex, index);

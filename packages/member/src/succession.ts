@@ -26,7 +26,7 @@ export class Succession {
     this.#ticksLeft = Number.POSITIVE_INFINITY;
   }
 
-  /** Whether it is this member's turn now. */
+  /** Counts one tick. Returns true if this member should campaign now. */
   tick(): boolean {
     this.#ticksLeft--;
     if (this.#ticksLeft > 0) return false;
