@@ -1,4 +1,4 @@
-/** Waits until everything that was committed at some moment is applied. The host reports the applied index. */
+/** Lets callers wait until a given log index is applied. `settle` must be called with each new applied index. */
 import type { FailureCode } from "@quorate/member";
 
 /** The result of a wait: undefined on success. */

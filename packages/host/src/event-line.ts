@@ -15,7 +15,7 @@ export type EventLineDeps = {
   readonly now: () => number;
   readonly timers: Pick<Timers, "after">;
   readonly schedule: (turn: () => void) => void;
-  /** Whether an event needs no step of its own. */
+  /** Returns true if the event can stay queued until another event causes a call of `step`. */
   readonly mayWait: (event: MemberEvent<Waiter>) => boolean;
   readonly step: (events: readonly MemberEvent<Waiter>[]) => void;
 };
@@ -42,9 +42,7 @@ export class EventLine {
     return true;
   }
 
-  /**
-   * Queues the result of an effect, even if the queue is full. This is bounded, as only one such effect runs at a time.
-   */
+  /** Queues the result of a WAL read, even if the queue is full. That is safe as only one read runs at a time. */
   pushReply(event: MemberEvent<Waiter>): void {
     if (this.#isClosed) return;
     this.#events.push(event);
@@ -58,7 +56,7 @@ export class EventLine {
     this.#deps.schedule(this.#turn);
   }
 
-  /** Schedules a step in `ms`, unless an earlier timer is set. In that case the earlier step asks for a timer again. */
+  /** Schedules `Member.step` in `ms`. An earlier timer is kept instead, because that step will request a new timer. */
   wakeAfter(ms: number): void {
     // Node truncates a delay to whole milliseconds, which would wake the member too early.
     const wholeMs = Math.ceil(ms);

@@ -1,4 +1,4 @@
-/** Public surface of host: drives a member over ports that a server or the simulator provides. */
+/** Public surface of host: runs a `Member`, using the disk, network and clock of a server or of the simulator. */
 export { ApplyWaits, type Confirmed } from "./apply-waits.ts";
 export { type Caller, NOBODY } from "./caller.ts";
 export type { LeaderPosition } from "./leader-position.ts";

@@ -57,7 +57,7 @@ export class MemberHost<B extends HostBackend, I> {
   readonly #appends: AppendLine;
   readonly #installs: Installs<B>;
   #state: Opened<B>;
-  /** Replaced backends. The member stops using them with its next step. */
+  /** The backends that received snapshots have replaced. `Member` stops using them in its next `step`. */
   #replaced: { readonly backend: B; readonly by: SnapshotMetadata }[] = [];
   #isStopped = false;
   #hasFailed = false;
@@ -134,7 +134,10 @@ export class MemberHost<B extends HostBackend, I> {
     this.#events.wake();
   }
 
-  /** Fails all waiters and refuses events. Calls `done` once all appends are durable and no install is running. */
+  /**
+   * Fails all pending requests, and refuses further events. Calls `done` once all appends are durable and no received
+   * snapshot is being installed.
+   */
   stop(done: () => void): void {
     if (this.#isStopped) return done();
     this.#isStopped = true;
@@ -154,8 +157,8 @@ export class MemberHost<B extends HostBackend, I> {
   }
 
   /**
-   * Saves a snapshot if one is still required. Call it once the commit of `commitApplied` has finished. Closing the log
-   * waits until the snapshot is saved.
+   * Saves the snapshot that a downgrade or a change of read replicas requires, if it is still unsaved. Call it once the
+   * commit of `commitApplied` has finished. Closing the log waits until the snapshot is saved.
    */
   saveLastSnapshot(): void {
     const snapshot = this.#hasFailed ? undefined : this.member.lastSnapshot();
@@ -178,7 +181,7 @@ export class MemberHost<B extends HostBackend, I> {
     this.member.freeze();
   }
 
-  /** Takes an error of work that is not essential. It is passed to the owner only if it shows that data is damaged. */
+  /** Reports a non-fatal error, such as a failed export. The listener is notified only if it shows damaged data. */
   noteFailure(error: unknown): void {
     if (!this.#isStopped && isDamage(error)) this.#listener.damaged?.(error, false);
   }
@@ -288,14 +291,15 @@ export class MemberHost<B extends HostBackend, I> {
   }
 
   /**
-   * Updates the checkpoint of the key index, and then sends the snapshot. The checkpoint must not be newer than the
-   * image, because the receiver can add missing rows to the index but cannot remove rows.
+   * Saves a checkpoint of the in-memory key index, and then sends the snapshot with it. The checkpoint must not be
+   * newer than the snapshot, because the receiver can add missing rows to the index but cannot remove rows.
    */
   #prepareSnapshot(m: Message): void {
     const { backends } = this.#ports;
     if (backends.prepareImage === undefined || !this.#transfers.mayStart(m.to)) return this.sendSnapshot(m);
     backends.prepareImage(() => {
-      // In a later term raft no longer waits for this snapshot, and the image could be newer than its message.
+      // Send nothing if the term has changed. Raft no longer waits for this snapshot, and the backend could hold
+      // entries of a later term than the message has.
       if (!this.#isStopped && !this.#hasFailed && this.member.term === m.term) this.sendSnapshot(m);
     });
   }

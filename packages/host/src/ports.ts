@@ -1,6 +1,6 @@
 /**
- * A host's ports: the log, the peers, the backend and the surrounding process. The server implements them with files
- * and sockets, the simulator in memory; the rules between them are written once, in this package.
+ * The interfaces through which `MemberHost` uses the WAL, the peers, the backend and the process. The server implements
+ * them with files and sockets, and the simulator in memory, so both run the same `MemberHost`.
  */
 import type { BackendReader, HostBackend, Logger, Timers } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
@@ -12,7 +12,7 @@ import type { TransferGuard } from "./transfer-guard.ts";
 /** A caller that waits for a response. */
 export type Waiter = (settled: Settled) => void;
 
-/** The log on disk. A failed call never completes: the log's owner reports it with `MemberHost.fail`. */
+/** The log on disk. A failed call never calls back; the implementation calls `MemberHost.fail` instead. */
 export type HostLog = DurableLog & {
   /** Reads a prefix of the durable entries in [lo, hi). Calls `use` with undefined if they cannot be read. */
   readonly read: (lo: number, hi: number, use: (batch: EntryBatch | undefined) => void) => void;
@@ -20,7 +20,7 @@ export type HostLog = DurableLog & {
   readonly release: (index: number) => void;
 };
 
-/** The transport to the other members. `I` is an image of a backend. */
+/** The transport to the other members. `I` is the type of an image: the copy of the backend sent with a MsgSnap. */
 export type Peers<I> = {
   readonly send: (messages: readonly Message[]) => void;
   /** Sends a message with an image. The result comes back as the event `snapshotSent`. */
@@ -44,7 +44,7 @@ export type Image<I> = {
 };
 
 export type Backends<B, I> = {
-  /** Brings the index checkpoint up to date for the next image. It calls `done` even if that fails. */
+  /** Updates the saved copy of the key index that is sent with a snapshot. It calls `done` even if that fails. */
   readonly prepareImage?: (done: () => void) => void;
   /**
    * Takes an image of the backend at its last commit.
@@ -53,7 +53,7 @@ export type Backends<B, I> = {
   readonly takeImage: (use: (image: Image<I>) => void, failed: (error: unknown) => void) => void;
   /** Opens the received image as a second backend. If that fails, the member must stop (`MemberHost.fail`). */
   readonly open: (snapshot: SnapshotMetadata, opened: (opened: Opened<B>) => void) => void;
-  /** The new backend has replaced `old`, which no step uses any more. */
+  /** Called when a received snapshot has replaced the backend `old`, which can now be closed. */
   readonly replaced: (old: B, snapshot: SnapshotMetadata) => void;
   /** Returns the size of the backend that is compared with the quota. */
   readonly sizeBytes: () => number;
@@ -63,13 +63,13 @@ export type Backends<B, I> = {
 
 /** Notifications about a member. */
 export type HostEvents = {
-  /** An append is durable; its responses come with the next step. */
+  /** Called when an append is durable. Its acknowledgements are delivered in the next `Member.step`. */
   readonly appended?: (append: Append) => void;
-  /** Returns true while `stepping` is used to time events. Every event then triggers a step at once. */
+  /** Returns true while the listener measures when events arrive. Every event then triggers `Member.step` at once. */
   readonly isTiming?: () => boolean;
-  /** Before a step, with its events. */
+  /** Called before each `Member.step`, with its events. */
   readonly stepping?: (events: readonly MemberEvent<Waiter>[]) => void;
-  /** After a step, before its effects are performed. */
+  /** Called after each `Member.step`, before its effects are performed. */
   readonly stepped?: (effects: Effects<Waiter>) => void;
   /** After a step: applied entries are visible, and responses are being sent. */
   readonly afterStep: () => void;

@@ -1,6 +1,6 @@
 /**
- * A member as its services see it: reads, and proposals. It assigns request ids and notifies each waiter once. The
- * server adds what only the process can do, such as reading the member's files.
+ * The interface through which the API services read from a member and propose to it. It assigns request ids, and calls
+ * each request's callback once. The server adds what only a real process can do, such as reading the member's files.
  */
 import { type HostBackend, Slab } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
@@ -86,12 +86,12 @@ export class ServedMember<B extends HostBackend, I> {
     return settle;
   }
 
-  /** Whether a request is admitted despite a backlog at which other requests are refused. */
+  /** Returns true if this request should be admitted even when others are refused because applying lags. */
   protected isUrgent(_body: InternalRaftRequestBody): boolean {
     return false;
   }
 
-  /** `propose` for the most common request: a put that is already in the codec's encoding. The bytes are copied. */
+  /** A faster `propose` for the most common request: a PutRequest that is already encoded. The bytes are copied. */
   proposePut(caller: Caller, request: Uint8Array, settle: Waiter): void {
     const id = this.newProposalId(caller);
     const data = encodePutProposal(id, request, this.#slab, caller);
@@ -159,7 +159,7 @@ export class ServedMember<B extends HostBackend, I> {
   }
 }
 
-/** A waiter that only needs success or failure. */
+/** Adapts a callback that only needs success or failure to one that receives a request's full result. */
 function confirming(confirmed: Confirmed): Waiter {
   return (settled: Settled) => confirmed(settled.kind === "failed" ? settled.code : undefined);
 }

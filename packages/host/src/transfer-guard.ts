@@ -15,7 +15,10 @@
 export const GUARD_POLL_MS = 100;
 /** A transfer ends once the replica has shown no sign of life for this long. */
 const MAX_SILENCE_MS = 15_000;
-/** The file may grow to this fraction of the quota, or by `HEADROOM_SHARE` of the unused quota if that is more. */
+/**
+ * Sending a snapshot keeps free pages from being reused, so the backend's file grows. It may grow to this fraction of
+ * the quota, or by `HEADROOM_SHARE` of the unused quota if that is more.
+ */
 const QUOTA_SHARE = 0.8;
 const HEADROOM_SHARE = 0.25;
 /** The pause before retrying a transfer that was aborted because the file grew. It doubles with each abort. */
@@ -42,11 +45,11 @@ type Pause = { readonly ms: number; readonly untilMs: number };
 
 export class ReplicaTransfers {
   readonly #view: TransferView;
-  /** The size of the file before transfers have grown it. */
+  /** The size of the backend's file before snapshot transfers made it grow. */
   #baseBytes = 0;
   /** The file's size at the last check. If the file is now smaller, it has been defragmented. */
   #seenBytes = Number.POSITIVE_INFINITY;
-  /** The replicas whose last transfer was aborted for growth. */
+  /** The retry delay of each replica whose last transfer was aborted because the backend's file grew too much. */
   readonly #pauses = new Map<bigint, Pause>();
   /** The latest revision, and when it was first seen. This shows for how long nothing has been written. */
   #written = { revision: 0, atMs: 0 };
@@ -64,7 +67,7 @@ export class ReplicaTransfers {
     return now() >= pause.untilMs && sizeBytes() <= (this.#updateCeiling() + quotaBytes) / 2;
   }
 
-  /** Call it when a transfer starts. Returns undefined for a member that is not a read replica. */
+  /** Returns the abort check for a snapshot transfer that starts now, or undefined if `to` is not a read replica. */
   guard(to: bigint): TransferGuard | undefined {
     const { now, isConnected, isReplica, sizeBytes } = this.#view;
     if (!isReplica(to)) return undefined;
