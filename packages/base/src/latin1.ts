@@ -6,7 +6,7 @@
 /** More arguments than this in one call could overflow the stack of a small thread. */
 const MAX_ARGUMENTS = 4096;
 
-/** Up to this length a string is created in one call, from an array of codes that is kept for each length. */
+/** A string up to this length is created in one call. `PIECES` has a reusable array of character codes per length. */
 const MAX_PIECE = 128;
 const PIECES: number[][] = Array.from({ length: MAX_PIECE + 1 }, (_, length) => new Array<number>(length).fill(0));
 

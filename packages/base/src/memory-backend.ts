@@ -162,7 +162,7 @@ export class MemoryBackend implements HostBackend {
     return next;
   }
 
-  /** A copy of all rows without the buffered changes and, optionally, without the sealed ones. */
+  /** Copies all rows without the buffered changes. With `sealedToo`, the commit in progress is left out as well. */
   #copyUndone(sealedToo: boolean): Tables {
     const tables = newTables();
     for (const bucket of BUCKETS) {

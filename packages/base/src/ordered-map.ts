@@ -76,7 +76,7 @@ export class OrderedMap<V> {
   readonly #weigh: Weigh<V>;
   #root: Node<V> = newLeaf<V>([], [], undefined, 0);
   #size = 0;
-  /** How much the current change adds to the weight of the nodes on its path. */
+  /** How much the running `set` or `delete` changes the weight of each node between the root and the leaf. */
   #gain = 0;
   /** The last leaf visited; undefined if nodes may have been split or merged since. */
   #finger: Node<V> | undefined = undefined;
@@ -145,7 +145,7 @@ export class OrderedMap<V> {
   }
 
   /**
-   * The weight of all entries in [from, to).
+   * Returns the sum of the weights of all entries in [from, to), as given by the constructor's `weigh` function.
    * @param to undefined for no upper end; not below `from`.
    */
   weight(from: string, to: string | undefined): number {

@@ -10,9 +10,11 @@ export type Platform = {
    * A process can handle a signal from another process. On Windows any signal kills, unless it comes from the console.
    */
   readonly hasSignals: boolean;
-  /** A process can replace its program. */
+  /** A process can replace its program with another, as with execve. */
   readonly hasExec: boolean;
-  /** Arguments and variables are bytes, which need not be UTF-8. On Windows they are UTF-16. */
+  /**
+   * Command-line arguments and environment variables are bytes, which need not be UTF-8. On Windows they are UTF-16.
+   */
   readonly hasByteArguments: boolean;
   /** The shell that exists on every such system. */
   readonly shell: "sh" | "cmd";

@@ -163,8 +163,8 @@ export interface BackendSnapshot extends BackendReader {
 }
 
 /**
- * The state machine's rows, as the cores see them: changes are buffered, and reads see them at once. No call blocks.
- * Nothing is durable before the host commits, and the log can restore what was lost.
+ * The interface through which the state machine stores its rows. Changes are buffered, and reads see them at once. No
+ * call blocks. Nothing is durable before the next commit; after a crash, the WAL restores what was lost.
  */
 export interface Backend extends BackendReader {
   /** Buffers a copy of a row, so the caller may reuse both arrays. */
@@ -173,9 +173,9 @@ export interface Backend extends BackendReader {
   delete(bucket: BucketName, key: Uint8Array): void;
 }
 
-/** The host uses this wider interface of the backend to decide when the buffer is written. */
+/** A `Backend` with control over its commits. The member uses it to decide when buffered changes are written. */
 export interface HostBackend extends Backend {
-  /** The number of uncommitted changes. The host commits when they are many (etcd: 10,000) or old (etcd: 100 ms). */
+  /** The number of uncommitted changes. They are committed when they are many (etcd: 10,000) or old (etcd: 100 ms). */
   readonly bufferedChanges: number;
   /** The size of those changes, if the backend tracks it. */
   readonly bufferedBytes?: number;
@@ -184,14 +184,14 @@ export interface HostBackend extends Backend {
    * `lease`.
    */
   readonly isCommitRequested: boolean;
-  /** Asks the host for a commit within its batch interval, if anything is uncommitted. */
+  /** Asks for uncommitted changes to be committed within the batch interval, even if they are few. */
   requestCommit(): void;
   /** The applied position of the last finished commit. */
   readonly committed: AppliedPosition;
   /**
-   * Seals the buffer and writes it in one transaction with `applied`, the last entry whose changes it holds. Reads
-   * still see everything. Returns false, and does nothing, if the previous commit is in progress. A failed commit is
-   * never retried: the process exits, and the state is rebuilt from the log.
+   * Starts writing the buffered changes in one transaction, together with `applied`, the last entry that they include.
+   * Reads still see everything. Returns false, and does nothing, if the previous commit is in progress. A failed commit
+   * is never retried: the process exits, and the state is rebuilt from the log.
    */
   startCommit(applied: AppliedPosition): boolean;
   /** The rows of the last finished commit. */

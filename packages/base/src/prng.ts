@@ -4,7 +4,7 @@
  */
 import type { Random } from "./ports.ts";
 
-/** A deterministic generator. Invariant: the sequence depends on nothing but the seed and the labels forked through. */
+/** A deterministic random number generator. The same seed and the same calls always give the same results. */
 export class Prng implements Random {
   #a: number;
   #b: number;

@@ -18,7 +18,7 @@ export type StartErrorCode =
   | "DiskFull"
   /** This member's log lacks entries that it has acknowledged to its peers. */
   | "Forgetful"
-  /** The other members hold another history of the cluster than this member's directory. */
+  /** This member's raft log and its peers' logs have different origins, for example because one side was restored. */
   | "OtherHistory"
   /** This member was removed from the cluster before. */
   | "Removed";

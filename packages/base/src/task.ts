@@ -37,7 +37,10 @@ export function runTask<T>(task: Task<T>, done: (value: T) => void): Cancel {
   return () => run.cancel();
 }
 
-/** One run of a task. The first `resume` starts it. `toError` turns an exception into a result, or throws it again. */
+/**
+ * Runs a `Task` generator, starting at the first `resume`. If the task throws, `toError` either converts the exception
+ * into the task's error result or rethrows it.
+ */
 export class TaskRun<T, E> {
   readonly #task: Task<T, E>;
   readonly #done: (result: Result<T, E>) => void;
