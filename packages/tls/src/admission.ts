@@ -9,14 +9,14 @@ type Connection = { destroy(): unknown };
 export type AdmissionBounds = {
   /** The limit on open connections. */
   readonly maxConnections: number;
-  /** How many of the open connections may be unproven. */
+  /** The limit on open connections that have not yet sent a request or a valid certificate. */
   readonly maxNewcomers: number;
 };
 
 export class Admission<C extends Connection> {
   readonly #bounds: AdmissionBounds;
   readonly #proven = new Set<C>();
-  /** The unproven connections, in order of arrival. */
+  /** The connections that have not yet sent a request or a valid certificate, oldest first. */
   readonly #newcomers = new Set<C>();
 
   constructor(bounds: AdmissionBounds) {
@@ -33,8 +33,8 @@ export class Admission<C extends Connection> {
   }
 
   /**
-   * Admits a connection, evicting an unproven connection if needed. If the port is full of proven connections, it
-   * closes the new connection and returns false.
+   * Admits a connection. At a limit, it first closes the oldest connection that has not yet sent a request or a valid
+   * certificate. If there is none, it closes the new connection and returns false.
    */
   enter(connection: C): boolean {
     const { maxConnections, maxNewcomers } = this.#bounds;
@@ -52,7 +52,7 @@ export class Admission<C extends Connection> {
     return true;
   }
 
-  /** Exempts a connection from eviction. */
+  /** Records that a connection has sent a request or a valid certificate, so it is never closed to admit another. */
   prove(connection: C): void {
     if (this.#newcomers.delete(connection)) this.#proven.add(connection);
   }
@@ -61,7 +61,7 @@ export class Admission<C extends Connection> {
     if (!this.#newcomers.delete(connection)) this.#proven.delete(connection);
   }
 
-  /** Closes all unproven connections. */
+  /** Closes the connections that have not yet sent a request or a valid certificate. */
   closeUnproven(): void {
     for (const connection of this.#newcomers) connection.destroy();
   }

@@ -13,12 +13,12 @@ export type DescriptorShares = {
   readonly reserved: number;
 };
 
-/** A member uses about 50 descriptors when idle, 5 more for each of up to 4 images, and about 8 for each peer. */
+/** A member uses about 50 descriptors when idle, 5 more for each of up to 4 snapshot exports, and about 8 per peer. */
 const MIN_RESERVED = 96;
 const MIN_PEERS = 48;
 const SPARE = 16;
 const MAX_SHARE = 2_048;
-/** Below this limit all shares shrink in proportion. */
+/** If the limit of open files is below this, the minimums above shrink in proportion. */
 const SMALL_LIMIT = 256;
 
 /** @param limit may be infinite. */

@@ -9,7 +9,7 @@ import { descriptorBudget, type PortKind } from "./node-descriptors.ts";
 import { type HandshakeOptions, runHandshake } from "./node-handshake.ts";
 
 export type AcceptorOptions = AdmissionBounds & {
-  /** Which share of the process's file descriptors the connections use. Default: the clients'. */
+  /** Whether the connections count against the file descriptors set aside for clients (the default) or for peers. */
   readonly kind?: PortKind;
   /** Undefined for a plaintext port. */
   readonly secure?: HandshakeOptions | undefined;
@@ -67,7 +67,7 @@ export class Acceptor {
     this.#descriptors.prove(raw);
   }
 
-  /** Closes the connections that have not been proven. */
+  /** Closes the connections that have not yet sent a request or a valid certificate. */
   close(): void {
     this.#admission.closeUnproven();
   }
@@ -87,7 +87,7 @@ export class Acceptor {
     runHandshake(raw, secure, {
       accepted: (socket) => {
         this.#accepted.set(socket, raw);
-        // A valid client certificate exempts the connection from eviction.
+        // The client has shown a valid certificate, so do not close this connection to admit new ones.
         if (secure.asksClients) this.prove(raw);
         deliver(socket);
       },
@@ -96,7 +96,10 @@ export class Acceptor {
   }
 }
 
-/** Puts an acceptor in front of a node:http server. A connection's first request exempts it from eviction. */
+/**
+ * Applies an `Acceptor`'s connection limits and TLS handshake to a node:http server. Once a connection has sent a
+ * request, it is never closed to admit another.
+ */
 export function guardHttp(server: HttpServer, options: AcceptorOptions): void {
   const acceptor = new Acceptor(options);
   const serve = server.listeners("connection");

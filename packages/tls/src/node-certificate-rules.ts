@@ -8,7 +8,10 @@ import { commonNameOf, isNamed, parseSubjectAltName } from "./certificate-names.
 import { isRevoked, type RevokedSerials, serialOf } from "./revocation-list.ts";
 
 export type CertificateRulesOptions = {
-  /** Called for each handshake; returns the same set until the list is reloaded. Undefined if there is no list. */
+  /**
+   * Returns the revoked serial numbers for each handshake: the same object until the revocation list is reloaded.
+   * Undefined if there is no revocation list.
+   */
   readonly revoked?: (() => RevokedSerials) | undefined;
   /** The allowed common names. Empty for any. */
   readonly commonNames?: readonly string[];
@@ -16,7 +19,7 @@ export type CertificateRulesOptions = {
   readonly hostnames?: readonly string[];
   /** Called for each open connection that is closed because its certificate has been revoked. */
   readonly onEnded?: (remoteAddress: string, why: string) => void;
-  /** How often the list is checked while connections are open. */
+  /** How often open connections are checked against the revocation list. */
   readonly lookEveryMs?: number;
 };
 
@@ -30,7 +33,7 @@ export class CertificateRules {
   /** The open connections, with their certificate chains. The ports' connection limits bound this map. */
   readonly #open = new Map<TLSSocket, readonly Issued[]>();
   #timer: NodeJS.Timeout | undefined;
-  /** The list that the open connections were last checked against. */
+  /** The revocation list that the open connections were last checked against. */
   #checked: RevokedSerials | undefined;
 
   constructor(options: CertificateRulesOptions) {
@@ -58,7 +61,7 @@ export class CertificateRules {
     this.#open.set(socket, chain);
     socket.once("close", () => this.#leave(socket));
     this.#timer ??= setInterval(() => this.#recheck(revoked()), lookEveryMs).unref();
-    // The list may have been renewed since the handshake.
+    // The revocation list may have been reloaded since the handshake.
     this.#endIfRevoked(socket, chain);
   }
 

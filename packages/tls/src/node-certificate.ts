@@ -92,7 +92,7 @@ export type RevocationTerms = Pick<CertificateTerms, "issuer" | "issuerKeyId" | 
   readonly serials: readonly string[];
 };
 
-/** Returns a revocation list in DER. Its issue time is also its number, and the date of each revocation. */
+/** Returns a revocation list in DER. `terms.fromMs` is its issue time, its CRL number and every revocation's date. */
 export function signRevocationList(terms: RevocationTerms, signingKey: KeyObject): Uint8Array {
   const { issuer, issuerKeyId, fromMs, untilMs, serials } = terms;
   const revoked = serials.map((serial) => sequence(hexInteger(serial), time(fromMs)));

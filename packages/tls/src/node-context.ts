@@ -95,7 +95,7 @@ function createContext(options: SecureContextOptions, ca: string[]): SecureConte
   return createSecureContext({ ...rules, ...options, ...pairOf(options), ca });
 }
 
-/** Normalizes the pair for OpenSSL. An invalid pair is passed on unchanged, so that OpenSSL reports the error. */
+/** Normalizes the certificate and key for OpenSSL. If they are invalid it returns {}, so OpenSSL reports the error. */
 function pairOf({ cert, key }: SecureContextOptions): SecureContextOptions {
   if (typeof cert !== "string" || typeof key !== "string") return {};
   const pair = readKeyPair(cert, key);

@@ -8,7 +8,7 @@ import { isTlsSocket } from "./node-is-tls.ts";
 
 export type PortKind = "client" | "peer";
 
-/** A port with up to this many connections may use the spare descriptors. */
+/** When the descriptors for clients run out, a port with at most this many connections may use a small reserve. */
 const QUIET_PORT_CONNECTIONS = 8;
 
 class DescriptorBudget {
@@ -43,7 +43,7 @@ class DescriptorBudget {
     return !this.#clients.hasCapacity || (Number.isFinite(this.limit) && !canOpenFile());
   }
 
-  /** Exempts the connection from eviction. */
+  /** Marks the connection as legitimate, so that it is never closed to admit another. */
   prove(socket: Socket): void {
     this.#pools.get(socket)?.prove(socket);
   }

@@ -41,11 +41,15 @@ type ServerSide = TLSSocket & {
 
 /** How long a rejected client has to read the alert. */
 const LINGER_MS = 1_000;
-/** The size of a placeholder session ticket. OpenSSL writes either two of them after a handshake, or none. */
+/**
+ * The size of the record that OpenSSL sends for a session ticket when resumption is off. It sends two or none after a
+ * handshake, and `sendAlert` counts them to find the alert's sequence number.
+ */
 const TICKET_RECORD_BYTES = 79;
 /**
- * A node:tls client that distrusts our certificate just closes the connection, while a Go client sends an alert. With
- * TLS 1.2 it closes only after our handshake has finished, so this message is not reported.
+ * The reason that is logged when a client closes the connection during the handshake. A node:tls client does that if it
+ * distrusts our certificate, while a Go client sends an alert. With TLS 1.2 it closes only after our side of the
+ * handshake has finished, so nothing is reported.
  */
 const HUNG_UP =
   "tls: the client hung up in the handshake; it may have timed out, or not trust this certificate (remote error: tls: bad certificate)";
@@ -141,7 +145,7 @@ function sendAlert(
   socket.once("close", () => clearTimeout(timer));
 }
 
-/** The client went away. */
+/** Returns true if the error means that the client has closed the connection. */
 function isEnd({ code }: NodeJS.ErrnoException): boolean {
   return code === "ECONNRESET" || code === "EPIPE";
 }

@@ -4,10 +4,10 @@ import { certificatesIn, isTruncated, type PemBlock, privateKeyIn } from "./pem.
 
 export type KeyPair = { readonly cert: string; readonly key: string };
 
-/** The problem, phrased to follow the file's name. */
+/** Why a certificate or key is unusable. `fault` follows the file's name in a message, as in "is truncated". */
 export type KeyPairFault = { readonly in: "cert" | "key"; readonly fault: string };
 
-/** Puts the key's certificate first, whatever the order in the file. The others are its chain. */
+/** Parses a certificate chain and its key. The certificate that matches the key is moved to the front of the chain. */
 export function readKeyPair(cert: string, key: string): KeyPair | KeyPairFault {
   const chain = certificatesIn(cert);
   const fault = chain.length === 0 ? missingBlockError(cert, "certificate") : certificatesFault(cert);

@@ -28,7 +28,8 @@ export class RenewedFiles<T> {
   /** The contents read last, valid or not. */
   #text: string;
   /**
-   * The result of `stampOf` at the last read. Undefined if the files could change again without changing that result.
+   * The files' inodes, sizes and change times at the last read. Undefined if the next use must reread the files anyway,
+   * for example because they were so new that another change could keep the same timestamp.
    */
   #stamp: string | undefined;
   #trouble: string | undefined;

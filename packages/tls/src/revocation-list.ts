@@ -86,7 +86,10 @@ function entriesOf(bytes: Uint8Array): Entry[] {
   });
 }
 
-/** In an indirect list, an entry may name the issuer of itself and of the entries after it (RFC 5280, 5.3.3). */
+/**
+ * Returns the CA that a revocation entry names, if any. In a list that covers several CAs, that CA also applies to the
+ * following entries (RFC 5280, 5.3.3).
+ */
 function otherIssuerIn(extensions: DerElement | undefined): Issuer | undefined {
   const name = extensionIn(extensions, CERTIFICATE_ISSUER).find(({ tag }) => tag === DIRECTORY_NAME);
   return name && issuerOf(elementsIn(name.content)[0], undefined);

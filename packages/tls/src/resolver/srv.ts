@@ -1,4 +1,4 @@
-/** The names and records of etcd's DNS discovery. The lookup is a port, so that tests need no external name server. */
+/** The names and records of etcd's DNS discovery. The caller supplies the lookup, so tests need no name server. */
 
 export type SrvRecord = {
   readonly name: string;
