@@ -114,7 +114,7 @@ function formatTime(ms: number): string {
   return `${new Date(whole).toISOString().slice(0, -1)}${String(micros).padStart(3, "0")}Z`;
 }
 
-/** The fields as members of an object, each with a separator in front. */
+/** Formats the fields as JSON name-value pairs, with `separator` before each pair. */
 function members(fields: LogFields | undefined, separator: string, colon: string): string {
   if (fields === undefined) return "";
   let text = "";

@@ -10,11 +10,11 @@ import { createLogger, type LogOptions, type LogSink, type StructuredLogger } fr
 import { RotatingFile } from "./node-rotating-file.ts";
 import type { LogRotation } from "./rotation.ts";
 
-/** The backlog for a slow reader. Further lines are dropped. */
+/** The most bytes that are buffered while the log's reader is slow. Further lines are dropped. */
 const MAX_BACKLOG_BYTES = 1024 * 1024;
 /** Once this much is buffered, it is written without waiting for the end of the event loop's turn. */
 const FLUSH_BYTES = 64 * 1024;
-/** How long an urgent line waits for a full pipe, and the interval between attempts. */
+/** How long a line of level error or above waits for a full pipe, and the interval between attempts. */
 const URGENT_WAIT_MS = 500;
 const URGENT_RETRY_MS = 10;
 /** The delay before a write to a full pipe is retried. */
@@ -148,7 +148,7 @@ class LogOutput {
     this.#retry.unref();
   }
 
-  /** Returns true if the backlog is empty. */
+  /** Writes the buffered lines. Returns false if some remain because the output is full. */
   #writeAll(): boolean {
     while (this.#rest !== undefined || this.#pending.length > 0) {
       const bytes = this.#rest ?? this.#takePending();

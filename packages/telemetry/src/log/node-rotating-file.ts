@@ -146,7 +146,7 @@ function keepOwner(path: string, uid: number, gid: number): void {
   }
 }
 
-/** The original is removed only when its copy is durable, because it may hold the records of a strict audit log. */
+/** Gzips a rotated file. It may hold audit records, so it is removed only once the compressed copy is durable. */
 async function compressFile(path: string): Promise<void> {
   const target = compressedName(path);
   const { mode } = await stat(path);

@@ -18,7 +18,7 @@ export class RecentLogs {
     this.logger = both(logger, createLogger({ level: "info", format: "console" }, { sink: { write }, wallMs }));
   }
 
-  /** The text of the endpoint, newest first. */
+  /** Returns the text for /debug/events, with the newest entry first. */
   describe(): string {
     return this.#lines.toReversed().join("");
   }

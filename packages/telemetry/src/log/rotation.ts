@@ -31,7 +31,7 @@ export class BackupNames {
     this.#isLocalTime = isLocalTime;
   }
 
-  /** The name of a backup made at this time. */
+  /** Returns the name for a log file that is rotated at this time. */
   nameAt(ms: number): string {
     // Shifts the time so that its UTC representation is the local time.
     const shown = this.#isLocalTime ? ms - new Date(ms).getTimezoneOffset() * 60_000 : ms;
@@ -39,7 +39,7 @@ export class BackupNames {
     return `${this.#prefix}${stamp}${this.#extension}`;
   }
 
-  /** The backups among the files of a directory, newest first. */
+  /** Returns the rotated log files among these file names, newest first. */
   among(names: readonly string[]): Backup[] {
     const backups: Backup[] = [];
     for (const name of names) {
@@ -63,7 +63,7 @@ export class BackupNames {
 export type CleanupPlan = { readonly remove: readonly string[]; readonly compress: readonly string[] };
 
 /**
- * Decides which backups to remove and which to compress.
+ * Decides which rotated log files to remove and which to compress.
  * @param backups newest first.
  */
 export function planCleanup(backups: readonly Backup[], rotation: LogRotation, nowMs: number): CleanupPlan {

@@ -37,14 +37,14 @@ export class Exposition {
     return this.family(name, "histogram", help).buckets(histogram);
   }
 
-  /** One series of the family. */
+  /** Adds one series to the metric family that was started last. */
   sample(value: number, labels: Labels = NO_LABELS, suffix = ""): this {
     const family = this.#families[this.#families.length - 1]!;
     family.samples += `${family.name}${suffix}${formatLabels(labels)} ${formatNumber(value)}\n`;
     return this;
   }
 
-  /** The series of one histogram of the family. */
+  /** Adds a histogram's bucket, sum and count series to the metric family that was started last. */
   buckets(histogram: Histogram, labels: Labels = NO_LABELS): this {
     const { bounds, counts, sum, count } = histogram;
     let below = 0;

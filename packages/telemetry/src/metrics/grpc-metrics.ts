@@ -50,7 +50,7 @@ export class GrpcMetrics {
   readonly #handled: Float64Array;
   readonly #received: Float64Array;
   readonly #sent: Float64Array;
-  /** Undefined unless metrics are extensive. */
+  /** The call durations of each method. Undefined without `--metrics=extensive`. */
   readonly #handlingSeconds: readonly Histogram[] | undefined;
 
   /** @param isExtensive measure durations too: `--metrics=extensive`. */

@@ -42,7 +42,7 @@ export class LabelledCounter {
 
 type Timed = { readonly succeeded: Histogram; readonly failed: Histogram };
 
-/** Durations by operation and success. An operation is an index into the caller's table. */
+/** Duration histograms by operation and success. An operation is an index into the constructor's `operations`. */
 export class OperationTimes {
   readonly #operations: readonly string[];
   readonly #times: readonly Timed[];

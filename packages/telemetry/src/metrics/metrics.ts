@@ -135,7 +135,7 @@ class MvccMetrics {
   readonly compactionPauseMs: Histogram = new Histogram(exponentialBounds(1, 2, 13));
   readonly compactionTotalMs: Histogram = new Histogram(exponentialBounds(100, 2, 14));
 
-  /** Runs and times a slice of a compaction. */
+  /** Runs `slice`, one uninterrupted piece of a compaction, and records its duration. */
   timeCompaction<T>(phase: "rows" | "index", slice: () => T): T {
     const startedMs = performance.now();
     const result = slice();

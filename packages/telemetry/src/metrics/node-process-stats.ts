@@ -58,8 +58,9 @@ const MICROS_PER_MS = 1e3;
 const MICROS_PER_SECOND = 1e6;
 
 /**
- * Measures the event loop's delay as the time by which a periodic timer fires late. Quantiles cover the current and the
- * previous window, so that a scrape that starts a new window does not hide a peak from another scraper.
+ * Measures the event loop's delay as the time by which a periodic timer fires late. Samples are reset at most once per
+ * `WINDOW_MS`. Each quantile is the higher of its values before and since the last reset, so that one scraper's reset
+ * does not hide a peak from another.
  */
 class EventLoopDelayReader {
   /** The samples of the current window, in microseconds. */
@@ -128,7 +129,7 @@ function countFds(): number | undefined {
   }
 }
 
-/** The soft limit of one line of `limits`. */
+/** Returns the soft limit called `name` from the text of /proc/self/limits. */
 function limitOf(limits: string | undefined, name: string): number | undefined {
   const line = limits?.split("\n").find((candidate) => candidate.startsWith(name));
   const soft = line?.slice(name.length).trim().split(/\s+/)[0];

@@ -22,7 +22,7 @@ import type {
 } from "./sources.ts";
 import { writeStoreFamilies } from "./store-families.ts";
 
-/** Returns the exposition. All values are read in the same turn. */
+/** Returns the text of /metrics. All values are read synchronously, so they are consistent. */
 export function renderMetrics(metrics: Metrics, sources: MetricsSources, stats: ProcessStats): string {
   const out = new Exposition();
   writeServerFamilies(out, metrics, sources);
@@ -48,7 +48,7 @@ export function renderMetrics(metrics: Metrics, sources: MetricsSources, stats: 
   return out.text();
 }
 
-/** The exposition of a member that has stopped for a repair. */
+/** Returns the text of /metrics while the member is stopped to repair its backend. */
 export function renderRepairingMetrics(id: bigint, repairs: RepairStatus, stats: ProcessStats): string {
   const out = new Exposition();
   writeMemberId(out, id);

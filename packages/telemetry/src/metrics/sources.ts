@@ -26,7 +26,7 @@ export type FeatureGate = { readonly name: string; readonly stage: string; reado
 
 export interface MetricsSources {
   readonly memberId: bigint;
-  /** The version that the server claims, N.N.N. */
+  /** The etcd version that the server reports, as major.minor.patch. */
   readonly serverVersion: string;
   /** The cluster version as major.minor, or undefined until the cluster has decided on it. */
   clusterVersion(): string | undefined;

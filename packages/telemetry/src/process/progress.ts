@@ -15,7 +15,7 @@ export class Progress {
     this.#output = output;
   }
 
-  /** Reports that `done` bytes of `what` are complete. */
+  /** Reports the progress, in bytes, of the task named `what`. */
   report(what: string, done: number, total: number): void {
     if (total < LONG_BYTES) return;
     const { isTerminal, write } = this.#output;

@@ -50,7 +50,10 @@ export class Tracer {
     }
   }
 
-  /** Wraps the callback `done`: a child span measures the wait, and `done` runs in the current span again. */
+  /**
+   * Starts a child of the current span, and returns a callback that ends it and then calls `done`. `done` runs with the
+   * parent as its current span.
+   */
   waiting<T>(
     name: string,
     done: (result: T) => void,
