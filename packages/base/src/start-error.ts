@@ -18,7 +18,7 @@ export type StartErrorCode =
   | "DiskFull"
   /** This member's log lacks entries that it has acknowledged to its peers. */
   | "Forgetful"
-  /** This member's raft log and its peers' logs have different origins, for example because one side was restored. */
+  /** The data directory comes from a different bootstrap or restore than the peers' data, or than the WAL. */
   | "OtherHistory"
   /** This member was removed from the cluster before. */
   | "Removed";
