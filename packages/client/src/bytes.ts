@@ -8,8 +8,8 @@ import type { Interval } from "./core/requests.ts";
 export type Bytes = string | Uint8Array;
 
 /**
- * Selects keys in one of three ways: by `prefix`, as the range from `from` up to but not including `to`, or as a single
- * `key`. `{ prefix: "" }` selects all keys.
+ * Selects keys in one of three ways: by `prefix`, as the range that starts at `from` and ends before `to`, or as a
+ * single `key`. `{ prefix: "" }` selects all keys.
  */
 export type KeyRange =
   | { readonly prefix: Bytes; readonly from?: never; readonly to?: never; readonly key?: never }

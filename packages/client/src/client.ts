@@ -61,7 +61,7 @@ export class Client extends Keyspace {
     return this.#core.pool.statuses;
   }
 
-  /** @internal The cluster's identity. It is replaced with a new object whenever the client notices a restore. */
+  /** @internal The cluster ID and history ID. This object is replaced whenever the client notices a restore. */
   get history(): Identity {
     return this.#core.history.current;
   }

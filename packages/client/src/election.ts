@@ -111,10 +111,12 @@ export class Election {
     const forget = onAbort(signal, () => leadership.stepDown());
     try {
       await work(leadership);
-      // `work` may have returned because its guard failed before the signal fired. So ask the cluster who leads.
+      // `work` may have returned because a guarded write showed that the leadership was lost, although the signal has
+      // not fired yet. So ask the cluster whether this process still leads.
       if (!leadership.signal.aborted) return await leadership.isLost({ signal, timeoutMs: REVOKE_TIMEOUT_MS });
     } catch (error) {
-      // Ignore the error if the leadership has ended, because `work` usually throws when its signal or guard stops it.
+      // Ignore the error if the leadership has ended, because the abort or a failed guarded write has probably caused
+      // it.
       if (!leadership.signal.aborted && !(await losesTerm(leadership))) throw error;
     } finally {
       forget?.();

@@ -48,8 +48,9 @@ const URGENT = /\/(MemberList|LeaseKeepAlive)$/;
 const MAX_PLAIN_STREAMS = 5;
 const MAX_MESSAGE_BYTES = 2 ** 31 - 1;
 /**
- * Only chunks of at least this size count as progress of the whole channel. A bulk transfer can delay the responses on
- * other sockets, but a heartbeat or a small event cannot, and must not hide that those sockets are dead.
+ * A received chunk counts as a sign of life for the whole channel only if it has at least this size. A bulk transfer
+ * can explain why responses on other sockets are late. A heartbeat or a small event cannot, and must not hide that
+ * those sockets are dead.
  */
 const BULK_CHUNK_BYTES = 1_000;
 const HAS_LEADER = "Grpc-Metadata-Hasleader";
@@ -195,7 +196,8 @@ export class FetchChannel implements Channel {
       (error: unknown) => {
         if (exchange.signal.aborted) return;
         if (error instanceof StatusError) return exchange.end({ code: error.code, message: error.message });
-        // Close the channel, so that further writes wait for a successful probe and do not get unknown outcomes too.
+        // After a network error, close the channel. Further writes then wait until the endpoint responds again, and do
+        // not fail with unknown outcomes too.
         const why = this.#explain(error);
         this.#closing ??= why;
         exchange.end(unavailable(why));
@@ -247,7 +249,7 @@ export class FetchChannel implements Channel {
   ): Promise<Response> {
     const { url, fetch } = this.#options;
     const headers = { "Content-Type": "application/json", ...more };
-    // A redirect could carry a password to another host, or turn the POST into a GET.
+    // Do not follow redirects. A redirect could carry a password to another host, or turn the POST into a GET.
     return fetch(url + path, { method: "POST", headers, body, signal, redirect: "manual" });
   }
 

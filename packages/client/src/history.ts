@@ -13,14 +13,12 @@ export type HistoryRequest = {
   /** The read gives up if the watch delivers nothing for this long. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
-  /**
-   * Called before any events if `from` has been compacted. `kept` yields the keys as of the compaction's `revision`.
-   */
+  /** Called before any events if the first revision was compacted. `kept` yields the keys at the compact revision. */
   readonly onCompacted: (revision: number, kept: AsyncIterable<Entry>) => Promise<void>;
   readonly onEvents: (events: readonly WatchEvent[]) => void | Promise<void>;
 };
 
-/** etcd sends past events in rounds that are 100 ms apart, so this interval must be longer than that. */
+/** How often the watch requests progress. It must exceed the 100 ms that etcd waits between batches of past events. */
 const PROGRESS_INTERVAL_MS = 150;
 
 /**

@@ -47,8 +47,8 @@ export class IdleSockets {
   discard(post: (headers: Record<string, string>, signal: AbortSignal) => Promise<unknown>): void {
     if (realHost.now() < this.#discardFromMs) return;
     this.#discardFromMs = realHost.now() + PAUSE_MS;
-    // Double the estimate. Node frees a socket only after delivering its response, so consecutive calls alternate
-    // between two sockets.
+    // Send twice as many requests as there seem to be idle sockets. Node frees a socket only after delivering its
+    // response, so consecutive calls alternate between two sockets.
     for (let left = Math.min(2 * this.#count + 1, MAX_REQUESTS); left > 0; left--)
       post({ Connection: "close" }, AbortSignal.timeout(ABORT_MS)).catch(ignore);
     // Halve the count instead of clearing it, so that the next round covers any sockets that this round misses.

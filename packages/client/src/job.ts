@@ -107,7 +107,7 @@ export class Job extends Leased {
     return { ...(this.#claim.isLeaseShared ? { ...this, guard: undefined } : super.toJSON()), value: this.text() };
   }
 
-  /** After an error other than `LockLost` the job stays claimed, so that a worker or the caller can try again. */
+  /** Delays or fails the job. After an error other than `LockLost` the job stays claimed, so this can be retried. */
   async #decide(decision: Decision, why: string, options: CallOptions): Promise<void> {
     checkOptions(options, CALL_OPTIONS);
     const claim = this.#claim;

@@ -24,7 +24,7 @@ export type LoadSummary = Readonly<Record<LoadDimension, readonly RankedLoad[]>>
     readonly error: string | undefined;
   }[];
   readonly total: LoadRates;
-  /** The longest of the members' windows. */
+  /** The longest time span that any member's report covers. */
   readonly windowMs: number;
   readonly isSampled: boolean;
   readonly slow: readonly (SlowRequest & { readonly member: string })[];
@@ -33,8 +33,8 @@ export type LoadSummary = Readonly<Record<LoadDimension, readonly RankedLoad[]>>
 
 export type LoadOrder = {
   /**
-   * The measure to sort by. By default each row is ranked by its largest share of any measure's total, so that the top
-   * row of every measure ranks high.
+   * The measure to sort by. By default a row is ranked by the measure in which it has the largest share of the total.
+   * So the heaviest reader and the heaviest writer, for example, both rank high.
    */
   readonly sort?: LoadMeasure | undefined;
   readonly limit: number;
@@ -80,8 +80,8 @@ export function largestLoadError(rows: readonly RankedLoad[]): LoadRates | undef
 }
 
 /**
- * Sums the members' rows by name. A member that does not list a name may still have some load for it, so that member's
- * upper bound for unlisted names is added to the error margin.
+ * Sums the members' rows for each user, address, prefix or key. A member lists only its busiest names, and reports an
+ * upper bound for the load of any other name. If a member omits a name, that bound is added to the error margin.
  */
 function merged(loads: readonly MemberLoad[], dimension: LoadDimension): RankedLoad[] {
   const tables = loads.map((load) => new Map(load[dimension]?.rows.map((row) => [idOf(row.name ?? NO_NAME), row])));
@@ -100,9 +100,7 @@ function idOf({ text, isRange, isCut }: LoadName): string {
   return `${isRange} ${isCut} ${latin1FromBytes(text)}`;
 }
 
-/**
- * Converts counts to rates. A window counts as at least 1 s, or a member that has just started would show huge rates.
- */
+/** Converts counts to rates per second. It divides by at least 1 s, to avoid huge rates just after a member starts. */
 function ratesOf(counts: LoadCounts | undefined, { windowMs }: MemberLoad): LoadRates {
   return eachMeasure((m) => ((counts?.[m] ?? 0) * MS) / Math.max(MS, windowMs));
 }

@@ -107,7 +107,8 @@ export class Maintenance {
     await this.#deps.at(endpoint, async (scope, nextDown) => {
       // Ask for the status first, with the usual timeout, so that an unreachable member causes an error.
       const { isLearner, isReplica } = await scope.call(MaintenanceService.status, {}, options);
-      // The call below may have no deadline, so it would retry forever at a learner or at a member that has died.
+      // The Defragment call may have no deadline, and would retry forever at a learner or a dead member. So reject a
+      // learner here, and stop waiting if the connection is lost.
       if (isLearner && !isReplica) throw new ClientError("FailedPrecondition", "a learner refuses to defragment");
       const end = await Promise.race([
         scope.call(MaintenanceService.defragment, {}, { signal, timeoutMs }),

@@ -59,7 +59,8 @@ export class GrpcChannel implements Channel {
   #tls: ConnectionOptions | undefined;
   #hasConnected = false;
   /**
-   * Caches the last explanation. All waiting calls fail with the same message, and explaining it parses a certificate.
+   * Caches the user-facing text for the last connection error. All waiting calls fail with the same error, and building
+   * the text requires parsing a certificate.
    */
   #explained: { readonly message: string; readonly text: string } | undefined;
 

@@ -70,7 +70,7 @@ async function* batched(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffe
   yield Buffer.concat(pending);
 }
 
-/** The storage package has the same function, but importing it would load LMDB into every client command. */
+/** Syncs a directory. The storage package has the same function, but importing it would load LMDB into the client. */
 async function syncDirectory(path: string): Promise<void> {
   if (!platformOf(process.platform).syncsReadHandles) return;
   const directory = await process.getBuiltinModule("node:fs/promises").open(path, "r");

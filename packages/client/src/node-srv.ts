@@ -52,7 +52,7 @@ export async function discover(given: string | SrvOptions, options: DiscoverOpti
   }
   return {
     endpoints: usable.map(({ name, port, isSecure }) => `${isSecure ? "https" : "http"}://${name}:${port}`),
-    // A host name from DNS proves nothing, because DNS is not authenticated.
+    // Check certificates against the user's domain. The host names in the records could be forged through DNS.
     serverName: insecure === true ? undefined : domain.replace(/\.$/, ""),
   };
 }

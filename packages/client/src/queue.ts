@@ -15,7 +15,7 @@ import { Worker, type WorkOptions } from "./worker.ts";
 
 export type PushOptions = JobOptions & GuardOption & CallOptions;
 
-/** A `take` with a shorter timeout than this counts as polling, and does not normally join the wait list. */
+/** A `take` with a shorter timeout than this counts as polling. It normally writes no key to announce that it waits. */
 const BRIEF_MS = 2_000;
 
 const consumersByClient = new WeakMap<Scope["shared"], Consumers>();

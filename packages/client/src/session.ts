@@ -34,7 +34,7 @@ export class Leased {
    * `reason` is a `ClientError`.
    */
   get signal(): AbortSignal {
-    // This getter ends an expired session. If the event loop was blocked, the expiry timer has not fired yet.
+    // Reading `isAlive` ends the session if it has expired. A blocked event loop may have delayed its expiry timer.
     void this.#session.isAlive;
     if (this.#signal === undefined) {
       const controller = new AbortController();
@@ -123,7 +123,7 @@ export class Leadership extends Lock {
    * request fails.
    */
   async isLost(options: CallOptions): Promise<boolean> {
-    // The range makes the transaction linearizable.
+    // The result of the range is unused. A read-only transaction without a range would not be linearizable.
     return !(await this.#ifLeader([rangeOp({ key: this.#hold.key, countOnly: true })], options).catch(() => true));
   }
 

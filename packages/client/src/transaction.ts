@@ -27,9 +27,7 @@ export class Transaction {
   readonly #options: CallOptions;
   /** The first read determines the transaction's revision, so concurrent reads wait for it. */
   #firstRead: Promise<void> | undefined;
-  /**
-   * The time at which the first read returned, and the value of `history.doubts` then. They serve to detect a restore.
-   */
+  /** When the first read returned, and the client's count of possible restores then. Both serve to detect a restore. */
   #begun: { readonly atMs: number; readonly doubts: number } | undefined;
   /** The error of a read whose revision the cluster no longer has. */
   #outdated: ClientError | undefined;
@@ -43,7 +41,8 @@ export class Transaction {
 
   /**
    * @internal Runs `work` until it commits without a conflict.
-   * @param key the only key that the transaction uses, if known. This client's attempts for that key then take turns.
+   * @param key the only key that the transaction uses, if known. This client's transactions on that key then run one at
+   *   a time, so that they do not conflict.
    */
   static async run<T>(
     scope: Scope,
@@ -130,8 +129,8 @@ export class Transaction {
   }
 
   /**
-   * Whether the cluster may have been restored since the first read. That counts as a conflict, because the revisions
-   * that were read mean nothing after a restore.
+   * Resolves to true if the cluster may have been restored since the first read. That counts as a conflict, because the
+   * revisions that were read mean nothing after a restore.
    */
   async #mayBeRestored(): Promise<boolean> {
     if (this.#begun === undefined) return false;

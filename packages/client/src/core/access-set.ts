@@ -70,7 +70,8 @@ export class AccessSet {
 
   /**
    * Builds the transaction that commits this attempt, or returns undefined if there is nothing to write or to check.
-   * The user's guards go into an outer transaction, so that a failed guard can be told apart from a conflict.
+   * The comparisons of the user's `guard` option go into an outer transaction, so that their failure can be told apart
+   * from a conflict with another writer.
    */
   commitRequest(): TxnRequest | undefined {
     const success = [...this.#writes.values()].map(({ op }) => op).concat(this.#jobOps);

@@ -12,8 +12,8 @@ import { attempt, delay, ignore, type Operation, operationOf, type Result, type 
 export type BatchedCall<In, Out> = { readonly input: In; readonly end: (result: Result<Out>) => void };
 
 /**
- * Processes one batch. Calls that the step does not end are carried over to the next batch. If the step throws, all
- * calls of the batch fail.
+ * A function that processes one batch of calls. Any call whose `end` it does not invoke is carried over to the next
+ * batch. If the function throws, all calls of the batch fail.
  */
 export type Step<In, Out> = (batch: Batch<In, Out>) => Task<void>;
 
@@ -95,7 +95,7 @@ export class Batches<In, Out> {
   }
 }
 
-/** The calls that are processed together: the oldest calls that were waiting when the step began. */
+/** A group of calls that are processed together. They are the oldest calls that were waiting when it was created. */
 export class Batch<In, Out> {
   readonly #host: Host;
   #calls: readonly Pending<In, Out>[];

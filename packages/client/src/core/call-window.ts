@@ -7,7 +7,7 @@
 import { ClientError } from "./errors.ts";
 import { DONE, type Operation, type Result } from "./task.ts";
 
-/** More concurrent calls do not make a member faster. */
+/** The limit on a client's concurrent calls. A higher limit would not increase a member's throughput. */
 export const MAX_CALLS_IN_FLIGHT = 1_000;
 
 export const MAX_PENDING_CALLS = 100_000;
@@ -26,7 +26,7 @@ export class CallWindow {
   #inFlight = 0;
   #isAdmitting = false;
 
-  /** Admits a call and returns true, unless the window is full or earlier calls are waiting. */
+  /** Counts a new call as in flight and returns true, unless the limit is reached or earlier calls are waiting. */
   tryEnter(): boolean {
     if (this.#inFlight >= MAX_CALLS_IN_FLIGHT || this.#waiting.size > 0) return false;
     this.#inFlight++;
@@ -54,7 +54,7 @@ export class CallWindow {
   }
 }
 
-/** The slot that an admitted call occupies in the window. */
+/** Represents one call that counts towards `MAX_CALLS_IN_FLIGHT`. */
 export class Place {
   #window: CallWindow | undefined;
 
@@ -62,7 +62,7 @@ export class Place {
     this.#window = window;
   }
 
-  /** Frees the slot. Calling this again has no effect. */
+  /** Stops counting the call as in flight, so that a waiting call can start. Calling this again has no effect. */
   readonly leave = (): void => {
     const window = this.#window;
     this.#window = undefined;

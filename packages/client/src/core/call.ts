@@ -44,8 +44,9 @@ function* ordinary<Req, Res>(call: Call<Req, Res>): Task<Res> {
   if (mustAwaitWatches(call)) yield* retries.wait(deps.barrier.passed);
   if (!deps.window.tryEnter()) yield* retries.wait(deps.window.entered);
   const place = new Place(deps.window);
-  // If the member stops responding, a repeatable request is cancelled and sent to another member. Any other write must
-  // keep waiting, but it frees its slot in the window so that other members can serve further calls.
+  // If the member stops responding, a request that is safe to repeat is cancelled and sent to another member. Any other
+  // request must keep waiting, but no longer counts towards the limit on calls in flight, so that further calls can go
+  // to the other members.
   const sending = { onLeave: isRepeatable(call) ? ("cancel" as const) : place.leave };
   try {
     return yield* repeat(call, (route) => send(call, route, sending));
@@ -56,7 +57,8 @@ function* ordinary<Req, Res>(call: Call<Req, Res>): Task<Res> {
 
 /**
  * Sends a further attempt when a response is overdue, without cancelling the earlier attempts. Locks and queues use
- * this path. It bypasses the call window, because their requests must not wait behind a burst of other calls.
+ * this path. It ignores the limit on calls in flight, because their requests must not wait behind a burst of other
+ * calls.
  */
 function* overlapping<Req, Res>(call: Call<Req, Res>, firstMs: number): Task<Res> {
   const { deps, retries } = call;
@@ -65,15 +67,15 @@ function* overlapping<Req, Res>(call: Call<Req, Res>, firstMs: number): Task<Res
   return yield* late.repeat((route) => late.limit(send(call, route, {}), route, firstMs * 2 ** late.timeouts));
 }
 
-/** A login bypasses the call window, because the window may be full of calls that are waiting for the token. */
+/** Sends a login. It ignores the limit on calls in flight, because all of those calls may be waiting for the token. */
 function* logIn<Req, Res>(call: Call<Req, Res>): Task<Res> {
   let last!: Route;
   const response = yield* repeat(call, (route) => {
     last = route;
     return send(call, route, { onLeave: "cancel" });
   });
-  // Send the next request to the member that has just answered the login. With plain round-robin, the cycle of rejected
-  // token, login and retry could send every retry to the same hanging member.
+  // A request whose token was rejected is retried after this login. Send it to the member that has just answered,
+  // because plain round-robin could pick the same unresponsive member after every login.
   call.deps.pool.turnTo(last.endpoint);
   return response;
 }

@@ -60,7 +60,7 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
   readonly #sync: SyncOptions | undefined;
   readonly #idle = new Waiters();
   readonly #synced = new Waiters();
-  /** The member list has not been read yet. */
+  /** True until the first attempt to read the member list has ended. */
   #isFirstSync = false;
   #stopSync: Cancel = ignore;
   #pendingCalls = 0;
@@ -158,8 +158,8 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
   }
 
   /**
-   * Notifies the login whenever the cluster may have been restored. This listener is registered before all others, so
-   * that the requests which they start already use a new token.
+   * Makes the login discard a simple token whenever the cluster may have been restored. This listener is registered
+   * first, so that requests which the other listeners start already use a new token.
    */
   #doubtLogin(): void {
     this.history.doubted(() => {

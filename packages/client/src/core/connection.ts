@@ -28,7 +28,10 @@ const IDLE_PROBE_TICKS = 10;
 const IDENTIFY_TICKS = 20;
 /** The number of ticks between two probes if `alwaysChecksLeader` is set. */
 const LEADER_CHECK_TICKS = 2;
-/** A member counts as silent or leaderless after this many ticks, plus the number of round trips given below. */
+/**
+ * The number of ticks after which a member counts as silent or leaderless. To allow for slow links, the time of
+ * `SILENT_ROUND_TRIPS` or `LEADERLESS_ROUND_TRIPS` round trips is added.
+ */
 const OVERDUE_TICKS = 2;
 const SILENT_ROUND_TRIPS = 1.5;
 const LEADERLESS_ROUND_TRIPS = 4;
@@ -36,7 +39,10 @@ const LEADERLESS_ROUND_TRIPS = 4;
 const AVOID_MS = 2_000;
 /** For how many ticks `examine` keeps probing. A member needs this long to notice that it has lost its leader. */
 const EXAMINE_TICKS = 4;
-/** After how many ticks of silence `tickDraining` pings the member, moves the watches away, and aborts all calls. */
+/**
+ * The timeouts of a connection that only finishes its open calls, in ticks without data. The client first pings the
+ * member, then moves the watches to another connection, and finally aborts all calls.
+ */
 const DRAINING_TICKS = { ping: 10, giveUp: 30, abort: 60 };
 
 export class Connection<C extends Channel = Channel> {
@@ -47,11 +53,11 @@ export class Connection<C extends Channel = Channel> {
   /** The time that the last probe took; 0 before the first. */
   lastRoundTripMs = 0;
   isProbing = false;
-  /** A probe became overdue, and nothing has arrived since. */
+  /** True if a probe has gone unanswered for too long, and no data has arrived since. */
   isSilent = false;
   readonly #deps: ConnectionDeps;
   readonly #onRevived: () => void;
-  /** Calls and streams that want to know when the client leaves this connection. */
+  /** The callbacks of the calls and streams that must be notified when the client stops using this connection. */
   readonly #movable = new Set<(why: Status) => void>();
   /** The shortest round trip of any probe. It estimates the network delay even after the member has become slow. */
   #bestRoundTripMs = Number.POSITIVE_INFINITY;
@@ -71,7 +77,7 @@ export class Connection<C extends Channel = Channel> {
     this.#onRevived = onRevived;
   }
 
-  /** The member has had no leader for longer than most elections take. */
+  /** True if the member has had no leader for longer than most elections take. */
   get isLeaderless(): boolean {
     return this.leader.missingTicks > overdueTicks(LEADERLESS_ROUND_TRIPS * this.lastRoundTripMs);
   }
@@ -172,8 +178,8 @@ export class Connection<C extends Channel = Channel> {
     if (ticks < DRAINING_TICKS.giveUp || !(this.isSilent || channel.ping)) return;
     this.leave("the connection is silent");
     this.closeIfIdle();
-    // Finally abort the remaining calls, which may have no deadline. A channel without `ping` uses `fetch`, and is left
-    // open because its calls may still be uploading on other sockets.
+    // As a last resort, close the channel, because its remaining calls may have no deadline. A `fetch` channel, which
+    // has no `ping`, stays open, because its calls may still be uploading on other sockets.
     if (ticks >= DRAINING_TICKS.abort && hasAlternative && channel.ping) channel.close();
   }
 
@@ -196,8 +202,8 @@ export class Connection<C extends Channel = Channel> {
     this.#silentTicks = -1;
     this.isSilent = false;
     this.leader.onProbeAnswered();
-    // A sudden rise may come from a handshake or a pause. Measure again soon, because an inflated round-trip time would
-    // delay the detection of failures.
+    // A sudden rise of the round-trip time may only be due to a handshake or a paused process. Measure again soon,
+    // because an inflated value would delay the detection of failures.
     if (roundTripMs > this.lastRoundTripMs + TICK_MS / 2) this.probeSoon();
     this.lastRoundTripMs = roundTripMs;
     this.#bestRoundTripMs = Math.min(this.#bestRoundTripMs, roundTripMs);

@@ -45,7 +45,7 @@ export function sumOf(count: number, by: number): number {
   throw invalidArgument(`${count} + ${by} exceeds 53 bits`);
 }
 
-/** Returns the step that applies a batch of increments. Each call gets the count just after its own increment. */
+/** Returns a function that applies a batch of increments. Each call gets the count just after its own increment. */
 export function incrementStep(rpc: Rpc, key: Uint8Array, background: Background): Step<Increment, number> {
   /** The last known value of the key. If `seen` is undefined, the key must be read first. */
   let seen: { readonly value: Uint8Array | undefined } | undefined;
@@ -93,7 +93,7 @@ function* addUp(
   return { value, isConflict: false };
 }
 
-/** Without `ttl` the key keeps its lease. */
+/** Builds a transaction that puts `value` if the key still has the value `before`. Without `ttl`, its lease stays. */
 function swap(key: Uint8Array, before: Uint8Array | undefined, value: Uint8Array, ttl: number | undefined): TxnRequest {
   const isUnchanged =
     before === undefined

@@ -31,8 +31,8 @@ export function download<Req, Res>(
   const silence = new StreamSilence(deps.host, slot);
   let hasBegun = false;
   const onMessage = (response: Res): undefined => {
-    // With `fetch`, probes use other sockets, so the stream must detect a dead socket itself. That works only for a
-    // snapshot, because other streams may be idle for any length of time.
+    // With `fetch`, the endpoint's health probes use other sockets, and cannot detect that this stream's socket has
+    // died. So a snapshot gets a timeout for silence. Other streams get none, because they may be idle indefinitely.
     if (!hasBegun && slot.progress !== undefined && method.path.endsWith("/Snapshot")) silence.expect(PART_MS);
     hasBegun = true;
     listener.onMessage(response);

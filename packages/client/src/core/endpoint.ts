@@ -45,7 +45,7 @@ export type EndpointDeps<C extends Channel> = ConnectionDeps & {
 
 /** The functions through which an endpoint queries and notifies its pool. */
 export type PoolLink = {
-  /** The history ID that the client saw last. */
+  /** Returns the last history ID that the client has seen. This ID changes whenever the cluster is restored. */
   readonly knownId: () => bigint;
   readonly isDisputed: () => boolean;
   /** Notifies the pool that the state or the identity of the endpoint has changed. */
@@ -159,7 +159,7 @@ export class Endpoint<C extends Channel = Channel> {
     }
   }
 
-  /** Sends a probe to refresh the identity. If a probe is already in flight, the new probe follows it. */
+  /** Asks the member again for its cluster ID and history ID. If a probe is in flight, a new probe follows it. */
   identify(): void {
     this.#current?.probeSoon();
     this.#probe();
@@ -232,7 +232,7 @@ export class Endpoint<C extends Channel = Channel> {
       this.#identity = identityOf(response);
       this.#isReplica = response.isReplica === true;
       if (response.isHistoryPending) current.probeSoon();
-      // A stale member reports that in every probe response, so it stays avoided without any request having to fail.
+      // The member reports that its data is out of date, so prefer other members. Each such probe response renews this.
       if (response.isStale) current.avoid();
     }
     const isLearner = probeOutcomeOf(end) === "learner";
@@ -302,10 +302,11 @@ export class Endpoint<C extends Channel = Channel> {
 
   #replace(old: Connection<C>, { connection, end }: Candidate<C>, defect: Defect): void {
     this.#stop();
-    // Let the pool see this as a lost connection. The cluster may have been restored during the silence, and without
-    // history IDs a lost connection is the only sign of that.
+    // Update the pool while this endpoint is marked as down, so that it records a lost connection. The cluster may have
+    // been restored during the silence, and with etcd a lost connection is the only sign of a restore.
     if (defect === "silent") this.#pool.update();
-    // Prefer the new connection, which is known to work. A connection with an unanswered probe may be dead too.
+    // The other endpoints' connections may have been dropped too. Avoid those that are still waiting for a probe
+    // response, so that requests use the new connection, which is known to work.
     for (const other of this.#pool.alternativesTo(this)) if (other.isProbing) other.avoid();
     this.#current = connection;
     old.channel.drain();

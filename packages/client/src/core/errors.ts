@@ -109,7 +109,7 @@ export function clientClosed(): ClientError {
   return new ClientError("Closed", "the client is closed");
 }
 
-/** Whether the same request may succeed later. */
+/** Returns true if the same request may succeed later. */
 export function isTransient({ reason }: ClientError): boolean {
   return reason === "Unavailable" || reason === "Timeout" || reason === "Overloaded";
 }
@@ -117,7 +117,7 @@ export function isTransient({ reason }: ClientError): boolean {
 /** The client has no valid token, but its credentials are not known to be wrong, so a later login may succeed. */
 export class LoginError extends ClientError {}
 
-/** Whether a long-running operation, such as the wait for a lock, should retry after this error. */
+/** Returns true if a long-running operation, such as the wait for a lock, should retry after this error. */
 export function isRecoverable(error: ClientError): boolean {
   return isTransient(error) || underlying(error) instanceof LoginError;
 }

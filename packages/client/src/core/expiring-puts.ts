@@ -55,8 +55,8 @@ function* withLeases(
   options: RequestOptions,
   background: Background,
 ): Task<TxnResponse> {
-  // The previous values show which leases can be revoked, but they need read permission. If the user lacks it, the
-  // transaction is sent again without asking for them.
+  // The puts request the previous values, to learn which old leases can be revoked. That needs read permission, so
+  // after `PermissionDenied` the transaction is sent again without requesting them.
   for (let attempts = 1, readsPrevious = true; ; ) {
     const beganMs = rpc.host.now();
     const leases = new Map<number, bigint>();
@@ -111,7 +111,10 @@ function attach(txn: TxnRequest, leases: ReadonlyMap<number, bigint>, readsPrevi
  */
 type Spare = { readonly unused: Map<number, bigint>; readonly replaced: Map<bigint, number> };
 
-/** Fills `spare` from the response, and strips the previous values that the caller has not asked for. */
+/**
+ * Records in `spare` which leases the applied puts have used or replaced. It also removes from the response the
+ * previous values that the caller has not asked for.
+ */
 function collect(txn: TxnRequest, { succeeded, responses }: TxnResponse, spare: Spare): void {
   for (const [i, { request }] of (succeeded ? txn.success : txn.failure).entries()) {
     const response = responses[i]?.response;

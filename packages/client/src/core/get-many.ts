@@ -21,7 +21,10 @@ export function* getMany(
   }
 }
 
-/** Returns undefined if the read must start over, because a compaction or a restore may have come between two parts. */
+/**
+ * Reads the keys in one or more transactions. Returns undefined if the caller must start over, because the cluster may
+ * have been compacted or restored between two of the transactions.
+ */
 function* readInParts(
   rpc: Rpc,
   keys: readonly Uint8Array[],
@@ -32,7 +35,7 @@ function* readInParts(
   let begun: { readonly revision: number; readonly doubts: number; readonly atMs: number } | undefined;
   for (let size = MAX_KEYS; rows.length < keys.length; ) {
     const part = keys.slice(rows.length, rows.length + size);
-    // Later parts are read linearizably, because a serializable read may go to a member that lacks the revision.
+    // Later requests are linearizable, because a lagging member may not have the first response's revision yet.
     const at = begun === undefined ? first : { revision: begun.revision };
     const result = yield* attempt(
       rpc.call(KVService.txn, together(part.map((key) => rangeOp({ key, ...at }))), { timeoutMs }),

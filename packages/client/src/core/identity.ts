@@ -1,4 +1,7 @@
-/** A member's identity, which is its cluster ID and history ID, and the probe request that asks for it. */
+/**
+ * Defines a member's identity, and the probe request that asks for it. The identity consists of the cluster ID and the
+ * history ID, which is a Quorate extension that changes whenever the cluster is restored.
+ */
 import { idToHex } from "@quorate/base";
 import { ClusterService, KVService, type ResponseHeader } from "@quorate/proto";
 import { classify } from "./failures.ts";
@@ -41,8 +44,8 @@ export function identityOf({ header, historyId = 0n, isHistoryContinued }: Ident
 }
 
 /**
- * Whether two identities conflict. An unknown ID matches any ID, because history IDs appear and disappear during a
- * rolling upgrade or a rollback.
+ * Returns true if two identities conflict. An unknown ID matches any ID, because history IDs appear and disappear
+ * during a rolling upgrade or a rollback.
  */
 export function differ(a: Identity, b: Identity): boolean {
   const conflict = (x: bigint, y: bigint): boolean => x !== 0n && y !== 0n && x !== y;

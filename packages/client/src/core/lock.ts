@@ -101,7 +101,7 @@ function* contend(rpc: Rpc, request: LockRequest, waits: boolean): Task<Hold | u
     const turn = operationOf(queueUp(rpc, request, { key, lease: session.id, waits }));
     const token = yield* perform(race(turn, session.ended));
     if (token === undefined) {
-      // Wait until the key is gone. Otherwise the caller's next attempt could find this key ahead of its new key.
+      // The lock was not taken. Wait until our key is deleted, or the caller's next attempt could queue behind it.
       yield* session.close(notTaken());
       hasLeft = true;
       return undefined;
@@ -152,7 +152,7 @@ function includes(holders: readonly KeyValue[], token: number): boolean {
   return holders.some(({ createRevision }) => createRevision === token);
 }
 
-/** Throws if a key has no lease. Such a key belongs to no contender, and would block the queue forever. */
+/** Returns the rows of a lock's keys, and throws if one has no lease, because it would block the lock forever. */
 function leased(rows: readonly KeyValue[]): readonly KeyValue[] {
   const stray = rows.find(({ lease }) => lease === 0n);
   if (stray === undefined) return rows;
@@ -163,7 +163,7 @@ function leased(rows: readonly KeyValue[]): readonly KeyValue[] {
   );
 }
 
-/** Ends the session if somebody deletes the key or revokes the lease, or if a restore brings back an older key. */
+/** Ends the lock's session if its key is deleted, its lease is revoked, or a restore brings back an earlier holder. */
 function watchOwnKey(rpc: Rpc, { name, limit }: Pick<LockRequest, "name" | "limit">, hold: Hold): void {
   const { key, token, session } = hold;
   const check = { compare: [createdAt(key, token)], success: [rangeOp(holderRequest(name, limit))], failure: [] };

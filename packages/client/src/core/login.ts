@@ -92,7 +92,8 @@ export class Login {
     const { error } = result;
     if (error === undefined) return result.value.token;
     if (error.code === "AuthNotEnabled") return undefined;
-    // While a password is being rotated, the user's function may briefly return another password than the cluster has.
+    // The password may come from a user's function. During a rotation, that function and the cluster can briefly
+    // disagree, so a wrong password is thrown as a `LoginError`, which long-running operations retry.
     const isRotating = error.code === "AuthFailed" && typeof credentials.password !== "string";
     throw isRotating || error.code === "Internal" ? new LoginError(error.code, error.message, { cause: error }) : error;
   }

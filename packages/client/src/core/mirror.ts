@@ -36,13 +36,16 @@ import {
 export type OnChanges = (events: readonly Event[], revision: number) => void;
 
 /**
- * These errors are retried in addition to outages. Endpoints can belong to two clusters in the middle of a restore, and
- * an operator can correct a password.
+ * Besides outages, these errors are retried, because they can go away. Endpoints can belong to two clusters in the
+ * middle of a restore, and an operator can correct a password.
  */
 const RETRIED: readonly string[] = ["ClusterMismatch", "AuthFailed", "Internal"];
 /** After listing the range, the copy counts as current for this long while the watch is being established. */
 const CONNECT_MS = 1_000;
-/** `reach` sends this many rounds of progress requests before it also reads the range, which is more expensive. */
+/**
+ * While waiting for a revision, the mirror first sends this many rounds of progress requests on its watch. After that
+ * it also reads the range, which is more expensive.
+ */
 const PROGRESS_ROUNDS = 3;
 
 export class Mirror {
@@ -97,7 +100,7 @@ export class Mirror {
     return this.#replace(new Map(rows.map((row) => [latin1FromBytes(row.key), row])), revision);
   }
 
-  /** Keeps a loaded copy up to date. Ends only with an error that neither a new list nor a new login can fix. */
+  /** Keeps the copy up to date after `load`. Throws only if neither reloading nor a new login can fix an error. */
   *follow(onChanges: OnChanges, onStatus: OnStatus = ignore): Task<never> {
     this.#onChanges = onChanges;
     this.#onStatus = onStatus;
@@ -174,8 +177,8 @@ export class Mirror {
   }
 
   /**
-   * Applies the events that are newer than the copy. Older events can arrive after `#confirmByRead` has advanced the
-   * revision. They are skipped, because that read has shown that together they change nothing.
+   * Applies the watch's events that are newer than the local copy. Older events can arrive if `#confirmByRead` has
+   * advanced the copy's revision. They can be skipped, because that read showed that the copy was already correct.
    */
   #receive(events: readonly Event[], revision: number): void {
     const reached = this.#revision;

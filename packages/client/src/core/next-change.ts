@@ -8,8 +8,8 @@ const NEEDS_READ: readonly string[] = ["Compacted", "ClusterChanged", "ClusterMi
 
 /**
  * Waits until `keys` have a change after `revision` for which `matters` returns true, or until such a change may have
- * been missed. Every reconnection of the watch counts as that: a cluster without history IDs may have been restored and
- * have passed `revision` again, which the watch cannot detect.
+ * been missed. So the wait also ends whenever the watch reconnects: an etcd cluster may have been restored and have
+ * passed `revision` again, which the watch cannot detect.
  */
 export function nextChange(
   rpc: Rpc,

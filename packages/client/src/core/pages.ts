@@ -61,7 +61,7 @@ export class Pages {
     return this.#revision;
   }
 
-  /** The history of all pages, once the first has been read. */
+  /** The cluster ID and history ID under which all pages are read. It is undefined until the first page is read. */
   get history(): History | undefined {
     return this.#history;
   }

@@ -16,8 +16,8 @@ export type RequestOptions = {
   /** Applying this write twice is the same as applying it once, so it may be repeated like a read. */
   readonly isIdempotent?: boolean | undefined;
   /**
-   * The value of `history.doubts` at the time of the reads that this request depends on. If the value has changed, the
-   * cluster may have been restored, and the request fails with `ClusterChanged` instead of being sent.
+   * Makes the request fail with `ClusterChanged`, without being sent, if the cluster may have been restored since an
+   * earlier read. Pass the value that `history.doubts`, the count of possible restores, had at that read.
    */
   readonly doubts?: number | undefined;
   /** Called if a failed attempt of this write may have been applied, even if a later attempt succeeds. */

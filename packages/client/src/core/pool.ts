@@ -39,7 +39,7 @@ export class EndpointPool<C extends Channel = Channel> {
   #cancelTick: Cancel = ignore;
   #isClosed = false;
 
-  /** Waits for a change after which `pick` is worth trying again. */
+  /** Waits until an endpoint becomes ready, or until another change that may affect the result of `pick`. */
   readonly changed: Operation<undefined> = this.#changes.next;
   /** Waits until an endpoint loses its connection, or fails to connect. */
   readonly lost: Operation<undefined> = this.#losses.next;
@@ -58,8 +58,8 @@ export class EndpointPool<C extends Channel = Channel> {
     );
     this.history = history;
     this.preferReplicas = deps.preferReplicas || undefined;
-    // Preferred replicas are exempt from the speed comparison. A distant replica would always be marked as slow,
-    // although the user has asked for it.
+    // If the user prefers read replicas, they are not checked for slowness. Otherwise a distant replica would always be
+    // marked as slow and be avoided.
     this.slow = new SlowMembers(deps.host, () =>
       this.#endpoints.filter((one) => one.isReplica !== this.preferReplicas),
     );

@@ -9,7 +9,7 @@ export type Status = { readonly code: number; readonly message: string };
 
 export type RpcMethod<Req, Res> = MethodDescriptor<Req, Res>;
 
-/** The metadata of a call. Equal headers are the same object, so a transport may cache their encoding. */
+/** The metadata of a call. Calls with the same metadata share one object, so a transport may cache its encoding. */
 export type CallHeaders = {
   readonly token: string | undefined;
   /** etcd's `hasleader`: a member without a leader refuses the call, or ends the stream. */
@@ -55,11 +55,11 @@ export interface Channel {
   readonly isEstablished?: boolean;
   /** A counter that changes whenever part of a response arrives, or the member accepts part of a large request. */
   readonly progress?: number;
-  /** Set if each call may use its own socket, as with `fetch`. A probe then proves nothing about the other calls. */
+  /** Set if each call may use its own socket, as with `fetch`. One call can then succeed while another is cut off. */
   readonly hasSocketPerCall?: boolean;
   /**
-   * Set in a browser, where the client skips its leader checks. A browser has few sockets, and cannot be made to close
-   * a working socket in order to reach another member.
+   * Set in a browser, where the client does not check whether the member has a leader. A browser has few sockets, and
+   * cannot be made to close a working socket in order to reach another member.
    */
   readonly isInBrowser?: boolean;
   /** Sends a ping, whose reply changes `progress`. This works even when the connection accepts no more calls. */

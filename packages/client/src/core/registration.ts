@@ -48,8 +48,8 @@ export class KeptKey {
   #isClosed = false;
   #session: LeaseSession | undefined;
   /**
-   * The cluster's history at the last check of the key. If it is undefined or out of date, the next write takes over
-   * the key even from another lease.
+   * The cluster's identity at the last check of the key. If it is undefined, or the cluster has been restored since,
+   * the next write overwrites the key even if another lease owns it.
    */
   #history: History | undefined;
   /** The last revision at which this registration was seen to own the key. It is 0 while another lease owns the key. */
@@ -141,7 +141,10 @@ export class KeptKey {
     this.#settled.wake({ error });
   }
 
-  /** Stores the wanted value, unless another lease owns the key and may keep it. Returns the revision of the check. */
+  /**
+   * Stores the latest value. A key that another lease owns is overwritten only at the first write and after a restore.
+   * Returns the revision at which the key was checked.
+   */
   *#store(): Task<number> {
     const session = yield* this.#liveSession();
     const [{ key }, wanted] = [this.#request, this.#wanted];
@@ -155,8 +158,8 @@ export class KeptKey {
     const revision = result.value.header?.revision ?? 0;
     const row = firstKey(result.value, 0);
     const isOwn = row === undefined || row.lease === session.id;
-    // If another process's key is older than our own last write, a restore must have brought it back. Without history
-    // IDs there is no other sign of that.
+    // If the key has another lease but is older than our own last write, a restore has brought it back, so take it over
+    // again. etcd, which has no history ID, gives no other sign of the restore.
     const isRestored = !isOwn && row.modRevision < this.#ownRevision;
     this.#history = isRestored ? undefined : history;
     if (isRestored) return yield* this.#store();
@@ -170,10 +173,10 @@ export class KeptKey {
   }
 
   /**
-   * Writes an updated value to the key that this registration owns. Returns false if the key has changed since it was
-   * read. That condition keeps a delayed duplicate of the write from undoing a later update.
+   * Writes an updated value to the key that this registration owns. The write fails, and this returns false, if the key
+   * has changed since it was read. That keeps a delayed duplicate of the write from undoing a later update.
    *
-   * Before the first update nothing is written, so a value that someone has put with `keepLease` is left alone.
+   * Nothing is written until `update` has been called, so a value that someone else has put with `keepLease` stays.
    */
   *#replace({ key, lease, modRevision, value: old }: KeyValue, { number, value }: Version): Task<boolean> {
     if (number === 0 || equalBytes(old, value)) return true;

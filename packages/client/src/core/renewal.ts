@@ -13,7 +13,7 @@ export function renew<Req, Res>(call: Call<Req, Res>, intervalMs: number): Task<
   const late = new LateAttempts(call);
   return late.repeat((route) => {
     const sentMs = call.deps.host.now();
-    // An unanswered attempt on this connection may be stuck behind large values. If there is one, use another socket.
+    // If an earlier renewal on this connection is unanswered, it may be stuck behind large values. Use another socket.
     const sending = send(call, route, { overtakes: late.isWaitingOn(route.connection) });
     const attempt: Attempt<Res> = (done) =>
       sending((result) => {

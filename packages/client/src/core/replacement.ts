@@ -53,7 +53,8 @@ export class Replacement<C extends Channel> {
         this.#candidates.delete(connection);
         return { connection, end };
       }
-      // Keep a connection to another member while its leader check is pending, because an election may be about to end.
+      // Close the unsuitable connection before the next dial. Keep it if it leads to another member that has not yet
+      // said whether it has a leader, because an election may be about to end.
       if (isDue && !(connection.leader.isPending && isOtherMember(connection, present))) this.#discard(connection);
     }
     if (!isDue || this.#candidates.size >= MAX_DIALS) return undefined;
@@ -96,7 +97,8 @@ export class Replacement<C extends Channel> {
 function isBetter(candidate: Connection, present: Connection, defect: Defect): boolean {
   const next = candidate.identified?.response;
   const old = present.identified?.response ?? { header: undefined };
-  // Reject a member that does not know its history ID yet. It may have been restored, which would go unnoticed.
+  // Any member that responds is better than a silent one. The exception is a member that does not know its history ID
+  // yet, because the client needs that ID to notice a restore.
   if (defect === "silent") return !next?.isHistoryPending || !old.historyId;
   if (next === undefined) return false;
   if (defect === "disputed") return differ(identityOf(old), identityOf(next));

@@ -48,8 +48,8 @@ export class Retries {
   }
 
   /**
-   * The time left until the deadline. An immediate first attempt gets exactly the configured timeout, so that equal
-   * requests have equal headers.
+   * The time left until the deadline. An immediate first attempt gets exactly the configured timeout, so that the
+   * timeout header is the same for most requests.
    */
   get remainingMs(): number {
     return this.#hasWaited ? Math.max(0, this.#deadlineMs - this.#deps.host.now()) : this.#needs.timeoutMs;
@@ -105,20 +105,21 @@ export class Retries {
 
   /** Reacts to a failure by avoiding the endpoint or discarding the token. Returns whether a retry may succeed. */
   learn({ endpoint, connection, headers }: Route, { code, remedy }: Failure): boolean {
-    // After any other failure, allow another login, because the new token may also expire during an outage.
+    // A request logs in only once for consecutive "user name is empty" errors. Any other failure resets that limit,
+    // because the new token may also expire during an outage.
     if (remedy !== "firstToken") this.#hasTriedFirstToken = false;
     if (remedy === "otherMember") connection.avoid();
     else if (remedy === "voter") {
       endpoint.markLearner();
-      // Learners refuse even some local methods, for which the retry could otherwise pick the same learner again.
+      // A request that needs no leader may still be routed to a learner, so steer the retry away from this connection.
       connection.avoid();
     } else if (remedy === "newToken") return this.#deps.login.reject(headers);
     else if (remedy === "firstToken") {
       // Retry only once, because "user name is empty" is also the error for adding a user without a name.
       const isFirst = !this.#hasTriedFirstToken;
       this.#hasTriedFirstToken = true;
-      // Retry even without a login. A client that authenticates by certificate needs no token, but gets this error if
-      // auth is enabled while its request is in flight.
+      // Also retry a request that had no token. A client that authenticates by certificate needs none, but gets this
+      // error if auth is enabled while its request is in flight.
       return (
         isFirst && (this.#deps.login.reject(headers) || (code === "Unauthenticated" && headers.token === undefined))
       );
@@ -128,8 +129,8 @@ export class Retries {
 
   /** Waits before the next attempt. The first retry is not delayed. Throws if the deadline has passed. */
   *backOff(cause: ClientError): Task<void> {
-    // It is normal for an old token to be rejected, so that is reported as a timeout if the deadline passes now. The
-    // auth error is reported only if the new token was rejected too.
+    // Choose the error to throw if the deadline passes. The first rejection of a token is a normal expiry, so it is
+    // reported as a timeout. The auth error is reported only if the new token was rejected too.
     const isExpiry = cause instanceof LoginError && !this.#hasReplacedToken;
     const error = isExpiry ? this.timedOut() : cause;
     this.#hasReplacedToken = cause instanceof LoginError;

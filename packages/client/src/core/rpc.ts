@@ -41,12 +41,12 @@ export type OnStatus = (interruption: ClientError | undefined) => void;
  */
 export const IDEMPOTENT: RequestOptions = { isIdempotent: true, isPartOfWrite: true, attemptMs: 2_000 };
 
-/** Stopping, restoring and restarting a cluster takes at least this long, so shorter gaps need no check. */
+/** A restore and restart take at least this long, so a history ID that was confirmed more recently is still valid. */
 const MIN_RESTORE_MS = 250;
 
 /**
- * Asks a member for its history ID, and updates `rpc.history`. Through a proxy or `fetch`, this is the only way to
- * notice that the cluster was restored between two requests.
+ * Checks whether the cluster was restored, by asking a member for its history ID and updating `rpc.history`. Through a
+ * proxy or `fetch`, this is the only way to notice a restore between two requests.
  * @param sinceMs the caller cares only about restores after this time.
  */
 export function* refreshHistory(rpc: Rpc, timeoutMs?: number, sinceMs: number = Number.NEGATIVE_INFINITY): Task<void> {
@@ -65,7 +65,7 @@ export function readForWrite(rpc: Rpc, request: Partial<RangeRequest>, timeoutMs
   return rpc.call(KVService.range, newRangeRequest(request), { timeoutMs, isPartOfWrite: true });
 }
 
-/** Retries a task for as long as it fails with retryable errors. By default, those are outages and renewable logins. */
+/** Retries a task while its errors are retryable. By default, those are outages and errors that a new login may fix. */
 export function* persist<T>(
   host: Host,
   task: () => Task<T>,

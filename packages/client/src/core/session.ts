@@ -38,8 +38,8 @@ const MS = 1_000;
 const TRUSTED_PART = 0.9;
 const RENEW_PART = 1 / 3;
 /**
- * The first renewal is sent within this time, whatever the TTL. A lagging member keeps a client's connection open for
- * only 5 s after a grant, unless it sees that the lease is being renewed.
+ * The first renewal is sent within this time, whatever the TTL. A member that falls behind disconnects its clients,
+ * except those that hold a lease. A grant protects the connection for only 5 s, unless a renewal follows.
  */
 const FIRST_RENEWAL_MS = 4_000;
 /**
@@ -56,7 +56,7 @@ export function randomId({ random }: Host): bigint {
   return (BigInt(1 + random.below(2 ** 31 - 1)) << 32n) | BigInt(random.below(2 ** 32));
 }
 
-/** The client chooses the id, so that a repeated request cannot create a second lease. */
+/** Grants a lease. The client chooses the ID, so that a repeated request cannot create a second lease. */
 export function* grantLease(
   rpc: Rpc,
   ttl: number,
@@ -66,7 +66,7 @@ export function* grantLease(
   const sentMs = rpc.host.now();
   const result = yield* attempt(rpc.call(LeaseService.leaseGrant, { ID: id, TTL: ttl }, { ...IDEMPOTENT, timeoutMs }));
   if (result.error === undefined) return { id, ttl: result.value.TTL, sentMs };
-  // An earlier attempt was applied.
+  // A retry found that the lease exists, so an earlier attempt has granted it.
   if (result.error.code === "OutcomeUnknown" && result.error.reason === "AlreadyExists") return { id, ttl, sentMs };
   // The unknown outcome is harmless: if the lease was granted, nobody uses it and it expires.
   throw underlying(result.error);

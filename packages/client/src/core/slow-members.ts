@@ -22,31 +22,36 @@ import type { CallHeaders, Host, UnaryEnd } from "./ports.ts";
 import { ignore } from "./task.ts";
 
 /**
- * A call that takes at least this long triggers a comparison. A member loses the comparison if its response takes
- * longer than `SLOW_MS + FACTOR * median`.
+ * A call that takes at least `SLOW_MS` triggers a speed comparison, in which all voters get the same read. A member
+ * loses the comparison if it takes longer than `SLOW_MS + FACTOR * median` to respond.
  */
 const SLOW_MS = 50;
 const FACTOR = 3;
-/** A call that covers more keys than this may be slow at any member, so it triggers no comparison. */
+/** A call that covers more keys than this may be slow at any member, so it is no reason to compare their speeds. */
 const MAX_ROUTINE_KEYS = 1_000;
-/** A comparison starts this long after a call was sent, which gives the fast members time to commit that call. */
+/**
+ * The reads that compare the members' speeds follow a user's call by this long, so fast members can commit it first.
+ */
 const DELAY_MS = 20;
 const TIMEOUT_MS = 2_000;
-/** The pause between comparisons doubles, within these limits, for as long as their results stay the same. */
+/** The pause between two speed comparisons doubles, within these limits, for as long as their results stay the same. */
 const MIN_PAUSE_MS = 250;
 const MAX_PAUSE_MS = 2_000;
-/** After a slow write, the comparison should follow another write. If none comes for this long, it follows a read. */
+/**
+ * A slow disk shows only while there is a write to apply. So after a slow write, the speed comparison waits for the
+ * user's next write. If no write comes for this long, a read triggers the comparison.
+ */
 const WRITE_WAIT_MS = 5_000;
 /**
- * A slow member must pass this many comparisons in a row to recover. One is not enough, because a member that is short
- * of CPU responds quickly whenever the read happens to arrive during its time slice.
+ * A slow member must pass this many speed comparisons in a row to recover. One is not enough, because a member that is
+ * short of CPU responds quickly whenever the read happens to arrive during its time slice.
  */
 const PASSES_TO_RECOVER = 5;
 const READ = { linearizable: true };
 
 /**
- * The record of a member that has lost a comparison. The member is slow once it has lost two in a row. The record is
- * deleted after it passes `passesLeft` comparisons in a row, which is always at least 1.
+ * The record of a member that has lost a speed comparison. The member is slow once it has lost two in a row. The record
+ * is deleted after it passes `passesLeft` comparisons in a row, which is always at least 1.
  */
 type Standing = { readonly passesLeft: number; readonly isSlow: boolean };
 
@@ -56,12 +61,12 @@ const SLOW: Standing = { passesLeft: PASSES_TO_RECOVER, isSlow: true };
 export class SlowMembers {
   readonly #host: Host;
   readonly #endpoints: () => readonly Endpoint[];
-  /** Only endpoints that have recently lost a comparison have an entry. */
+  /** Only endpoints that were much slower than the others in a recent speed comparison have an entry. */
   #standings = new Map<Endpoint, Standing>();
-  /** There was a slow call since the last comparison began. */
+  /** True if a call has been slow since the last speed comparison began. */
   #hasSlowCall = false;
   #wasWriteSlow = false;
-  /** The earliest time for the next comparison. It is infinite while a comparison is running. */
+  /** The earliest time for the next speed comparison of the members. It is infinite while a comparison is running. */
   #dueMs: number;
   #pauseMs = MIN_PAUSE_MS;
   #cancel: Cancel = ignore;
@@ -77,7 +82,8 @@ export class SlowMembers {
   }
 
   /**
-   * Call this before each attempt of a call. It schedules a comparison if one is due, using the call's auth token.
+   * Call this before each attempt of a call. If the members' speeds are due to be compared, it schedules the reads for
+   * that, which use this call's auth token.
    * @returns the current time, to be passed to `ended`.
    */
   sending(path: string, isWrite: boolean, headers: CallHeaders): number {
@@ -116,7 +122,7 @@ export class SlowMembers {
     if (pending < 2) return this.#score(times);
     for (const { endpoint, channel } of voters) {
       channel.unary(ClusterService.memberList, READ, { headers, timeoutMs: TIMEOUT_MS }, (end) => {
-        // A refusal says nothing about speed.
+        // Record only successes and timeouts. Any other error says nothing about the member's speed.
         if (end.kind === "ok" || end.status.code === StatusCode.DeadlineExceeded)
           times.set(endpoint, this.#host.now() - sentMs);
         if (--pending === 0) this.#score(times);
@@ -125,8 +131,8 @@ export class SlowMembers {
   }
 
   /**
-   * Compares each member's response time with the median. That way at most half of the members can lose, and clients do
-   * not all move to the fastest member.
+   * Compares each member's response time with the median. That way at most half of the members can count as slow, and
+   * clients do not all move to the fastest member.
    */
   #score(times: ReadonlyMap<Endpoint, number>): void {
     const medianMs = [...times.values()].sort((a, b) => a - b)[(times.size - 1) >> 1] ?? 0;
@@ -134,7 +140,7 @@ export class SlowMembers {
     let pauseMs = Math.min(2 * this.#pauseMs, MAX_PAUSE_MS);
     for (const endpoint of this.#endpoints()) {
       const before = this.#standings.get(endpoint);
-      // An unresponsive member got no read, but loses too: a member that is very short of CPU is often in that state.
+      // An unresponsive member was not measured, but counts as slow too, because a lack of CPU is often the cause.
       const hasLost =
         (times.get(endpoint) ?? 0) > SLOW_MS + FACTOR * medianMs || endpoint.status.state === "unresponsive";
       const after = nextStanding(before, hasLost);
@@ -143,7 +149,7 @@ export class SlowMembers {
     }
     this.#standings = standings;
     this.#pauseMs = pauseMs;
-    // The jitter keeps comparisons from always hitting the time slice of a member that gets the CPU at fixed intervals.
+    // Add jitter. A throttled member gets the CPU at fixed intervals, and would seem fast if every read arrived then.
     this.#dueMs = this.#host.now() + pauseMs + this.#host.random.below(MIN_PAUSE_MS);
   }
 }

@@ -45,8 +45,8 @@ export function* syncEndpoints(
   };
   for (;;) {
     const result = yield* attempt(rpc.call(ClusterService.memberList, { linearizable: true }));
-    // After an error, add the configured endpoints again: all known members may have been replaced. If the endpoints
-    // belong to different clusters, keep only the configured endpoints.
+    // If the member list cannot be read, all known members may have been replaced, so add the configured endpoints
+    // again. If the endpoints belong to different clusters, keep only the configured endpoints.
     const kept = result.error?.code === "ClusterMismatch" ? [] : pool.statuses.map(({ url }) => url);
     const urls = result.error === undefined ? urlsOf(result.value.members) : [...kept, ...configured];
     if (urls.length > 0) pool.use(urls);

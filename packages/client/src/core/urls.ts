@@ -31,7 +31,7 @@ export function parseEndpoint(url: string): MemberUrl {
   return parsed.value;
 }
 
-/** The path is empty for a unix socket. */
+/** Splits a URL into its address and its HTTP path. The path is empty for a unix socket. */
 export function splitPath(url: string): [address: string, path: string] {
   const [, address = url, path = ""] = /^(https?:\/\/[^/]*)(.*)$/is.exec(url) ?? [];
   return [address, path];
@@ -45,7 +45,7 @@ export function clientUrlsOf(members: readonly Member[], ofReplicas: boolean): M
     .flatMap((parsed) => ("value" in parsed ? [parsed.value] : []));
 }
 
-/** Whether two URLs name the same listener. */
+/** Returns true if two URLs name the same listener. */
 export function isSameAddress(a: MemberUrl, b: MemberUrl): boolean {
   const hostOf = ({ host }: MemberUrl): string => (host === "localhost" ? "127.0.0.1" : host);
   return hostOf(a) === hostOf(b) && a.port === b.port && a.socket === b.socket;

@@ -31,7 +31,7 @@ import { StreamSilence } from "./stream-silence.ts";
 import { attempt, ignore, type Operation, operationOf, pauseAfter, perform, race, type Task } from "./task.ts";
 
 export type WatchListener = {
-  /** The history and revision of the read that this watch follows. The watch fails if there was a restore since. */
+  /** The cluster identity and revision of an earlier read. The watch fails if the cluster was restored since then. */
   readonly after?: { readonly history: History; readonly revision: number } | undefined;
   /**
    * Called each time the watch is established or resumed.
@@ -61,7 +61,7 @@ export type WatchControl = StreamControl & {
   requestProgress(): void;
 };
 
-/** An idle watch requests progress this often. With an old revision, it could not resume after a compaction. */
+/** An idle watch requests progress this often, so that the revision from which it would resume is not compacted. */
 const PROGRESS_INTERVAL_MS = 10_000;
 const PROGRESS_REQUEST: WatchRequest = { requestUnion: { kind: "progressRequest", value: {} } };
 const ENDED: Status = { code: StatusCode.Unavailable, message: "the member ended the watch" };
@@ -78,8 +78,9 @@ const MOVED: Status = { code: StatusCode.Unavailable, message: "moved" };
  */
 const REPLICA_ATTEMPTS = 3;
 /**
- * After a response of at least `bytes`, a watch stays with a slow member for `ms`. On a slow link, large responses
- * delay everything else on the connection, so the member only seems slow. Moving would just discard the data in flight.
+ * A watch normally moves away from a slow member. It stays for `HEAVY.ms` after receiving a response of at least
+ * `HEAVY.bytes`, because large responses on a slow link make any member seem slow. Moving would only discard the data
+ * in flight.
  */
 const HEAVY = { bytes: 32 * 1024, ms: 10_000 };
 const LOWEST_KEY = new Uint8Array(1);
@@ -216,8 +217,9 @@ export class ResumingWatch implements WatchControl {
   }
 
   /**
-   * Uses a linearizable read to find out whether one member was lagging or the whole cluster has gone back, and throws
-   * in the second case. It reads the watched key, because a user who may watch a key may also read it.
+   * Called when a member reports an older revision or term than the watch has seen. A linearizable read shows whether
+   * only that member is lagging. If the whole cluster has gone back, it was restored, and this throws. The read uses
+   * the watched key, because a user who may watch a key may also read it.
    */
   *#checkRevision(): Task<void> {
     const key = this.#request.key.length > 0 ? this.#request.key : LOWEST_KEY;
@@ -276,8 +278,8 @@ export class ResumingWatch implements WatchControl {
   }
 
   /**
-   * Checks a `created` response, and returns a status if the stream must end before the listener sees the response.
-   * This hides from the listener any refusal that only means "try another member".
+   * Checks a member's response to the creation of the watch. Returns a status if the stream must end before the
+   * listener sees that response: the member is behind or was restored, or it refused and another member may accept.
    */
   #checkCreated(created: WatchResponse): Status | undefined {
     if (!created.canceled) return this.#checkHistory(created);
@@ -298,8 +300,8 @@ export class ResumingWatch implements WatchControl {
     const { revision = 0, raftTerm = 0 } = created.header ?? {};
     if (this.#regressionIn({ revision, raftTerm }) !== undefined) return BEHIND;
     this.#seenRevision = revision;
-    // Subtract 1, because the member may just have raised its term for an election that it cannot win. It still had a
-    // leader when the stream began.
+    // Record only a term that a quorum has reached. The member had a leader when the stream began, but may since have
+    // raised its own term for an election that it cannot win, so subtract 1.
     this.#seenTerm = Math.max(this.#seenTerm, raftTerm - 1);
     return undefined;
   }

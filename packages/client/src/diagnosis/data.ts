@@ -18,7 +18,7 @@ export function checkCorruption(cluster: Observations): Problem[] {
   const damaged = members.find((member) => member.id === id);
   if (id === 0n || ids.length > 1 || (damaged !== undefined && members.length === 1))
     return problem("no majority agrees on the data", { text: "Restore every member from a snapshot" });
-  // Advise no removal yet. It needs a leader, and electing one may need the vote of the corrupt member.
+  // Do not advise removing the corrupt member yet. A removal needs a leader, whose election may need that member.
   if (!hasLeader(cluster)) {
     const text = "Keep all data directories. When the cluster has a leader again, run this check again";
     return problem(`it names ${damaged === undefined ? idToHex(id) : labelOf(damaged)}`, { text });
@@ -46,7 +46,7 @@ export function checkSpace({ alarms = [], members: all }: Observations): Problem
   const isAlarmed = alarms.some(({ type }) => type === "NOSPACE");
   if (!isAlarmed && full.length === 0) return [];
   const revision = Math.max(0, ...states.map((state) => state.revision));
-  // A second compaction at the same revision would fail.
+  // Advise a compaction only if there are old revisions, because a second one at the same revision would fail.
   const hasHistory = states.every(({ compactRevision = 0 }) => compactRevision < revision);
   const compact = { text: "Discard the old revisions", command: ["compact", `${revision}`, "--physical"] };
   const free = [...(hasHistory ? [compact] : []), { text: "Release the space", command: ["defrag", "--cluster"] }];

@@ -120,8 +120,9 @@ export function labelOf({ name, id, endpoint }: ObservedMember): string {
 }
 
 /**
- * Whether any member credibly reports a leader. A member that is disconnected or short of CPU may still name its last
- * leader, so a report is ignored if the member `isAway`, or if the named member says that it is not the leader.
+ * Returns true if any member credibly reports a leader. A member that is disconnected or short of CPU may still name
+ * its last leader. So a report is ignored if its sender has disconnected because of a full disk (`isAway`), or if the
+ * named member says that it is not the leader.
  */
 export function hasLeader({ members }: Observations): boolean {
   const isDenied = ({ leaderId }: MemberState): boolean =>

@@ -18,9 +18,7 @@ import { memberCommand } from "./reachability.ts";
 
 type Finding = readonly [why: string, ...advice: string[]];
 
-/**
- * A member that is more entries behind than this gets a warning. With such an apply backlog, a member refuses writes.
- */
+/** A member that lags by more entries than this gets a warning. With that many unapplied entries, it refuses writes. */
 const MAX_LAG = 5_000;
 /**
  * A snapshot transfer may pause for this long before it counts as stalled. No bytes arrive while the leader prepares
@@ -33,8 +31,8 @@ const CHECK_MTU =
 const CHECK_PATH = "Check the network in both directions between it and the leader, and the load of both";
 
 /**
- * The explanation and advice for each kind of stall. The leader reports "silent" and "stuck" about a follower. A member
- * reports the other kinds about itself.
+ * The explanation and advice for each reason why a member makes no progress. The leader reports "silent" and "stuck"
+ * about a follower. A member reports the other reasons about itself.
  */
 const STALLS: ReadonlyMap<string, Finding> = new Map<string, Finding>([
   [

@@ -94,7 +94,7 @@ export function memberCommand({ id }: ObservedMember, cluster: Observations, ver
   return [{ text, command: ["member", verb, idToHex(id)] }];
 }
 
-/** Whether the connection to the member failed because one side did not accept the other's certificate. */
+/** Returns true if the connection to the member failed because one side did not accept the other's certificate. */
 export function failsOnCertificate({ error = "" }: ObservedMember): boolean {
   return refusedCertificate(error) !== undefined;
 }
@@ -119,7 +119,8 @@ export function checkResponse(member: ObservedMember, cluster: Observations): Pr
 }
 
 /**
- * Whether the cluster is in contact with the member. If the leader reports its connections, only that report counts.
+ * Returns true if the cluster is in contact with the member. If the leader reports its connections, only that report
+ * counts.
  */
 function isInContact(member: ObservedMember, cluster: Observations): boolean {
   const leader = leaderOf(cluster);
@@ -142,8 +143,8 @@ function adviceForMissing(member: ObservedMember, cluster: Observations): Step[]
   const check = `read its log and check the path to ${placeOf(member)}`;
   if (cluster.members.some((peer) => isConnected(peer, member) || dialFailureOf(peer, member)?.provesRunning))
     return [{ text: `Its process still runs, so ${check}, and to the other members. If it hangs, restart it` }];
-  // Advise a removal only if a member that has a leader reports its connections. Otherwise the missing member may be
-  // healthy on the other side of a network partition.
+  // Advise removing the missing member only if some member that has a leader can confirm that it is not connected.
+  // Otherwise the missing member may be healthy on the other side of a network partition.
   const isWitnessed = cluster.members.some(({ state }) => state?.hasLeader && state.connected !== undefined);
   const remove = (text: string): Step[] => (isWitnessed ? memberCommand(member, cluster, "remove", text) : []);
   if (member.isReplica === true) {

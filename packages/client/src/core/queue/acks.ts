@@ -1,6 +1,7 @@
 /**
- * Batches the acknowledgements of a consumer's workers. With a shared lease, the same request also claims their next
- * jobs. There is no batching timer: acknowledgements are combined only if they arrive while a request is in flight.
+ * Batches the job acknowledgements of a consumer's workers. If the jobs share one lease, the same request also claims
+ * the workers' next jobs. There is no batching timer: acknowledgements are combined only if they arrive while a request
+ * is in flight.
  */
 import { DONE, type Operation, operationOf, type Result, type Task } from "../task.ts";
 import type { Claim } from "./claim.ts";
@@ -68,8 +69,8 @@ export class Acks {
     const claimer = this.#claimer;
     const acks = batch.map(({ claim }) => claim);
     const front = this.#front();
-    // If we have lost one of these jobs, it may be free again. Claim nothing then, because one transaction cannot both
-    // delete and claim the same job.
+    // If our claim on a finished job has expired, that job may be free to claim again. In that case claim no new jobs,
+    // because one transaction cannot both delete and claim the same job.
     const mayClaim = front && !claimer.mustCheckOrder(front) && !acks.some(({ name }) => front.isFree(name));
     const requests = mayClaim ? claimer.plan(front, batch.filter(isWaiting).length) : [];
     if (requests.length + acks.length === 1) return yield* acks[0]!.ack();

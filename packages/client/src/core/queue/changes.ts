@@ -19,7 +19,7 @@ export type Listener = {
   readonly onReset: (front: Front) => void;
   /** Called after the copy has changed. `unclaimed` names the jobs whose claims were deleted. */
   readonly onAdvance: (unclaimed: readonly string[]) => void;
-  /** Called when a job was delayed until `due`. It is also called, with Infinity, when the queue's clock is created. */
+  /** Called when a job was delayed until the time `due`, and with Infinity when the queue's key `clock` is created. */
   readonly onTimer: (due: number) => void;
   /** The watch or a read has failed, and both will start again. */
   readonly onError: (error: ClientError) => void;
@@ -51,7 +51,10 @@ function* followOneFront(queue: JobQueue, listener: Listener): Task<void> {
   const sentMs = rpc.host.now();
   const first = yield* readPage(queue, "");
   const front = new Front(first, sentMs, listener.separatesSuspects);
-  /** Set while a page is being read. `missed` collects the watch's updates for the jobs from `from` onwards. */
+  /**
+   * Set while a page of jobs is being read. `from` is the job name at which the page starts. `missed` collects the
+   * watch's updates of that job and later jobs, which must be applied after the page.
+   */
   let reading: { readonly from: string; readonly missed: Update[] } | undefined;
   const watch = nextChange(rpc, layout.range(), first.revision, (events) => {
     if (events.length === 0) return false;
@@ -68,7 +71,8 @@ function* followOneFront(queue: JobQueue, listener: Listener): Task<void> {
       yield* front.until(() => front.needsPage);
       reading = { from: front.bound!, missed: [] };
       const page = yield* readPage(queue, reading.from);
-      // Discard the page if the copy has dropped its newest jobs meanwhile, because adding it would leave a gap.
+      // The local copy drops its newest jobs when it grows too large. If that happened during the read, discard the
+      // page, because adding it would leave a gap.
       if (front.bound === reading.from) front.addPage(page, reading.missed);
       reading = undefined;
       listener.onAdvance([]);

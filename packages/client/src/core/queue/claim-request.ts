@@ -41,7 +41,7 @@ export function claimedIn(request: ClaimRequest, response: TxnResponse | undefin
   return response && claimedIn(request, txnAt(response, 0), at + 1);
 }
 
-/** Whether the job's value is stored under `delayed/` and not under `jobs/`. */
+/** Returns true if the job's value is stored under `delayed/` and not under `jobs/`. */
 export function wasDelayed({ createRevision }: FreeJob): boolean {
   return createRevision === undefined;
 }
@@ -49,12 +49,14 @@ export function wasDelayed({ createRevision }: FreeJob): boolean {
 /**
  * Builds the transaction that undoes a claim request. If the request has claimed a job, the claim is deleted and the
  * job's attempt count is restored.
- * @param fences also rewrites the attempt counts that the request compares, so that it fails if it arrives late.
+ * @param fences whether to guard against a claim request that is still in flight. The keys that the request compares
+ *   are then rewritten, so that it fails if it arrives later.
  */
 export function withdrawal(layout: Layout, { jobs, mark }: ClaimRequest, fences: boolean): TxnRequest {
   const undo = (job: FreeJob): RequestOp => {
     const { name, note } = job;
-    // A client of 0.2.1 may have moved the job to `jobs/`.
+    // Restore the attempt count, which is in the job's timer key if that exists, and otherwise under `tries/`. The
+    // transaction checks this itself, because a client of release 0.2.1 may have moved a delayed job to `jobs/`.
     const putBack = txnOp({
       compare: [createdAt(layout.key(DUE, name), 0)],
       success: [layout.putTries(name, note.attempts)],

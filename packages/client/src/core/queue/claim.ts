@@ -28,7 +28,7 @@ type Taken = Pick<Claim, "job" | "token" | "isLeaseShared"> & Pick<Claimed, "req
 /** What to do with an unfinished job. It is retried after `delayMs`, or marked as failed if `delayMs` is absent. */
 export type Move = { readonly note: Note; readonly delayMs?: number };
 
-/** A move that the user has requested with `job.postpone` or `job.fail`. `cause` is the error given to `job.fail`. */
+/** The user's request to delay or fail a job, made with `job.postpone` or `job.fail`. `cause` is the user's error. */
 export type Decision = Move & { readonly cause?: unknown };
 
 /** Whether a write has ended the claim. */
@@ -67,13 +67,18 @@ export class Claim {
    * move the value to `jobs/` even while the job is running.
    */
   #delayedAt: number | undefined;
-  /** Whether an acknowledgement or a move has been applied. Each value only advances from "no" to "maybe" to "yes". */
+  /**
+   * Whether the job was acknowledged (`ack`), and whether it was delayed or marked as failed (`move`). Each value only
+   * advances from "no" to "maybe" to "yes".
+   */
   readonly #applied: Record<"ack" | "move", Applied> = { ack: "no", move: "no" };
   /** Counts this consumer's pending writes that may delete the claim. */
   #endings = 0;
-  /** Set if `verify` was postponed because our own writes were pending. It runs again when they have finished. */
+  /** Set if `verify` must run again once our pending writes, which may delete the claim themselves, have finished. */
   #mustVerify = false;
-  /** This flag is raised when the latest call of `move` has ended. The next call waits for it. */
+  /**
+   * Makes calls of `move` run one at a time. Each call raises its flag when it ends, and the next call waits for it.
+   */
   #moving: Flag | undefined;
 
   constructor(queue: JobQueue, taken: Taken, onGivenUp: (reason: ClientError) => void) {
@@ -113,7 +118,10 @@ export class Claim {
     return [...this.#leave("delayed", DUE), ...this.queue.layout.freeId(this.name)];
   }
 
-  /** Announces a write that may end the claim. Call the returned function once, with the outcome. */
+  /**
+   * Registers a pending write that may delete the claim, so that `verify` does not mistake the deletion for a lost job.
+   * Call the returned function once, with the outcome of the write.
+   */
   beginWrite(kind: "ack" | "move"): (applied: Applied) => void {
     this.#endings++;
     return (applied) => {
@@ -134,7 +142,7 @@ export class Claim {
     this.#moving = own;
     try {
       if (earlier !== undefined) yield* perform(earlier.raised);
-      // An earlier call has already moved the job, for example when the worker recorded a timeout.
+      // An earlier call has already delayed or failed the job, for example when the worker recorded a timeout.
       if (this.isMoved) return "no";
       for (let isHeld = true; isHeld && !this.#isOver; ) isHeld = yield* this.#sendMove(move, timeoutMs);
       return this.#applied.move;
@@ -213,8 +221,8 @@ export class Claim {
   }
 
   /**
-   * Sends the move once. Returns true if it must be sent again: the claim still exists, but the queue's clock or the
-   * location of the job's value has changed.
+   * Sends the write that delays or fails the job. Returns true if the write must be rebuilt and sent again: the claim
+   * still exists, but the queue's clock or the key that holds the job's value has changed.
    */
   *#sendMove(move: Move, timeoutMs: number | undefined): Task<boolean> {
     const txn = { ...(yield* this.#moveRequest(move, timeoutMs)), failure: this.#reads() };
@@ -245,7 +253,7 @@ export class Claim {
 
   /**
    * Returns the operations that delete the job's keys under `jobs/`, `claims/` and `tries/`.
-   * @param ifDelayed further folders to delete from if the job's value was under `delayed/` when it was claimed.
+   * @param ifDelayed further key prefixes to delete from if the job's value was under `delayed/` when it was claimed.
    */
   #leave(...ifDelayed: readonly Folder[]): RequestOp[] {
     return this.queue.layout.deleteFrom(this.name, "jobs", "claims", "tries", ...(this.#wasDelayed ? ifDelayed : []));

@@ -20,7 +20,7 @@ export type ClaimerDeps = {
   readonly leases: SpareLeases;
   readonly keepsOrder: boolean;
   readonly noSuspect: Flag;
-  /** Called when a withdrawal has finished, and when the last held claim has ended. */
+  /** Called when unwanted claims have been undone, and when the consumer no longer holds any job. */
   readonly onChange: () => void;
   /** Called when the withdrawal of a claim has failed and will be retried. */
   readonly onError: (error: ClientError) => void;
@@ -31,26 +31,26 @@ export type ClaimBatch = {
   readonly front: Front | undefined;
   readonly requests: readonly ClaimRequest[];
   readonly acks: readonly Claim[];
-  /** The names of the wait list entries to delete. */
+  /** The names of the keys to delete under `waiters/`, which lists the consumers that are waiting for a job. */
   readonly places: readonly string[];
   /** Returns the function that receives the next job, or undefined if nobody wants one any more. */
   readonly nextReceiver: () => ((claim: Claim) => void) | undefined;
 };
 
 const MAX_OPS = 32;
-/** Once another consumer has taken a job first, the requests of this many batches list fallback jobs. */
+/** After another consumer has won the race for a job, claim requests name fallback jobs for this many batches. */
 const CONTESTED_BATCHES = 16;
 const JOBS_PER_REQUEST = 8;
 /**
- * Limits the size of the job values that one batch fetches. `bytes` is always allowed. More is allowed if it can arrive
- * within the fraction `timePart` of both the call timeout and the lease's TTL.
+ * Limits the total size of the job values that one batch fetches. A batch may always fetch `bytes`. It may fetch more
+ * if the transfer is expected to take at most `timePart` times the call timeout or the lease's TTL, whichever is less.
  */
 const BATCH_BUDGET = { bytes: 64 * 1024, timePart: 1 / 4 };
 
 export class Claimer {
   /** The claims of the jobs that were delivered and are still held, by job name. */
   readonly held: Map<string, Claim> = new Map();
-  /** The unique values (`ClaimRequest.mark`) of all claims that are being requested, withdrawn or held. */
+  /** The unique value in the key of each claim that this consumer is requesting, holding or undoing. */
   readonly marks: Set<string> = new Set();
   /**
    * The limit on the claims in one transaction, and separately on its acknowledgements. It is halved when a member
@@ -63,8 +63,8 @@ export class Claimer {
    */
   #maxValues = 1;
   /**
-   * A further limit on the claims in a batch. It drops to 1 after a failure, and grows by 1 with each success. Without
-   * it, one small job would raise `#maxValues`, and the large jobs after it would cause another timeout.
+   * A limit on the claims in a batch that drops to 1 after a failure, and grows by 1 with each success. `#maxValues`
+   * alone would rise too fast after one small job, and a batch of large jobs would then time out again.
    */
   #ceiling = MAX_OPS;
   #nextMark = 0;
@@ -76,7 +76,7 @@ export class Claimer {
     this.#deps = deps;
   }
 
-  /** Whether claims are being withdrawn. No new jobs are claimed meanwhile, because they would overtake those jobs. */
+  /** True while unwanted claims are being undone. No jobs are claimed meanwhile, so that the freed jobs run first. */
   get isWithdrawing(): boolean {
     return this.#withdrawals > 0;
   }
@@ -86,8 +86,8 @@ export class Claimer {
   }
 
   /**
-   * Makes sure that later claims do not overtake any job that is free now, even if the local copy does not show that
-   * job yet. It has no effect without `keepsOrder`.
+   * Ensures that all jobs that are unclaimed now are delivered before any newer job, even if the local copy of the
+   * queue does not show them yet. It has no effect without `keepsOrder`.
    */
   requireOrder(): void {
     this.#orderMs = this.#deps.queue.rpc.host.now();
@@ -218,8 +218,8 @@ export class Claimer {
   #failed({ front, requests }: ClaimBatch, error: ClientError): true {
     this.#ceiling = 1;
     for (const { jobs } of requests) front?.setReserved(jobs, false);
-    // If the outcome is unknown, the request may have claimed a job, so withdraw it. It may even arrive later, unless
-    // the member has already answered it with `NoSpace`.
+    // If the outcome is unknown, the requests may have claimed jobs, so undo them. They may also still be in flight,
+    // unless the member has answered with `NoSpace`.
     if (error.code === "OutcomeUnknown") this.#withdraw(requests, error.reason !== "NoSpace");
     else for (const request of requests) this.#forget(request);
     if (error.reason === "LeaseNotFound") for (const { lease } of requests) lease.stop(jobLost());
@@ -240,8 +240,8 @@ export class Claimer {
   }
 
   /**
-   * Withdraws one claim request, and makes sure that it fails if it arrives late. If the request has its own lease,
-   * revoking that lease is enough. With a shared lease, the withdrawal rewrites the keys that the request compares.
+   * Undoes one claim request, and makes sure that the request fails if it reaches the cluster later. If the request has
+   * its own lease, that lease is revoked. With a shared lease, the keys that the request compares are rewritten.
    */
   *#undo(request: ClaimRequest, mayArriveLate: boolean, reports: boolean): Task<void> {
     const { queue, leases, onError } = this.#deps;

@@ -23,9 +23,9 @@ type Saved = {
   readonly lease: string;
   readonly history: string;
   readonly term: number;
-  /** The queue's time when the lease was granted. */
+  /** The clock's time, in seconds, when the lease was granted. The current time is this plus the lease's age. */
   readonly start: number;
-  /** The latest time that a reader has saved. */
+  /** The clock's time when a client last saved it. After an election, the clock restarts from this time. */
   readonly time: number;
   /** The ID of the clock's previous lease. `revision` is a revision at which that lease was still in use. */
   readonly previous: string;
@@ -45,8 +45,8 @@ type Stored = {
 export type Reading = Stored & { readonly now: number | undefined };
 
 /**
- * The queue's time. A write that stores a due time must include the comparison `exists`. It fails if the clock was
- * deleted meanwhile, because a new clock would count from a different start.
+ * A reading of the queue's clock, in seconds. A write that stores a due time must include the comparison `exists`,
+ * which fails if the clock was deleted meanwhile. A new clock would count from a different start.
  */
 export type Time = { readonly now: number; readonly exists: Compare };
 
@@ -54,7 +54,10 @@ export type Time = { readonly now: number; readonly exists: Compare };
 export const CLOCK_LEASE_SECONDS: number = 90 * 86_400;
 const SAVE_SECONDS = 10;
 const MAX_KNOWN_LEASES = 64;
-/** A smaller lag than this, such as an election causes, is not worth correcting with a write for each delayed job. */
+/**
+ * If a restart sets the clock back by at least this much, the due times of delayed jobs are corrected. A smaller loss,
+ * as after an election, is not worth a write for each job.
+ */
 const MIN_LAG_SECONDS = 25;
 
 const sharedReadings = new WeakMap<Rpc, Batches<undefined, Time>>();
@@ -63,8 +66,8 @@ export class QueueClock {
   readonly #rpc: Rpc;
   readonly #layout: Layout;
   /**
-   * The latest time that this client has read, and the clock's leases up to then. If a restore brings back one of these
-   * leases, the client knows that the clock had already reached `time`.
+   * The latest time that this client has read, and the IDs of the leases that the clock had used until then. If a
+   * restore sets the clock back to one of these leases, this client knows that the time is at least `time`.
    */
   #known: { readonly time: number; readonly leases: readonly string[] } = { time: 0, leases: [] };
   #lag: Lag | undefined;
@@ -85,7 +88,7 @@ export class QueueClock {
       // Read the key again, to check that no election or restore had reset the TTL that was just returned.
       const after = yield* this.#stored();
       if (after.saved.lease === lease && after.doubts === before.doubts) {
-        // A member rounds the remaining time down.
+        // The time is the start plus the lease's age. Subtract 1, because the member rounds the remaining TTL down.
         const now = start + Math.max(0, grantedTTL - TTL - 1);
         const isRunning = TTL > 0 && now >= time && this.#hasSameLeader(after);
         if (isRunning) this.#remember(after.saved, now);
@@ -125,12 +128,14 @@ export class QueueClock {
     else yield* this.#replace(reading, this.#put({ ...reading.saved, time: reading.now }));
   }
 
-  /** Whether another client has restarted the clock from a much earlier time than this client had already read. */
+  /**
+   * Returns true if another client has restarted the clock from a much earlier time than this client had already read.
+   */
   lags({ saved }: Reading): boolean {
     return this.#lag?.lease === saved.lease;
   }
 
-  /** Moves the next page of timers to earlier times, to compensate for the time that the clock has lost. */
+  /** Makes the next page of delayed jobs due earlier, to compensate for the time by which the clock was set back. */
   *correctLag(reading: Reading): Task<void> {
     const [lag, { now, doubts }] = [this.#lag, reading];
     if (now === undefined || lag?.lease !== reading.saved.lease) return;
@@ -172,8 +177,8 @@ export class QueueClock {
   }
 
   /**
-   * Returns the start time for a new clock: the time at which the first timer was set, or 0 if there are no timers.
-   * Timers exist without a clock only if the key `clock` was deleted, or was left out when the queue was copied.
+   * Returns the start time for a new clock: the time at which the next due job was delayed, or 0 if no job is delayed.
+   * Delayed jobs exist without a clock only if the key `clock` was deleted, or was left out when the queue was copied.
    */
   *#timeOfFirstTimer(): Task<number> {
     const read = together([rangeOp({ ...this.#layout.timersFrom(), limit: 1 })]);
@@ -204,8 +209,8 @@ export class QueueClock {
   }
 
   /**
-   * Whether there was no election or restore since the clock was started. A value of 0 matches anything, because etcd
-   * has no history ID and a proxy may omit the term.
+   * Returns true if there was no election or restore since the clock was started. A value of 0 matches anything,
+   * because etcd has no history ID and a proxy may omit the term.
    */
   #hasSameLeader({ saved, term }: Stored): boolean {
     const agree = (a: string, b: string): boolean => a === b || a === "0" || b === "0";
@@ -217,8 +222,8 @@ export class QueueClock {
   }
 
   #remember({ lease, previous, revision }: Saved, time: number): void {
-    // Subtract 1, because the current second may be nearly over. If the lease is already known, an earlier time is not
-    // a lag: it only means that responses have arrived out of order.
+    // Compute how far a restart has set the clock back, less 1 s because `time` is rounded down. If this client has
+    // seen the lease before, there was no new restart: the responses have only arrived out of order.
     const seconds = this.#timeKnownAfter(previous) - time - 1;
     if (seconds >= MIN_LAG_SECONDS && !this.#known.leases.includes(lease))
       this.#lag = { lease, revision, seconds, next: "" };
@@ -231,7 +236,8 @@ export class QueueClock {
   }
 
   /**
-   * Revokes a lease in the background. If the clock still uses it, the clock only stops until the next client reads it.
+   * Revokes a lease of the clock in the background. This is safe even if the lease is in use: the clock then stops
+   * until a client restarts it.
    */
   #discard(lease: string): void {
     const rpc = this.#rpc;

@@ -1,7 +1,7 @@
 /**
- * A consumer serves one client's calls that are waiting for a job from one queue. The calls share one watch and one
- * entry in the wait list, and one request can claim jobs for several calls. The consumer also notifies the holder of a
- * job when its claim is lost.
+ * A consumer serves one client's calls that are waiting for a job from one queue. The calls share one watch, and one
+ * entry in the wait list, where consumers line up for jobs. One request can claim jobs for several calls. The consumer
+ * also notifies the holder of a job when its claim is lost.
  */
 import type { Cancel } from "@quorate/base";
 import { KVService } from "@quorate/proto";
@@ -39,8 +39,8 @@ import { WaitList } from "./wait-list.ts";
 export type ConsumerPlan = LeasePlan & { readonly serves: "take" | "serial workers" | "concurrent workers" };
 
 /**
- * A call that is waiting for a job. `isBrief` marks a call with a short timeout. For such calls the consumer joins the
- * wait list only after losing a job to another consumer, so that polling an empty queue causes no writes.
+ * A call that is waiting for a job. `isBrief` marks a call with a short timeout. Polling an empty queue should cause no
+ * writes, so for such calls the consumer puts its key under `waiters/` only after losing a job to another consumer.
  */
 type Waiting = { readonly isBrief: boolean; readonly done: (result: Result<Claim>) => void };
 
@@ -65,7 +65,7 @@ export class Consumer {
   readonly #calls = new Set<Waiting>();
   /** Raising this flag wakes the main loop, `#serve`. */
   readonly #changed = new Flag();
-  /** This flag is raised while the consumer has no spare lease to revoke, and is not granting one. */
+  /** Raised while the consumer has no unused lease and is not granting one. `tidy` waits for this flag. */
   readonly #clean = new Flag(true);
   #front: Front | undefined;
   /**
@@ -135,7 +135,10 @@ export class Consumer {
     };
   }
 
-  /** Leaves the wait list now, unless a call is waiting. Leases that cannot be revoked in a few seconds will expire. */
+  /**
+   * Removes this consumer from the queue's list of waiting consumers and revokes its unused leases, unless a call is
+   * still waiting for a job. Leases that cannot be revoked within a few seconds are left to expire.
+   */
   *tidy(): Task<void> {
     if (this.#calls.size > 0) return;
     if (this.#leases.place !== undefined) this.#clean.lower();
@@ -217,8 +220,8 @@ export class Consumer {
     for (;;) {
       yield* perform(delay(this.#queue.rpc.host, (this.#plan.ttl * 1_000) / SWEEPS_PER_TTL));
       const lease = this.#leases.at(0);
-      // Stop sweeping if the lease is lost. Its claims must then stay until it expires, so that handlers can stop
-      // first.
+      // Delete the abandoned claims on the shared lease, but stop if the lease is lost. All claims must then stay until
+      // the lease expires, so that running handlers can stop before another consumer gets their jobs.
       if (lease) yield* attempt(race(lease.ended, operationOf(removeAbandoned(this.#queue, lease.id, this.claimer))));
     }
   }
@@ -256,7 +259,10 @@ export class Consumer {
     return true;
   }
 
-  /** Leaves the wait list by revoking the entry's lease. If that lease is shared and in use, deletes only the entry. */
+  /**
+   * Deletes this consumer's key under `waiters/` by revoking the key's lease. If that lease is shared with jobs and is
+   * still needed, only the key is deleted.
+   */
   *#leave(): Task<void> {
     const { rpc, layout } = this.#queue;
     const { isShared, place = "" } = this.#leases;
@@ -270,7 +276,10 @@ export class Consumer {
     if (!this.#changed.isRaised) this.#clean.raise();
   }
 
-  /** Does one thing: joins the wait list, waits, cleans up, or claims jobs. */
+  /**
+   * Runs one iteration of the main loop. It either joins the list of waiting consumers, waits for a change, removes
+   * stray keys, or claims jobs.
+   */
   *#step(): Task<void> {
     const waitList = this.#waitList;
     this.#leases.dropEnded();
@@ -299,7 +308,8 @@ export class Consumer {
   }
 
   /**
-   * Joins the wait list. Returns false if the cluster is out of space, and the consumer then waits without an entry.
+   * Adds this consumer to the list of waiting consumers, by putting a key under `waiters/`. Returns false if the
+   * cluster is out of space. The consumer then waits without being listed.
    */
   *#join(front: Front): Task<boolean> {
     const { rpc, layout } = this.#queue;

@@ -11,9 +11,9 @@ type OnOpen = (close: () => Task<void>) => Cancel;
 
 export class Consumers {
   /**
-   * A job that crashes its process also aborts the other running jobs, and nobody knows which job was at fault. Jobs
-   * with repeated aborted attempts are "suspects", and a client's workers run only one suspect at a time. This flag is
-   * lowered from the moment a suspect's claim is requested until its attempt has ended.
+   * Raised while this client's workers may start a "suspect", which is a job whose last attempts ended without a
+   * result. Such a job may be crashing its process, or may only have run beside a job that did. To tell which, only one
+   * suspect runs at a time: the flag is lowered from the request for its claim until its attempt has ended.
    */
   readonly noSuspect: Flag = new Flag(true);
   readonly #open = new Map<string, Consumer>();
@@ -23,14 +23,14 @@ export class Consumers {
     this.#onOpen = onOpen;
   }
 
-  /** See `Consumer.take`. */
+  /** Waits for the oldest free job of `queue`, and claims it with a lease of `ttl` seconds. */
   take(queue: JobQueue, ttl: number, isBrief = false): Operation<Claim> {
     return (done) => this.of(queue, { ttl, serves: "take" }).take(isBrief)(done);
   }
 
   /**
-   * Returns the consumer for a queue and plan, and creates it if necessary. The caller must call `take` on it at once,
-   * because a consumer that was never started is never cleaned up.
+   * Returns the consumer for a queue and a set of options, and creates it if necessary. The caller must call `take` on
+   * it at once, because a consumer that was never started is never cleaned up.
    */
   of(queue: JobQueue, plan: ConsumerPlan): Consumer {
     const name = `${plan.serves} ${plan.ttl} ${plan.sharedLease === true} ${queue.layout.prefix}`;

@@ -15,7 +15,7 @@ import { DUE, type Note, noteIn, triesIn } from "./layout.ts";
 export const JOB_FOLDERS: readonly JobFolder[] = ["jobs", DUE, "tries", "claims"];
 export type JobFolder = "jobs" | typeof DUE | "tries" | "claims";
 
-/** The fields that the copy stores for a key. `value` is empty except for attempt counts and timers. */
+/** The fields that the consumer caches for a key. `value` is empty except for keys under `tries/` and `timers/`. */
 export type Row = {
   readonly createRevision: number;
   readonly modRevision: number;
@@ -47,19 +47,21 @@ export type FreeJob = {
   readonly isSuspect: boolean;
 };
 
-/** A key that does not belong in the queue (leftovers.ts). */
+/** A stray key that must be deleted, such as a claim without a lease. See `leftovers.ts`. */
 export type Leftover = { readonly folder: Update["folder"]; readonly name: string; readonly modRevision: number };
 
 type Entry = Record<JobFolder, Row | undefined> & {
   /** The entry has all changes up to this revision. */
   revision: number;
-  /** Whether an older job was free when this job last changed. If that change was a claim, it was out of order. */
+  /**
+   * True if an older job was unclaimed when this job last changed. This reveals a job that was claimed out of order.
+   */
   hasOvertaken: boolean;
 };
 
-/** The next page is read when fewer jobs than this are left. */
+/** The next page of jobs is read when the local copy of the queue has fewer unclaimed jobs than this. */
 const MIN_FREE = 128;
-/** If the copy has more free jobs than this, it drops the newer half and reads them again later. */
+/** If the local copy has more unclaimed jobs than this, it drops the newer half and reads them again later. */
 const MAX_FREE = 2_048;
 /**
  * After this many consecutive attempts without a result, a job is a "suspect": it may be crashing its workers. A single
@@ -69,13 +71,13 @@ const SUSPECT_FROM = 2;
 
 export class Front {
   readonly #separatesSuspects: boolean;
-  /** The keys of every job whose name is below `#bound`, by job name. */
+  /** The keys of the jobs that have been read so far, by job name. These are all jobs that sort before `#bound`. */
   readonly #entries = new Map<string, Entry>();
-  /** The sorted names of the free jobs, without suspects and without jobs that are reserved for a pending request. */
+  /** The sorted names of the unclaimed jobs, except those in `#suspects` and those that a pending request may claim. */
   readonly #free: string[] = [];
   /**
-   * The sorted names of the free jobs that are suspected of crashing their workers. Like running jobs, they do not
-   * count towards `MIN_FREE`, so they never keep later jobs from being read.
+   * The sorted names of the unclaimed jobs that are suspected of crashing their workers. They do not count towards
+   * `MIN_FREE`, so further pages are still read when only these jobs are left.
    */
   readonly #suspects: string[] = [];
   /** The names of the consumers in the wait list, oldest first. */
@@ -113,14 +115,15 @@ export class Front {
   }
 
   /**
-   * Whether the copy includes all changes made before the time `ms`, and the watch has caught up with the last page.
+   * Returns true if the copy includes all changes made before the time `ms`, and the watch has caught up with the last
+   * page.
    */
   isCurrentAt(ms: number): boolean {
     return this.#currentMs >= ms && this.#watchedTo >= this.#lastPageRevision;
   }
 
   /**
-   * Returns an ID for the next piece of work, which is a leftover to remove or a job to claim. The ID stays the same
+   * Returns an ID for the next piece of work, which is a stray key to remove or a job to claim. The ID stays the same
    * until some consumer does that work. Returns undefined if there is nothing to do.
    */
   work(withSuspect: boolean): string | undefined {
@@ -133,14 +136,14 @@ export class Front {
     return [...this.#waiters];
   }
 
-  /** The stray keys. They must be removed before any job is claimed, because they may be hiding an older job. */
+  /** The stray keys. They must be removed before any job is claimed, because a stray claim may block an older job. */
   get leftovers(): readonly Leftover[] {
     return [...this.#leftovers.values()];
   }
 
   /**
-   * Extends the copy by one page.
-   * @param missed the watch's updates for jobs beyond the bound that arrived while the page was being read.
+   * Adds the next page of jobs to the local copy.
+   * @param missed the watch's updates that arrived while the page was being read, for jobs that the copy lacked then.
    */
   addPage({ rows, end, revision }: Page, missed: readonly Update[]): void {
     this.#bound = end;
@@ -186,9 +189,9 @@ export class Front {
   }
 
   /**
-   * Hides jobs from `peek` while a request tries to claim them, or shows them again. A reservation also ends with the
-   * job's next update. After a claim attempt an update is certain: either the claim changed the job, or it failed
-   * because the job had already changed.
+   * Hides jobs from `peek` while a request tries to claim them, or shows them again. A reservation also ends when the
+   * watch reports a change of the job. Such a change follows every attempt to claim the job: either the attempt has
+   * changed the job, or it failed because the job had already changed.
    */
   setReserved(jobs: readonly FreeJob[], isReserved: boolean): void {
     for (const { name, revision, isSuspect } of jobs)
@@ -201,19 +204,26 @@ export class Front {
     for (const name of names) this.#waiters.delete(name);
   }
 
-  /** Whether the claim made at `revision` may already be gone, so that the watch will not report its deletion later. */
+  /**
+   * Returns true if the claim made at `revision` may already be deleted. The caller must then check the claim itself,
+   * because the watch has either ended or has already reported the deletion.
+   */
   mayHaveEnded(name: string, revision: number): boolean {
     if (this.#isClosed) return true;
     return this.#watchedTo >= revision && this.#entries.get(name)?.claims?.createRevision !== revision;
   }
 
-  /** Whether this job was the oldest free job when it was claimed. The watch must already have reported the claim. */
+  /**
+   * Returns true if this job was the oldest free job when it was claimed. The watch must already have reported the
+   * claim.
+   */
   wasFirst(name: string): boolean {
     return !this.#isClosed && this.#entries.get(name)?.hasOvertaken === false;
   }
 
   /**
-   * Applies updates. A transaction changes several keys of a job, so jobs are classified only after a whole revision.
+   * Applies changes of keys to the local copy. One transaction changes several keys of a job, so the job's state is
+   * recomputed only after all changes of a revision have been applied.
    */
   #apply(updates: readonly Update[]): void {
     const touched = new Map<string, Entry>();
@@ -306,8 +316,9 @@ function freeJobOf(name: string, entry: Entry, isSuspect: boolean): FreeJob {
 
 function noteOf({ jobs, tries, [DUE]: due }: Entry): FreeJob["note"] {
   if (jobs === undefined) return noteIn(due);
-  // An attempt with a result moves the job out of `jobs/`, so the attempts counted here are unfinished. But a client of
-  // 0.2.1 may have moved the job back and recreated its count, so the version of that key is an upper limit.
+  // A finished attempt moves the job out of `jobs/`, so normally all attempts counted under `tries/` are unfinished.
+  // But a client of release 0.2.1 may move the job back, and recreate that key with the old count. Each claim writes
+  // the key once, so the key's version limits the number of unfinished attempts.
   const attempts = triesIn(tries);
   return { attempts, unfinished: Math.min(attempts, tries?.version ?? 0) };
 }
@@ -316,7 +327,7 @@ function isSuspectEntry(entry: Entry): boolean {
   try {
     return noteOf(entry).unfinished >= SUSPECT_FROM;
   } catch {
-    // The record has a newer format. `peek` will throw that error when it reaches the job.
+    // A newer client has written this job's record in an unknown format. `peek` throws when it reaches the job.
     return false;
   }
 }

@@ -87,7 +87,7 @@ export function* cancelJob(queue: JobQueue, id: string, timeoutMs?: number): Tas
   }
 }
 
-/** Finds the timer of a delayed job. Timers are sorted by due time and not by job, so this may scan all of them. */
+/** Finds a delayed job's key under `timers/`. Those keys sort by due time, so this may scan all of them. */
 function* findTimer(
   { rpc, layout }: JobQueue,
   name: string,

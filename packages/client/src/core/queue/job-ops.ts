@@ -43,7 +43,8 @@ export function ackOp(claim: Claim): RequestOp {
 }
 
 /**
- * The placeholder deletes the empty key. So it counts as a write, and a member would refuse it if it were ever sent.
+ * Builds a stand-in for a push or acknowledgement, which is replaced before the transaction is sent. It deletes the
+ * empty key, so it counts as a write, and a member would refuse it if it were ever sent.
  */
 function placeholder(step: Step): JobOp {
   return { ...deleteOp(new Uint8Array(0)), step };
@@ -84,7 +85,8 @@ export function* sendWithJobs(txn: TxnRequest, { rpc, timeoutMs, send }: Sender)
       for (const { step, result } of applied(response)) result.name = prepared.pushes.get(step)?.name;
       return { ...inner, header: response.header };
     }
-    // The failure branch checks only the claims. If they hold, a queue's clock was deleted meanwhile, so try again.
+    // The transaction failed because a job's claim or a queue's clock was deleted. `inner` has checked only the claims.
+    // If they still exist, the clock was the cause, so try again.
     if (!inner.succeeded) throw jobLost();
   }
 }
@@ -125,8 +127,8 @@ function pushRequest(
   name: string,
   time: Time | undefined,
 ): TxnRequest {
-  // These comparisons also make the push larger than the later request that ends the job's delay. So if the push fits a
-  // member's size limit, that request fits too.
+  // Check that no job has this name. As a side effect, the comparisons make the push larger than the later request that
+  // ends the job's delay. So if the push fits a member's size limit, that request fits too.
   const compare = layout.areMissing(name);
   const success =
     time === undefined || delayMs === 0

@@ -18,8 +18,8 @@ type Push = BatchedCall<Uint8Array, string>;
 const MAX_PUSH_JOBS = 64;
 const MAX_PUSH_BYTES = 256 * 1024;
 /**
- * The search for the last job starts at the previous push's position only if that push was this recent. The member
- * sorts all jobs after the starting position, so an old position would make the search expensive.
+ * Each push searches for the last job in the queue. The search starts at the previous push's job, but only if that push
+ * was this recent. The member sorts all jobs in the searched range, so an older start would be expensive.
  */
 const RECENT_MS = 1_000;
 /** ":" sorts directly after the digits, so it ends the range of all job names. */
@@ -32,8 +32,8 @@ export class JobQueue {
   #last = { position: 0, atMs: Number.NEGATIVE_INFINITY };
   #maxPushJobs = MAX_PUSH_JOBS;
   /**
-   * Set after a push was denied. Pushes then compare only keys under `jobs/`, because a producer of release 0.2.0
-   * needed no permission for the other keys.
+   * Set after a push has failed with `PermissionDenied`. Later pushes then compare only keys under `jobs/`, because a
+   * role that was set up for release 0.2.0 may have no access to the queue's other keys.
    */
   #readsOnlyJobs = false;
 
@@ -46,7 +46,7 @@ export class JobQueue {
     this.clock = new QueueClock(this.rpc, this.layout);
   }
 
-  /** Returns the step that pushes a batch of values. The result of each call is the name of its new job. */
+  /** Returns a function that pushes a batch of values. The result of each call is the name of its new job. */
   pushStep(): Step<Uint8Array, string> {
     return (batch) => this.#push(batch);
   }
@@ -59,8 +59,8 @@ export class JobQueue {
   }
 
   /**
-   * Returns the position for new jobs, which is normally the current revision. It also checks the last job, because
-   * jobs that were copied from another cluster can have higher positions.
+   * Returns the number that starts the names of new jobs, and so determines their order. It is normally the current
+   * revision, but must exceed the last job's number, which can be higher if jobs were copied from another cluster.
    */
   *#nextPosition(timeoutMs: number | undefined): Task<number> {
     const { rpc, layout } = this;

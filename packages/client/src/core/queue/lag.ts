@@ -10,20 +10,24 @@ import { IDEMPOTENT, type Rpc } from "../rpc.ts";
 import { allSettled, perform, type Task } from "../task.ts";
 import { type Layout, noteIn, numberAtStart, sortable } from "./layout.ts";
 
-/** The timers written up to `revision` end `seconds` too late. This holds only while the clock uses `lease`. */
+/**
+ * Describes a clock that was set back: jobs that were delayed at or before `revision` would start too late, by the
+ * amount in `seconds`. This holds only while the queue's clock uses `lease`.
+ */
 export type Lag = {
   readonly lease: string;
   readonly revision: number;
   readonly seconds: number;
-  /** The timers before this name have been handled. */
+  /** The name under `timers/` at which the correction continues. Earlier keys have been handled. */
   readonly next: string;
 };
 
 const PAGE_SIZE = 32;
 
 /**
- * Moves one page of timers to earlier times. Returns the lag with its cursor advanced, or undefined after the last
- * page. A moved timer has a revision above `lag.revision`, so no client moves it a second time.
+ * Makes one page of delayed jobs due earlier, by rewriting their keys under `timers/`. Returns `lag` with `next`
+ * advanced, or undefined after the last page. A rewritten key is newer than `lag.revision`, so no client corrects it
+ * twice.
  */
 export function* advanceTimers(rpc: Rpc, layout: Layout, lag: Lag, now: number, doubts: number): Task<Lag | undefined> {
   const call = { ...IDEMPOTENT, doubts };
@@ -33,7 +37,7 @@ export function* advanceTimers(rpc: Rpc, layout: Layout, lag: Lag, now: number, 
     const compare = [modifiedAt(timer.key, timer.modRevision)];
     return perform(rpc.call(KVService.txn, { compare, success: [deleteOp(timer.key), put], failure: [] }, call));
   };
-  // Timers that are due stay where they are.
+  // Start after the current time, because jobs that are already due need no correction.
   const key = layout.key("timers", numberAtStart(lag.next) > now ? lag.next : sortable(now + 1));
   const page = newRangeRequest({ ...layout.range("timers"), key, limit: PAGE_SIZE });
   const { kvs, more } = yield* perform(rpc.call(KVService.range, page, call));

@@ -8,7 +8,10 @@ import { type Compare, decodeUtf8, encodeUtf8, type KeyValue, type RequestOp } f
 import { ClientError } from "../errors.ts";
 import { createdAt, deleteOp, putOp } from "../requests.ts";
 
-/** The folder for the timers of jobs that are due. They all have the time 0, so they sort by job name. */
+/**
+ * A delayed job has a key `timers/TIME/NAME`. When the delay ends, that key moves to this prefix, which has the time 0.
+ * So the jobs that are due sort by name.
+ */
 export const DUE = "timers/0000000000000000";
 
 export type Folder =
@@ -27,7 +30,7 @@ export type Folder =
 export type Note = {
   readonly attempts: number;
   readonly error?: string | undefined;
-  /** The queue's time at which a delay began. */
+  /** The time at which the job's delay began, in seconds on the queue's clock. */
   readonly since?: number;
   /** The number of most recent attempts that have stored no result, including an attempt that is still running. */
   readonly unfinished?: number;
@@ -61,7 +64,9 @@ export class Layout {
     return { key, rangeEnd: prefixEnd(key) };
   }
 
-  /** The timers that end at `from` or later. */
+  /**
+   * Returns the range of the timer keys whose due time is at least `from`. The default omits delays that have ended.
+   */
   timersFrom(from = 1): Range {
     return { ...this.range("timers"), key: this.key("timers", sortable(from)) };
   }
@@ -91,8 +96,9 @@ export class Layout {
   }
 
   /**
-   * Builds the puts for a waiting job. A job with a user-given ID always gets a key under `tries/`. A consumer of
-   * release 0.2.0 finishes jobs without freeing their IDs, and that leftover key tells newer consumers to free the ID.
+   * Builds the puts for a waiting job. A job with a user-given ID always gets a key under `tries/`, because a consumer
+   * of release 0.2.0 deletes neither that key nor the key under `ids/` when it finishes the job. Newer consumers notice
+   * the leftover key under `tries/`, and then free the ID.
    */
   putWaiting(name: string, value: Uint8Array, attempts: number): RequestOp[] {
     const job = putOp({ key: this.key("jobs", name), value });

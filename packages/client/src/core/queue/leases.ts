@@ -20,7 +20,9 @@ export class SpareLeases {
     this.#ttl = ttl;
   }
 
-  /** The consumer's name in the wait list. It is the ID of the first lease, to which the entry is attached. */
+  /**
+   * The name of this consumer's key under `waiters/`. It is the ID of the first lease, to which the key is attached.
+   */
   get place(): string | undefined {
     return this.#spares[0]?.id.toString(16);
   }
@@ -45,7 +47,8 @@ export class SpareLeases {
   }
 
   /**
-   * Drops and revokes the lost leases. A shared lease is left to expire instead, so that handlers have time to stop.
+   * Forgets and revokes the leases that could not be renewed. A lease that running jobs share is left to expire
+   * instead, so that their handlers can stop before other consumers get the jobs.
    */
   dropEnded(): void {
     const ended = this.#spares.filter(({ isAlive }) => !isAlive);

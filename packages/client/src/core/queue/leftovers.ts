@@ -20,7 +20,7 @@ export function* freeIdIfDone(queue: JobQueue, id: string): Task<void> {
   const [row] = (yield* perform(readForWrite(rpc, { key }))).kvs;
   if (row === undefined) return;
   const compare = layout.areMissing(latin1FromBytes(row.value));
-  // The range makes the transaction linearizable.
+  // The result of the range is unused. It is there because a read-only transaction without one is not linearizable.
   const check = { compare, success: [rangeOp({ key, countOnly: true })], failure: [] };
   if ((yield* perform(rpc.call(KVService.txn, check))).succeeded) yield* removeUnchanged(queue, row, ...compare);
 }

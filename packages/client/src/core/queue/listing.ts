@@ -18,9 +18,7 @@ export type ListedJob = Note & {
   readonly delayMs?: number;
 };
 
-/**
- * For each job state, the folders that are scanned to list its jobs. The jobs are listed in the order of these keys.
- */
+/** For each job state, the key prefixes that are scanned to list its jobs. The jobs are listed in key order. */
 export const INDEXES: { readonly [State in JobState]: readonly Folder[] } = {
   waiting: ["jobs", DUE],
   running: ["claims"],
@@ -32,7 +30,7 @@ const MAX_PAGE_JOBS = 128;
 const MAX_GROWTH = 4;
 const PAGE_BYTES = 1024 * 1024;
 
-/** A cursor over one folder. `names` holds the names that have been read but not returned yet. */
+/** A cursor over the keys under one prefix. `names` holds the names that have been read but not returned yet. */
 type Index = { readonly folder: Folder; pages: Pages | undefined; names: string[] };
 
 export class JobPages {
@@ -62,7 +60,7 @@ export class JobPages {
     return jobs;
   }
 
-  /** Returns the names for the next page. It buffers a page of names from each folder, and takes the lowest overall. */
+  /** Returns the job names for the next page, by merging the sorted names under each of the scanned key prefixes. */
   *#nextNames(): Task<string[]> {
     const { rpc, layout } = this.#queue;
     for (const index of this.#indexes) {
@@ -90,7 +88,7 @@ export class JobPages {
     return names;
   }
 
-  /** Filters out claimed jobs when listing waiting jobs, because running jobs stay in the same folders. */
+  /** Filters out claimed jobs when listing waiting jobs, because a running job keeps the keys of a waiting job. */
   *#inState(names: string[]): Task<string[]> {
     const claims = this.#state === "waiting" ? yield* this.#read("claims", names) : [];
     return names.filter((_, i) => claims[i] === undefined);

@@ -16,7 +16,8 @@ import type { JobQueue } from "./job-queue.ts";
 import { noteIn } from "./layout.ts";
 
 /**
- * A write that is due. Its `id` stays the same until some consumer makes the write, which shows how long it has waited.
+ * A write that any consumer may make. Its `id` stays the same until the write is made, so a consumer can measure how
+ * long it has been waiting for the others to make it.
  */
 type Write = { readonly kind: "write"; readonly id: string; readonly task: Task<void>; readonly graceMs?: number };
 type Plan = Write | { readonly kind: "wait"; readonly ms: number };
@@ -36,17 +37,15 @@ const REFUSALS: readonly string[] = ["NoSpace", "Corrupt", "RequestTooLarge", "P
 
 export class Timekeeper {
   /**
-   * This flag is lowered during a series of writes. The consumer should not stop then, because it could leave an unused
-   * clock behind.
+   * Raised while the timekeeper is not in a series of writes. The consumer waits for this flag before it stops, because
+   * it could otherwise leave the queue's clock and its lease behind unused.
    */
   readonly resting: Flag = new Flag(true);
   readonly #queue: JobQueue;
   readonly #patienceMs: () => number;
   readonly #changed = new Flag();
   #nextDue: number | undefined;
-  /**
-   * No known timer ends before this time. Reads of the timers start here, so that etcd need not scan deleted timers.
-   */
+  /** No known delayed job is due before this time. Reads of `timers/` start here, so that etcd skips deleted keys. */
   #firstDue = 1;
   /** The earliest due time that was passed to `notice` since the last read of the timers began. */
   #noticedDue = NEVER;
@@ -96,12 +95,15 @@ export class Timekeeper {
     if (!this.resting.isRaised) return 0;
     const nowMs = this.#queue.rpc.host.now();
     if (this.#undone?.id !== id) this.#undone = { id, untilMs: nowMs + this.#patienceMs() };
-    // `graceMs` is not stored in the deadline, but measured again with each read. A single read that was delayed by an
-    // outage would otherwise make the wait far too long.
+    // `graceMs` depends on how long the latest read took, so it is added here and not stored in `untilMs`. Otherwise a
+    // single read that was delayed by an outage would make the wait far too long.
     return Math.min(MAX_POLL_MS, Math.floor(this.#undone.untilMs + graceMs - nowMs));
   }
 
-  /** Decides what to do next. It reads the timers before the clock, so that the time is never older than a timer. */
+  /**
+   * Decides whether to write or to wait next. It reads the delayed jobs' timers before the clock, so that the clock
+   * reading is at least as recent as every timer.
+   */
   *#plan(): Task<Plan> {
     const { rpc, layout, clock } = this.#queue;
     this.#firstDue = Math.min(this.#firstDue, this.#noticedDue);
@@ -134,20 +136,24 @@ export class Timekeeper {
   }
 
   *#removeClock(): Task<void> {
-    // If a new timer prevents the removal, read all timers next time, because the watch may not have reported it yet.
+    // The clock is not removed if a job was delayed meanwhile. The watch may not have reported that job yet, so make
+    // the next read cover all due times.
     if (!(yield* this.#queue.clock.remove())) this.#firstDue = 1;
   }
 
   /**
-   * Saves the clock's time, and also releases the due jobs. On a slow link, the time may need saving after every
-   * reading, so the jobs would starve if they had to wait for a round of their own.
+   * Saves the clock's time, and then returns the due jobs to the queue. Both are done together because on a slow link
+   * the time may need saving after every reading, so the jobs would otherwise never get their turn.
    */
   *#save(reading: Reading, due: readonly KeyValue[]): Task<void> {
     yield* this.#queue.clock.maintain(reading);
     if (due.length > 0) yield* this.#endDelays(due);
   }
 
-  /** Releases the due jobs. If another consumer has already released the first job, the others are left to it too. */
+  /**
+   * Returns the due jobs to the queue. If another consumer has already returned the first job, that consumer is left to
+   * handle the rest.
+   */
   *#endDelays([first, ...others]: readonly KeyValue[]): Task<void> {
     if (!(yield* this.#endDelay(first!))) {
       this.resting.raise();

@@ -7,7 +7,7 @@ import type { Host } from "../ports.ts";
 
 /** The second consumer in the list gives the first this long to act. */
 const SECOND_MS = 400;
-/** The delays of all further consumers are spread evenly over this interval, however many consumers there are. */
+/** Consumers after the second wait between `fromMs` and `fromMs + spanMs`, in proportion to their list position. */
 const OTHERS = { fromMs: 700, spanMs: 800 };
 
 export class WaitList {

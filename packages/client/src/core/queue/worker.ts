@@ -112,8 +112,8 @@ export class QueueWorker {
     } catch (cause) {
       const error = asClientError(cause);
       this.#plan.onError(error, claim);
-      // After any other error, the claim is left to expire. If the job were released at once, it would be taken again
-      // and again, and would block the jobs after it.
+      // Close the claim only if the job is already lost. After any other error, the claim is left to expire. A job that
+      // was released at once would be taken again and again, and would block the jobs after it.
       if (error.code === "LockLost") yield* claim.session.close(this.#over);
     } finally {
       claim.session.stop(this.#over);
@@ -149,7 +149,7 @@ export class QueueWorker {
       return { cause: result.error };
     }
     if (result.value !== undefined || claim.isAcked || claim.decision || claim.session.isAlive) return result.value;
-    // A handler that returns after its signal has fired may have left its work undone.
+    // The handler returned after its abort signal had fired, so its work may be incomplete. Count that as a failure.
     return { cause: (yield* attempt(claim.session.ended)).error };
   }
 
@@ -167,8 +167,9 @@ export class QueueWorker {
   }
 
   /**
-   * Whether to keep trying to store a result. A lease that seems lost may still exist, because the cluster extends
-   * leases after an outage. So the worker gives up only if the claim seems lost and the worker is also stopping.
+   * Returns true if to keep trying to store a result. A lease that seems lost may still exist, because the cluster
+   * extends leases after an outage. So the worker gives up only if the claim seems lost and the worker is also
+   * stopping.
    */
   #mayRetry({ session }: Claim): boolean {
     return session.isKept || !this.#stopping.isRaised;
