@@ -1,9 +1,9 @@
 /**
- * Feeds committed entries and received snapshots to the state machine, in order and in slices of time.
+ * Feeds committed entries and received snapshots to the state machine in order, a few milliseconds at a time.
  *
- * An entry is never applied in the turn that committed it, because a transport writes only at the end of a turn. If the
- * leader ran a slow command first, its followers would see only silence. With the delay, they learn of the commit
- * first, and run that command at the same time as the leader.
+ * An entry is never applied in the turn of the event loop that committed it, because a transport sends its messages
+ * only at the end of a turn. If the leader ran a slow command first, its followers would hear nothing from it. With the
+ * delay, they learn of the commit first, and run that command at the same time as the leader.
  */
 import { EntryType, type Message, type Snapshot } from "@quorate/proto";
 import type { ReadyParts } from "@quorate/raft";
@@ -20,7 +20,7 @@ export type ApplyQueueDeps = {
   readonly host: Pick<Host, "now" | "nextTurn">;
   /** Reports to raft that a batch is done. */
   readonly respond: (responses: readonly Message[]) => void;
-  /** Called after each slice, when the state machine is between two entries. */
+  /** Called whenever the queue stops applying entries and yields to the event loop. */
   readonly afterSlice: () => void;
   readonly onFailed: (error: unknown) => void;
 };
@@ -62,7 +62,7 @@ export class ApplyQueue {
     else this.#pauseFor(this.#deps.publisher.publishSnapshot(snapshot));
   }
 
-  /** Schedules the next slice of applying. `afterSlice` is called even if no entries are waiting. */
+  /** Schedules applying for the next turn of the event loop. `afterSlice` is called even if no entries are waiting. */
   wake(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -93,8 +93,8 @@ export class ApplyQueue {
         this.#batches.shift();
         respond(batch.responses);
       }
-      // Never yield before a membership change. A replica that had applied only some of the initial members would
-      // refuse the others.
+      // Yield when the time is up, but never before a membership change. The log begins with one such change for each
+      // initial member, and a replica that had applied only some of them would refuse the other members.
       const next = this.#batches[0]?.entries[this.#position];
       if (host.now() >= endMs && next?.type === EntryType.EntryNormal) break;
     }

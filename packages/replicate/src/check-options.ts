@@ -4,7 +4,7 @@ import type { Conditions } from "./command-codec.ts";
 import { ReplicaError } from "./errors.ts";
 import type { CallOptions, ProposeOptions, ReplicaOptions } from "./replica.ts";
 
-/** The size of etcd's largest request. An entry is sent and saved whole, and delays those after it. */
+/** The limit on a command, which equals etcd's request limit. A large entry delays all the entries after it. */
 export const MAX_COMMAND_BYTES: number = 1.5 * 1024 * 1024;
 const MAX_ID_LENGTH = 256;
 /** The default upper limit for numeric options, which equals the longest delay of a timer. */

@@ -33,7 +33,7 @@ export function jsonCodec<Command>(): {
   };
 }
 
-/** Whether a value survives JSON unchanged, apart from properties that are undefined. */
+/** Returns true if a value survives JSON unchanged, apart from properties that are undefined. */
 export function isJsonData(value: unknown, depth = 0): boolean {
   if (value === null || typeof value === "string" || typeof value === "boolean") return true;
   if (typeof value !== "object") return Number.isFinite(value);

@@ -57,12 +57,12 @@ export function decodeCommand(data: Uint8Array): LoggedCommand {
   return { id, conditions, command: data.subarray(start) };
 }
 
-/** Creating a DataView for each command would cost more than reading its head. */
+/** Reads a big-endian u32. This is cheaper than creating a DataView for each command. */
 function uint32At(data: Uint8Array, at: number): number {
   return ((data[at]! << 24) | (data[at + 1]! << 16) | (data[at + 2]! << 8) | data[at + 3]!) >>> 0;
 }
 
-/** Consecutive commands usually have the same origin, so its bigint is reused. */
+/** Caches the last decoded id of a proposing process, because consecutive commands usually come from the same one. */
 let lastOrigin = { high: 0, low: 0, value: 0n };
 
 function originOf(data: Uint8Array): bigint {

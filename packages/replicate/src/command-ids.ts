@@ -29,7 +29,7 @@ export class CommandIds<Result> {
   /** A ring buffer: the nth id that was added is at n % MAX_COMMAND_IDS. */
   readonly #order: string[] = [];
   #added = 0;
-  /** The results of the ids before this position have been dropped. */
+  /** The number of the oldest id whose result is still kept, counting ids in the order in which they were added. */
   #firstWithResult = 0;
   #resultsLength = 0;
 
@@ -65,7 +65,7 @@ export class CommandIds<Result> {
     this.#resultsLength = 0;
   }
 
-  /** Appends a part of what `list` returned. */
+  /** Adds ids and outcomes from a snapshot. Call it for each part of the saved `list()`, oldest first. */
   restore(list: readonly StoredId[]): void {
     for (const [id, text] of list) this.#add(id, text);
   }

@@ -16,7 +16,10 @@ export class ReadError extends CodedError<{ readonly code: "Busy" | "TimedOut" |
 
 type Read = { readonly resolve: () => void; readonly reject: (error: ReadError) => void; readonly deadline: number };
 
-/** One ReadIndex round. Each retry has a new context number, and all numbers from `firstContext` on belong to it. */
+/**
+ * A group of reads that share one ReadIndex request. Each retry of the request gets the next context number, so a
+ * response belongs to this round if its number is at least `firstContext`.
+ */
 type Round = { readonly firstContext: number; requestedAt: number; index: number | undefined; readonly reads: Read[] };
 
 export type ReadOptions = {

@@ -57,7 +57,10 @@ export class MachineRunner<Result, Command> {
     return this.#restoreId;
   }
 
-  /** Returns undefined for a repeated entry whose result is unknown. Throws if this replica must stop. */
+  /**
+   * Applies a command unless it is a duplicate, and returns its outcome. For a duplicate it returns the earlier
+   * outcome, or undefined if that is unknown. Throws if this replica must stop.
+   */
   apply({ id, conditions, command }: LoggedCommand, index: number): Outcome<Result> | undefined {
     const isNew = this.#sessions.admit(id);
     if (conditions === undefined) return isNew ? this.#run(command, index) : undefined;
@@ -69,7 +72,7 @@ export class MachineRunner<Result, Command> {
     return outcome;
   }
 
-  /** Captures all state synchronously, before the first `await`. */
+  /** Serializes a snapshot. It captures all state before its first `await`, so commands may be applied meanwhile. */
   async snapshot(index: number, states: StateStore | undefined): Promise<Uint8Array> {
     const { machine, members } = this.#deps;
     const head = { members: encodeMembers(members), sessions: this.#sessions.list(), version: this.#requiredVersion };
@@ -83,7 +86,9 @@ export class MachineRunner<Result, Command> {
     return encodeReplicaSnapshot({ ...head, restoreId: this.#restoreId, idLists, state });
   }
 
-  /** Replaces the members and the restore id synchronously, before the first `await`. */
+  /**
+   * Restores a snapshot. The members and `restoreId` are replaced synchronously, so the caller can use them at once.
+   */
   async restore(data: Uint8Array, index: number, states: StateStore | undefined): Promise<void> {
     const { machine, members } = this.#deps;
     const { state, idLists, ...head } = decodeReplicaSnapshot(data);

@@ -44,8 +44,8 @@ export function memberStatus(member: RaftMember): MemberStatus | undefined {
 }
 
 /**
- * Lists each diverged member once. If both its outcomes and its digests differ, the outcome is reported, because it
- * identifies the command.
+ * Lists each member whose state differs from this replica's. If a command threw on only one of the two, that is
+ * reported in preference to differing digests, because it identifies the command.
  */
 function divergences({ peers }: RaftMember): Divergence[] {
   const found = new Map<bigint, Omit<Divergence, "member">>(peers.differences);

@@ -60,7 +60,7 @@ export function replaceMembers(members: Members, { urls, learners, removed }: Me
   for (const id of removed) members.removed.add(id);
 }
 
-/** The change with node id 0, which raft applies as a no-op. */
+/** Returns a copy of the change with node id 0, which raft applies as a no-op. */
 export function neutralized(change: ConfChange): ConfChange {
   return newConfChange({ ...change, nodeId: 0n });
 }

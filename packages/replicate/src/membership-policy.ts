@@ -47,8 +47,8 @@ export class MembershipPolicy {
     if (isAddition && (members.urls.has(nodeId) || !voters.some((id) => peers.recordOf(id)?.isLegacy)))
       return { kind: "propose", change: newConfChange({ ...change, type: ConfChangeType.ConfChangeAddLearnerNode }) };
     const isLastMember = members.urls.size === 1 && voters.includes(nodeId);
-    // Raft would silently drop the removal of the last member, so refuse it. If another member leads, this replica's
-    // member list is out of date, and the change is proposed below.
+    // Raft would silently drop the removal of the last member, so refuse it here. If the leader is not that member, the
+    // cluster has more members than this replica knows of, and the change is proposed below.
     if (isLastMember && leader() === nodeId) return { kind: "refuse", problem: "the last member cannot be removed" };
     // A leader of release 0.1.1 does not report which members are alive, so the quorum cannot be checked.
     if (isLastMember || peers.recordOf(leader())?.isLegacy) return { kind: "propose", change };
@@ -57,8 +57,8 @@ export class MembershipPolicy {
     if (hasQuorum(after, isAlive)) {
       const [survivor] = after;
       if (survivor === undefined || after.length > 1 || nodeId !== leader()) return { kind: "propose", change };
-      // Transfer leadership before removing the leader of two voters. If it crashed during its own removal and had the
-      // longer log, the other voter could never be elected.
+      // The leader is one of two voters and is to be removed, so transfer the leadership first. If the leader crashed
+      // during its own removal and had the longer log, the other voter could never be elected.
       this.#deps.transfer(survivor);
       return { kind: "wait" };
     }
@@ -82,7 +82,7 @@ export class MembershipPolicy {
       if (round !== undefined && Math.min(match, peers.statusOf(id)?.applied ?? match) < round.target) continue;
       this.#rounds.set(id, { target: hardState.commit, startedMs: now() });
       if (round === undefined || round.startedMs < since) continue;
-      // Promote only a learner that is alive. Together with a quorum of the old voters, it then forms a new quorum.
+      // A new voter can raise the quorum by one. So promote only a learner that is alive and can supply that vote.
       if (!peers.wasActiveAfter(id, now() - 2 * tickMs)) continue;
       // The promotion includes the URL, because release 0.1.1 treats this entry as the addition of the member.
       const context = new TextEncoder().encode(members.urls.get(id));

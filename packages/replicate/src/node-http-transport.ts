@@ -10,7 +10,7 @@ import type { Identity, OpenTransport, Receiver, ReplicaTransport } from "./port
 
 /** The etcd version that is advertised to peers. */
 const PROTOCOL_VERSION = "3.5.30";
-/** This is higher than etcd's 64 MiB, because a state that is not streamed must fit inside the snapshot message. */
+/** The limit is higher than etcd's 64 MiB, because the message may have to hold the state machine's whole state. */
 const MAX_SNAPSHOT_MESSAGE_BYTES = 1 << 30;
 
 /** Certificates in PEM or, for `tlsFiles`, the paths of their files. */

@@ -17,7 +17,10 @@ import { ReplicaError } from "./errors.ts";
 import { removeOldStates, stateFiles } from "./node-state-files.ts";
 import type { Identity, ReplicaStorage } from "./ports.ts";
 
-/** The file for the peer info, in the snapshot directory. It holds a CRC-32 in hex, a space, and the peer info. */
+/**
+ * The file, in the snapshot directory, with what this replica knows about its peers. It holds a CRC-32 in hex, a space,
+ * and that data.
+ */
 const PEER_INFO_NAME = "peers";
 const CHECKSUM_LENGTH = 9;
 const REPLACE_REPLICA =

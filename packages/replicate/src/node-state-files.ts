@@ -1,6 +1,6 @@
 /**
- * Large states in files: `<index>.state` beside the snapshots. Each block is checked before the machine gets it, and an
- * empty block ends the file.
+ * Stores large snapshots of the state machine in files named `<index>.state`, beside raft's snapshot files. Each
+ * block's checksum is verified before the state machine gets the block, and an empty block ends the file.
  *
  *   ( | length u32, big endian | CRC-32 u32 | bytes | )*
  */
@@ -25,7 +25,7 @@ export function stateFiles(dir: string): StateStore {
   };
 }
 
-/** Removes the states before `index`, except the newest, which a follower may be about to receive. */
+/** Removes the state files before `index`, except the newest of them, which a follower may be about to receive. */
 export async function removeOldStates(dir: string, index: number): Promise<void> {
   const old = (await readdir(dir)).filter((name) => Number.parseInt(NAME.exec(name)?.[1] ?? "", 16) < index);
   for (const name of old.sort().slice(0, -1)) await rm(join(dir, name), { force: true });

@@ -33,6 +33,6 @@ export type RestoreOptions = NewReplica & {
 /** `members` must list only this replica. `machine` must be new and empty, and must not be reused afterwards. */
 export type RecoverOptions<Result, Command = Uint8Array> = NewReplica &
   Pick<ReplicaOptions<Result, Command>, "machine" | "codec"> & {
-    /** The survivor, which may be a learner. Its data is only read. */
+    /** The surviving replica of the old cluster, which may be a learner. Its data is only read. */
     readonly from: StoredReplica;
   };

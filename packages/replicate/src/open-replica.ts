@@ -1,7 +1,4 @@
-/**
- * Assembles a replica from its state machine, its ports and a member of a raft group. replica.ts says what it
- * guarantees.
- */
+/** Assembles a replica from its state machine, storage, transport and raft node. replica.ts says what it guarantees. */
 import { EMPTY_BYTES, hasCode, messageOf, silentLogger, silentTrace, toHex } from "@quorate/base";
 import type { Snapshot } from "@quorate/proto";
 import { NONE } from "@quorate/raft";
@@ -170,7 +167,8 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
 
   async addMember(id: number, url: string, options?: CallOptions): Promise<void> {
     const signal = this.#begin("addMember", options);
-    // Refuse a URL to which another member has moved. The check at apply time knows only the members' original URLs.
+    // Refuse a URL that the option `members` assigns to another member. The check for duplicate URLs when the change is
+    // applied would miss that, because it knows only the URLs with which members were added.
     for (const other of this.members.urls.keys())
       if (other !== idOf(id) && this.#options.members[Number(other)] === url && this.members.urls.get(other) !== url)
         throw new ReplicaError("Refused", `member ${other} has moved to ${url}`);
@@ -205,7 +203,7 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
       const chunks = encodeBackup({
         header: { id, cluster: this.#options.cluster ?? DEFAULT_CLUSTER, index, term },
         data: encodeReplicaSnapshot({ ...parts, state: undefined }),
-        // This opens the state now, because newer snapshots may remove it before a slow reader reaches it.
+        // Read the first chunk now, to open the state's file before a newer snapshot can delete it.
         state: continued(state, await state.next()),
       });
       for await (const chunk of chunks) {
@@ -297,8 +295,8 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
       restoreId: () => this.#runner.restoreId,
       createLoop: (deps, start) => this.#createLoop(deps, start),
       getSnapshot: (index) => {
-        // When an unreadable state is rewritten, it must go to the state store even if it is small, because the
-        // snapshot on disk refers to it there.
+        // A second snapshot at the same index replaces a state file that has become unreadable. The snapshot on disk
+        // refers to that file, so write the file even if the state is small enough to be stored inline.
         const isRepair = index === this.#loop.snapshots.savedIndex;
         return this.#runner.snapshot(index, isRepair && states ? forAnySize(states) : states);
       },
@@ -335,7 +333,7 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
         this.#takeDigest(index);
         this.leadership.applied();
       },
-      // The threshold grows with the state, so that snapshots write no more bytes than the log does.
+      // The log size that triggers a snapshot is at least the state's size, so snapshots write no more than the log.
       snapshotBytes: () => Math.max(minBytes, this.#runner.stateBytes),
       isTransient: (error) => !hasCode(error, "BadMachine") && !this.member.isStopping,
     };
@@ -384,7 +382,8 @@ async function awaitChange(change: Promise<void>, signal: AbortSignal | undefine
 }
 
 /**
- * Converts the error of a membership change. After a timeout or a stop it may be in the log: its outcome is unknown.
+ * Converts the error of a membership change. After a timeout or a stop, the change may already be in the log, so the
+ * error becomes `OutcomeUnknown`.
  */
 function changeError(error: ChangeError | ReplicaError): ReplicaError {
   if (error instanceof ReplicaError) return error;

@@ -26,8 +26,8 @@ export type ReplicaStorage = {
   /** Called once the replica has read `restored.entries`. Empty that list, so that its memory can be freed. */
   readonly dropRestoredEntries?: () => void;
   /**
-   * Resolves once saved, and on stable storage if `mustSync`. The entries replace all saved entries from the first
-   * one's index on. Without a HardState, the previous one stays.
+   * Saves the HardState and the entries, and syncs them if `mustSync` is true. Saved entries at or after the index of
+   * the first new entry are discarded. If `hardState` is undefined, the previous HardState stays.
    */
   readonly save: (hardState: HardState | undefined, entries: readonly Entry[], mustSync: boolean) => Promise<void>;
   /** Resolves once the snapshot is on stable storage. The storage may take ownership of its data. */
@@ -40,7 +40,7 @@ export type ReplicaStorage = {
    * restarts.
    */
   readonly savePeerInfo?: (bytes: Uint8Array) => Promise<void>;
-  /** Stores large states separately. If it is absent, every snapshot is held in memory. */
+  /** Stores large states of the state machine apart from raft's snapshots. Without it, snapshots are held in memory. */
   readonly states?: StateStore;
 };
 
@@ -49,7 +49,7 @@ export type StateStore = {
   /** States below this size are stored inside their snapshots instead. It must be at least 1. */
   readonly minBytes: number;
   readonly create: (index: number) => Promise<StateSink>;
-  /** The caller owns the chunks. Throws rather than yield damaged or incomplete data. */
+  /** Reads the state saved for `index`. The caller owns the chunks. Throws if the data is damaged or incomplete. */
   readonly read: (index: number) => AsyncIterable<Uint8Array>;
 };
 
@@ -81,8 +81,8 @@ export type ReplicaTransport = {
   /** Sends each message to its `to`, or drops it; never blocks. `encodeMessage` of `quorate/raft` serializes one. */
   readonly send: (messages: readonly Message[]) => void;
   /**
-   * Delivers the state to the peer's `receiver.createState`, and then the MsgSnap. Without it, the state goes into the
-   * message.
+   * Streams the state machine's state to the peer's `receiver.createState`, and then delivers the MsgSnap. If a
+   * transport lacks this function, the whole state is sent inside the message.
    */
   readonly sendSnapshot?: (message: Message, state: AsyncIterable<Uint8Array>) => void;
   readonly addPeer: (id: bigint, url: string) => void;
@@ -103,7 +103,7 @@ export type Receiver = {
    * timeout.
    */
   readonly reportDown?: (id: bigint) => void;
-  /** Creates the sink for the state that belongs to the MsgSnap with this index. */
+  /** Creates the writer for an incoming state of the state machine. `index` is that of the MsgSnap that follows. */
   readonly createState?: StateStore["create"];
   /** Reports the outcome of sending a MsgSnap to this peer. Call it for each one: the leader waits for it. */
   readonly reportSnapshot: (id: bigint, outcome: "finish" | "failure") => void;

@@ -1,7 +1,7 @@
 /**
- * The pending commands and their callers. A command waits here until the members meet its conditions. If it may have
- * been lost, it is proposed again under the same sequence number, and applied once (sessions.ts). A command of the
- * leader task is appended in its term or not at all, and at most once.
+ * Tracks the pending commands and their callers. A command with an id or a version waits here until all members support
+ * it. If a command may have been lost, it is proposed again under the same sequence number, and is still applied only
+ * once (sessions.ts). A command from the user's `leaderTask` is appended at most once, and only in that task's term.
  */
 import { Slab } from "@quorate/base";
 import type { Proposal, ProposalDone, RaftError } from "@quorate/raft";
@@ -27,7 +27,7 @@ type Waiter<Result> = {
   readonly data: Uint8Array;
   /** For a command of the leader task: the only term in which it may be appended. */
   readonly term: number | undefined;
-  /** The conditions that all members must meet before the command is proposed. Cleared once they are met. */
+  /** The command's id and required version. They are cleared once all members are known to support them. */
   conditions: Conditions | undefined;
   /** The latest attempt. */
   proposal: Proposal | undefined;
@@ -86,7 +86,8 @@ export class Proposals<Result> {
   /** Called for every committed command, whoever proposed it. `outcome` is undefined for a duplicate. */
   applied({ origin, sequence }: CommandId, outcome: Outcome<Result> | undefined): void {
     if (origin !== this.#options.origin) return;
-    // If a duplicate still has a waiter, the original reached this replica inside a snapshot, without its result.
+    // This entry is a duplicate. If the caller is still waiting, the first copy was applied elsewhere and reached this
+    // replica inside a snapshot, so its result is unknown.
     if (outcome === undefined) return this.#fail(sequence, new ReplicaError("OutcomeUnknown", RESULT_MISSED));
     const waiter = this.#waiting.get(sequence);
     this.#waiting.delete(sequence);

@@ -84,7 +84,7 @@ export class Publisher {
     this.#setApplied(entries[entries.length - 1]?.index ?? this.#appliedIndex);
   }
 
-  /** Publishes one committed entry, for a loop that may pause after it. */
+  /** Applies a single committed entry, so that the caller can yield to the event loop between entries. */
   publishEntry(entry: Entry): void {
     const { type, term, index, data } = entry;
     if (type !== EntryType.EntryNormal || !data?.length) return this.publishEntries([entry]);

@@ -34,7 +34,7 @@ export type RaftMemberOptions = RaftOptions & {
   readonly catchUpEntries?: number;
 };
 
-/** The Ready loop. A loop that handles one Ready at a time needs neither `takesReady` nor `tick`. */
+/** The loop that handles raft's Readys. If it handles one at a time, it needs neither `takesReady` nor `tick`. */
 type Loop = Pick<ReadyLoop, "serveReady" | "isLeader" | "appliedIndex" | "stop"> &
   Partial<Pick<ReadyLoop, "takesReady" | "tick">>;
 
@@ -44,11 +44,13 @@ export type Application = {
   readonly members: Members;
   /** The version of the state machine, which is reported to peers. */
   readonly version?: number;
-  /** The restore id in the snapshot that `recover` was last called with. */
+  /**
+   * Returns the id of the restore from a backup with which this cluster began, as stored in the last loaded snapshot.
+   */
   readonly restoreId?: () => string | undefined;
   /** Creates the loop that handles Readys and applies committed entries. */
   readonly createLoop: (deps: Omit<ReadyLoopDeps, "publish">, start: StartPoint) => Loop;
-  /** Captures the members and the state at the call. Later entries may be applied while they are serialized. */
+  /** Serializes the members and the state as they are at the call, although later entries may be applied meanwhile. */
   readonly getSnapshot: (index: number) => Promise<Uint8Array>;
   /** Restores a snapshot: the members synchronously, and the state too unless it returns a promise. */
   readonly recover: (data: Uint8Array, index: number) => unknown;
@@ -138,7 +140,8 @@ export class RaftMember {
       onReady: (ready) => this.#loop.serveReady(ready),
       takesReady: () => this.#loop.takesReady !== false && !this.peers.isFounding,
       onRefused: (error) => {
-        // Entries that this member acknowledged are gone: it must not vote or acknowledge any more.
+        // The leader's commit index is beyond this member's log, so entries that this member acknowledged are lost.
+        // Stop, because it must not vote or acknowledge any more.
         if (error.code === "CommitOutOfRange") this.#fail(error);
       },
     });
@@ -166,7 +169,7 @@ export class RaftMember {
     return this.#parts.application.members;
   }
 
-  /** The members, or the configured ones until the log has named any. */
+  /** The cluster's members, or the members from the options if the log has not named any yet. */
   get knownMembers(): Members {
     return this.members.urls.size > 0 ? this.members : this.#firstMembers;
   }
@@ -312,8 +315,8 @@ export class RaftMember {
   }
 
   /**
-   * Delays the shutdown after this member's removal. If only one voter remains, that voter needs this member's vote
-   * until it has applied the removal. So this member stays until that voter stops sending messages to it.
+   * Delays the shutdown after this member's removal. If only one voter remains, it needs this member's vote until it
+   * has applied the removal too. So this member keeps running for as long as that voter sends messages to it.
    */
   #linger(): void {
     const { host } = this.#parts;
@@ -362,7 +365,7 @@ export class RaftMember {
     try {
       this.node.readIndex(encodeReadContext(this.#options.origin, number));
     } catch (error) {
-      // Raft's queue is full. The round is retried, as after a lost response.
+      // Raft's queue is full. Ignore that, because an unanswered ReadIndex request is retried.
       if (!(error instanceof RaftError)) throw error;
     }
   }

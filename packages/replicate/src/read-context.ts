@@ -1,4 +1,7 @@
-/** The request context of a ReadIndex round: the origin, which is random for each start, and the round's number. */
+/**
+ * Encodes the context of a ReadIndex request. It consists of `origin`, a random id that is new at each start of the
+ * member, and the request's number.
+ */
 import { equalBytes } from "@quorate/base";
 
 const NUMBER_BYTES = 8;
@@ -10,7 +13,7 @@ export function encodeReadContext(origin: Uint8Array, number: number): Uint8Arra
   return context;
 }
 
-/** Returns the round's number, or 0 for another origin: a response may arrive after a restart. */
+/** Returns the request number in a ReadIndex context, or 0 if the request was sent before this member restarted. */
 export function readNumberOf(context: Uint8Array, origin: Uint8Array): number {
   const isOwn =
     context.length === origin.length + NUMBER_BYTES && equalBytes(context.subarray(0, origin.length), origin);

@@ -117,8 +117,8 @@ export class ReadyLoop {
   }
 
   /**
-   * Whether to accept the next Ready. While its disk is far behind, this member sends nothing, not even a leader's
-   * heartbeats, so that a member with a working disk is elected.
+   * True if the loop can accept the next Ready. It is false while disk writes are far behind. This member then sends no
+   * raft messages, not even heartbeats if it leads, so that a member with a working disk is elected.
    */
   get takesReady(): boolean {
     return !this.#backlog.isLong && !this.#backlog.isStuck;
@@ -166,7 +166,8 @@ export class ReadyLoop {
     }
     const { append, apply, messages } = splitReady(ready);
     if (append !== undefined) this.#append(append);
-    // Send without waiting for the disk. A leader's own copy counts only once it is durable (thesis 10.2.1).
+    // Send without waiting for the disk. This is safe because a leader counts itself towards an entry's quorum only
+    // once that entry is on its disk (raft thesis 10.2.1).
     this.#send(messages);
     if (apply !== undefined) this.#applies.add(apply);
     for (const { requestCtx, index } of ready.readStates) this.#deps.onReadState(requestCtx, index);

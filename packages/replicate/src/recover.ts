@@ -1,9 +1,10 @@
 /**
- * Makes a new cluster of one replica from the storage of a survivor. It applies the survivor's whole log, because the
- * commit index on disk lags behind what was acknowledged, and then restores the result like a backup.
+ * Makes a new cluster of one replica from the storage of a replica that has survived the loss of the quorum. It applies
+ * the survivor's whole log, because the commit index on disk lags behind what was acknowledged. It then writes the
+ * resulting state to a new storage, as if it were a backup.
  *
- * Appending removals to the old log, as the server does, would not do here. It would keep the cluster's name, so a
- * member that the survivor has never heard of could still reach it. A copy also leaves the only data untouched.
+ * The server's `--force-new-cluster` instead appends removals to the old log. Here that would keep the cluster's name,
+ * so an old member that the survivor does not know could still connect. Copying also leaves the survivor's data intact.
  */
 import { EMPTY_BYTES, toHex } from "@quorate/base";
 import { EntryType } from "@quorate/proto";
@@ -61,7 +62,7 @@ function withSurvivor<T>(from: StoredReplica, work: (storage: ReplicaStorage, en
   });
 }
 
-/** Membership changes are skipped, because the new cluster has its own members. */
+/** Applies a stored snapshot and log. Membership changes are skipped, because the new cluster has its own members. */
 async function replay<Result, Command>(
   { restored: { snapshot, entries }, states }: ReplicaStorage,
   runner: MachineRunner<Result, Command>,

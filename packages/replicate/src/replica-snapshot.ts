@@ -1,11 +1,12 @@
 /**
- * The data of a replica's snapshot. All parts but the last have a length in front (u32, big endian).
+ * Encodes the data of a replica's snapshot. Each part except the last is preceded by its length (u32, big endian).
  *
  *   | members, JSON | header, JSON | lists of command ids, JSON ... | the machine's state, unless stored separately |
  *
- * A snapshot that needs only the sessions has just their list as its header. That is format 2, which a legacy replica
- * reads; it fails on any other header, instead of misreading the rest. Format 5 is format 4 with a restore id, which
- * release 0.3.0 would drop. Only a cluster that was restored or recovered writes it.
+ * There are three formats. In format 2 the header is only the list of sessions, which deduplicate log entries. It is
+ * written whenever possible, because release 0.1.1 fails on any other header. Format 4 has the full `Header`. Format 5
+ * adds a restore id, and is written only by a restored or recovered cluster. It has its own number because release
+ * 0.3.0 would otherwise silently drop that id.
  */
 import { concatBytes } from "@quorate/base";
 import { fromJson, toJson } from "./json.ts";
@@ -14,7 +15,7 @@ import { splitLength, withLength } from "./snapshot-data.ts";
 export type ReplicaSnapshot = {
   readonly members: Uint8Array;
   readonly sessions: unknown[];
-  /** The highest version that an applied command required. */
+  /** The highest version of the state machine that any applied command has required. */
   readonly version: number;
   /** Identifies the restore or recovery with which this cluster began, if any. */
   readonly restoreId?: string | undefined;

@@ -10,7 +10,7 @@ import type { Logger } from "@quorate/base";
 import type { Codec, OwnBytes } from "./codec.ts";
 import type { OpenStorage, OpenTransport } from "./ports.ts";
 
-/** A whole state, or its chunks: a generator, a Node stream or a web stream. */
+/** The serialized state of a state machine: one array, or chunks from a generator, a Node stream or a web stream. */
 export type State = Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 
 /**
@@ -86,7 +86,7 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
   readonly logger?: Logger | undefined;
   /**
    * Called when this replica learns of a new leader, loses its leader, or ends, but never before `startReplica` has
-   * resolved. A replica reports itself only once it has applied the commands of all earlier leaders.
+   * resolved. A replica reports itself as the leader only once it has applied the commands of all earlier leaders.
    */
   readonly onLeaderChange?: ((event: LeaderChange) => void) | undefined;
   /**

@@ -1,10 +1,10 @@
 /**
- * Writes the first snapshot of a new cluster into an empty storage. It has the index, the state and the command ids of
- * its source, but new members and a restore id (peers/lineage.ts).
+ * Writes the first snapshot of a new cluster into an empty storage. The snapshot has the index, the state and the
+ * command ids of the backup or surviving replica, but new members and a restore id (peers/lineage.ts).
  *
- * The first write marks the storage, and the last one makes the snapshot valid. A replica refuses to start in between,
- * since it would take the storage for empty and begin a cluster without data. A source that cannot be read at all
- * leaves the mark too.
+ * The first write records that a restore is in progress, and the last write makes the snapshot valid. A replica refuses
+ * to start in between, because it would otherwise see an empty storage and begin a cluster without data. The first
+ * write is made even if the backup cannot be read at all.
  */
 import { toHex } from "@quorate/base";
 import { newConfState, newHardState, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
@@ -23,7 +23,7 @@ import { saveIfLarge } from "./state-stream.ts";
 
 export const NEW_REPLICA_OPTIONS: readonly (keyof NewReplica)[] = ["id", "members", "cluster", "storage", "logger"];
 
-/** Reads a backup or a survivor, and puts a large state into the new storage's `states`. */
+/** Reads the data to restore from a backup or a surviving replica. A large state is written directly to `states`. */
 type Source = (states: StateStore | undefined) => Promise<BackupHeader & { readonly snapshot: ReplicaSnapshot }>;
 
 export async function restore(options: RestoreOptions, host: Pick<Host, "newOrigin">): Promise<SnapshotPoint> {
@@ -69,7 +69,8 @@ export function createReplica(
     const { index } = source;
     const term = Math.max(source.term, BOOTSTRAP_TERM) + 1;
     const position = `${term}/${index}`;
-    // An interrupted attempt may have left a snapshot, which would become valid unless this one overwrites it.
+    // An interrupted restore may have left a snapshot file, which could become valid when this restore finishes. So
+    // continue only if the new snapshot has the same term and index, and therefore overwrites that file.
     if (earlier !== "" && earlier !== position)
       throw bad(`the new storage of replica ${options.id} has an unfinished restore of other data; delete it first`);
     const data = encodeReplicaSnapshot({

@@ -3,16 +3,16 @@
  * first is applied (sessions, raft thesis 6.3). This state follows from the log alone, and is part of each snapshot.
  */
 
-/** There is one session for each start of a replica. The least recently used one is evicted. */
+/** A session tracks the commands from one start of a replica. Beyond this limit, the least recently used is evicted. */
 const MAX_SESSIONS = 1_024;
 
 /** Identifies a command across retries. */
 export type CommandId = {
   /** Identifies the proposing replica; random for each start. */
   readonly origin: bigint;
-  /** Counts the commands of that origin. */
+  /** The command's number among the commands that the proposing replica has proposed since its start. */
   readonly sequence: number;
-  /** The oldest pending sequence number of that origin. Earlier commands are never proposed again. */
+  /** The sequence number of that replica's oldest pending command. Earlier commands are never proposed again. */
   readonly oldest: number;
 };
 
@@ -25,7 +25,7 @@ export class Sessions {
 
   /** Returns true the first time that it sees a command. */
   admit({ origin, sequence, oldest }: CommandId): boolean {
-    // Consecutive commands usually have the same origin.
+    // Skip the lookup if the previous command came from the same replica, as it usually has.
     const session = this.#last?.origin === origin ? this.#last : this.#find(origin, oldest);
     if (sequence < session.oldest || session.applied.has(sequence)) return false;
     session.applied.add(sequence);
@@ -59,7 +59,10 @@ export class Sessions {
   }
 }
 
-/** Drops the sequence numbers below `oldest`. The set is nearly sorted; a later call drops the stragglers. */
+/**
+ * Drops the applied sequence numbers below `oldest`. It stops at the first number that must stay, so any numbers that
+ * were applied out of order are left for a later call.
+ */
 function advance(session: Session, oldest: number): void {
   session.oldest = oldest;
   for (const sequence of session.applied) {

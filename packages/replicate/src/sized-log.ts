@@ -3,13 +3,13 @@ import { type Entry, newEntry, type Snapshot } from "@quorate/proto";
 import { MemoryStorage } from "@quorate/raft";
 
 /**
- * A payload above this size is copied into its own buffer. Otherwise it could keep a whole socket chunk alive, although
- * the other entries in that chunk have often been copied already.
+ * A payload above this size is copied into its own buffer. Otherwise a single entry could keep the whole buffer of a
+ * socket read in memory, although the other entries from that read have often been copied already.
  */
 const MAX_SHARED_BYTES = 16 * 1024;
 
 export class SizedLog extends MemoryStorage {
-  /** The running total of the payloads up to each index, from the last compacted entry on. */
+  /** The cumulative payload size in bytes at each log index. Element 0 belongs to the last compacted entry. */
   #totals = [0];
 
   get bytes(): number {
@@ -47,8 +47,8 @@ export class SizedLog extends MemoryStorage {
 }
 
 /**
- * Copies an entry for the log. An entry that was sent or received keeps its encoded batch alive, which would double its
- * memory use.
+ * Copies an entry for the log. The original refers to the encoded message in which it was sent or received, so keeping
+ * it would double the entry's memory use.
  */
 function detached(entry: Entry): Entry {
   const copy = newEntry(entry);

@@ -24,7 +24,10 @@ export async function* readSavedState({ states, snapshots }: SavedStates, index:
   }
 }
 
-/** A state that is stored separately is streamed if both sides can do that, and otherwise put into the message. */
+/**
+ * Sends a MsgSnap. If the state machine's state is stored apart from the snapshot, it is streamed when both sides
+ * support that, and is otherwise put into the message.
+ */
 export async function sendSnapshot(
   message: Message,
   saved: SavedStates,

@@ -14,17 +14,16 @@ import type { SizedLog } from "./sized-log.ts";
 /** Entries before a snapshot that stay in memory, so that a follower that lags a little needs no snapshot. */
 export const SNAPSHOT_CATCH_UP_ENTRIES = 5_000;
 /**
- * The limits on the extra log that is kept for a follower while it receives a snapshot. If it needs more, it gets
- * another snapshot. A larger `snapshotBytes` raises the byte limit, because a large state takes longer to send.
+ * While a follower receives a snapshot, the leader keeps the entries after it, up to these limits. A follower that
+ * needs more gets another snapshot. If `snapshotBytes` is larger it replaces the byte limit, because a large state
+ * takes longer to send.
  */
 const MAX_RETAINED_BYTES = 64 * 1024 * 1024;
 const MAX_RETAINED_ENTRIES = 500_000;
 /** The pause after a failed snapshot starts at `MIN_RETRY_TICKS`, and doubles up to `MAX_RETRY_TICKS`. */
 const MIN_RETRY_TICKS = 10;
 const MAX_RETRY_TICKS = 600;
-/**
- * The minimum pause between rewrites of an unreadable state, so that a failing disk does not cause constant snapshots.
- */
+/** A snapshot whose file cannot be read is taken again, but at most this often, in case the disk is failing. */
 const REPAIR_TICKS = 100;
 const MAX_REQUESTS = 1_024;
 
@@ -53,11 +52,11 @@ export type SnapshotsDeps = {
   readonly logger: Logger;
 };
 
-/** The index of the state, and the configuration at that index. */
+/** The state machine's applied index, and raft's configuration at that index. */
 type AppliedPoint = { readonly appliedIndex: number; readonly confState: ConfState };
 
 type Loop = {
-  /** Returns the applied index and configuration, or undefined while the state cannot be read. */
+  /** Returns the applied index and configuration, or undefined during a restore and after the member has stopped. */
   readonly applied: () => AppliedPoint | undefined;
   readonly status: () => Status | undefined;
   readonly onFailed: (error: unknown) => void;
@@ -82,12 +81,12 @@ export class Snapshots {
   #savedIndex: number;
   #receivedIndex = 0;
   #saving: Promise<void> | undefined;
-  /** The state of `#saved` could not be read, so a new snapshot is due even without a new entry. */
+  /** True if the newest snapshot's file could not be read. A new snapshot is then due even without a new entry. */
   #isUnreadable = false;
   #problem: string | undefined;
   /** Failed attempts in a row. */
   #failures = 0;
-  /** Ticks until a failed snapshot is retried. `#repairTicks` likewise delays the rewrite of an unreadable state. */
+  /** Ticks until a failed snapshot is retried. `#repairTicks` likewise delays replacing an unreadable snapshot. */
   #retryTicks = 0;
   #repairTicks = 0;
 
@@ -174,13 +173,14 @@ export class Snapshots {
   /** Puts the saved snapshot into a MsgSnap. Returns undefined if there is none to send now. */
   withSaved(m: Message): Message | undefined {
     const saved = this.#saved;
-    // Hold back an unreadable snapshot, unless replacing it has failed. The read error may have been temporary.
+    // Do not send a snapshot that could not be read, because it is about to be replaced. If taking a new snapshot has
+    // failed too, try the old snapshot again, since the read error may have been temporary.
     if (saved === undefined || (this.#isUnreadable && this.#failures === 0)) return undefined;
     const { index, confState } = saved.metadata;
     this.#sent.set(m.to, index);
     if (confState.voters.includes(m.to) || confState.learners.includes(m.to)) return { ...m, snapshot: saved };
-    // Raft refuses a snapshot whose configuration lacks the recipient, so list it as a learner. That changes no quorum,
-    // and the entry that really added the recipient comes after the snapshot.
+    // The follower joined after this snapshot was taken, and raft refuses a snapshot whose configuration lacks the
+    // recipient. So list it as a learner, which changes no quorum. The entry that really adds it follows the snapshot.
     const metadata = { ...saved.metadata, confState: { ...confState, learners: [...confState.learners, m.to] } };
     return { ...m, snapshot: { ...saved, metadata } };
   }
@@ -203,7 +203,7 @@ export class Snapshots {
     logger.info(`start snapshot [applied index: ${index} | last snapshot index: ${this.#savedIndex}]`);
     const data = await getSnapshot(index).catch((error: unknown) => this.#retryLater(index, error));
     if (data === undefined || index < this.#receivedIndex) return;
-    // This snapshot is already recorded in the log. Only its unreadable state had to be written again.
+    // The same index means that an unreadable state file was rewritten. The WAL already records this snapshot.
     if (index === this.#saved?.metadata.index) return this.saved({ ...this.#saved, data });
     const snapshot = { ...storage.createSnapshot(index, confState, EMPTY_BYTES), data };
     this.#saved = snapshot;
@@ -219,7 +219,7 @@ export class Snapshots {
 
   #retryLater(index: number, error: unknown): undefined {
     if (!this.#deps.isTransient?.(error)) throw error;
-    // A snapshot from the leader has replaced the state that was being saved.
+    // No retry is needed if a newer snapshot from the leader has replaced the state that was being saved.
     if (index < this.#receivedIndex) return;
     this.#retryTicks = Math.min(MIN_RETRY_TICKS * 2 ** this.#failures++, MAX_RETRY_TICKS);
     this.#problem = `the snapshot at index ${index} failed: ${messageOf(error)}`;
@@ -236,7 +236,7 @@ export class Snapshots {
     return start;
   }
 
-  /** Returns the index up to which the log in memory can be compacted. */
+  /** Lowers the compaction index `wanted`, to keep the entries that followers need after the snapshots sent to them. */
   #retainForFollowers(wanted: number): number {
     const progress = this.#loop.status()?.progress;
     let index = wanted;

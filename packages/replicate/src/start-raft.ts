@@ -21,15 +21,18 @@ export type RaftOptions = {
   readonly firstMembers: ReadonlyMap<bigint, string>;
   /** The member was added to a running cluster, and gets its configuration from the leader. */
   readonly isJoining: boolean;
-  /** 8 random bytes for each start, so that its requests are never confused with those of an earlier start. */
+  /** 8 random bytes that are new at each start, so that requests from before a restart cannot be taken for new ones. */
   readonly origin: Uint8Array;
-  /** False for a loop that calls `advance`. Default: true. */
+  /** Set this to false if the Ready loop saves each Ready itself and then calls `advance`. Default: true. */
   readonly asyncStorageWrites?: boolean;
   readonly logger: Logger;
   readonly trace: TracePoints;
 };
 
-/** Whether the storage has no raft state. Unlike `isNew`, this is also true after a first start that failed early. */
+/**
+ * Returns true if the storage has no raft state. Unlike `isNew`, this is also true after a first start that failed
+ * early.
+ */
 export function isEmpty({ snapshot, hardState, entries }: Restored): boolean {
   return snapshot === undefined && hardState.term === 0 && entries.length === 0;
 }

@@ -5,7 +5,8 @@ import { ReplicaError } from "./errors.ts";
 import type { StateSink, StateStore } from "./ports.ts";
 
 /**
- * Call this synchronously after `snapshot()`: it runs a generator up to its first `yield`, which captures the state.
+ * Converts the result of the state machine's `snapshot()` to chunks. Call it before any further command is applied,
+ * because a generator captures the state only when this function runs it up to its first `yield`.
  */
 export function chunksOf(state: unknown): AsyncIterable<Uint8Array> {
   if (typeof (state as Partial<PromiseLike<unknown>> | undefined)?.then === "function")
@@ -43,7 +44,10 @@ export async function* continued(
   }
 }
 
-/** Writes a large state to the store and returns undefined. Returns any other state as one array. */
+/**
+ * Writes a state of at least `store.minBytes` to the store, and returns undefined. If the state is smaller or there is
+ * no store, it returns the state as one array.
+ */
 export async function saveIfLarge(
   chunks: AsyncIterable<Uint8Array>,
   store: StateStore | undefined,

@@ -9,7 +9,7 @@ import type { PeerView } from "./peers/peer-view.ts";
 export type VersionGateDeps = {
   readonly members: Members;
   readonly peers: Pick<PeerView, "recordOf">;
-  /** Whether a leader is known. If so, this replica has also received the leader's records of the members. */
+  /** True if a leader is known. This replica has then also learned from the leader which versions the members run. */
   readonly hasLeader: boolean;
   /** The command has waited long enough for a member that was just upgraded to report its version. */
   readonly hasWaited: boolean;

@@ -33,7 +33,7 @@ export class Addresses {
   update(): void {
     const { id: self, configured, members, transport } = this.#deps;
     for (const id of members.removed) if (this.#dialled.delete(id)) transport.removePeer(id);
-    // Dial configured members too, because the leader may have joined after the end of this replica's log.
+    // Also dial members that are only in the options. The leader may be a new member that this replica's log lacks.
     for (const [id, url] of new Map([...members.urls, ...configured])) {
       this.#warnIfMoved(id, url);
       if (id === self || members.removed.has(id) || this.#dialled.has(id)) continue;

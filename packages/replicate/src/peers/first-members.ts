@@ -25,7 +25,10 @@ export function firstMembersIn(log: MemoryStorage): string | undefined {
   return ids.length === 0 ? undefined : listOf(ids);
 }
 
-/** Whether the leader has an entry of a later term where this log has a bootstrap entry. */
+/**
+ * Returns true if a leader's append shows that its cluster began with fewer members than this replica's log lists. The
+ * leader then has an entry of a later term at an index where this log adds an initial member.
+ */
 export function contradictsFirstMembers({ type, index, logTerm }: Message, log: MemoryStorage): boolean {
   return type === MessageType.MsgApp && logTerm > BOOTSTRAP_TERM && isBootstrapEntry(log, index);
 }

@@ -1,14 +1,14 @@
 /**
- * Keeps replicas apart whose logs have different beginnings. Raft assumes that two logs with the same index and term
- * have the same content. That is false for replicas that were restored from different backups, or of which only some
- * were restored. So each restore has an id, which is part of every later snapshot and of the status. A cluster that
- * began empty has none.
+ * Keeps replicas from working together if their logs began with different data. Raft assumes that two entries with the
+ * same index and term have the same content. That is false if the replicas were restored from different backups, or if
+ * only some were restored. So each restore has an id, which is stored in every later snapshot and is sent to the peers.
+ * A cluster that began empty has no restore id.
  */
 import { type Message, MessageType } from "@quorate/proto";
 
 export type LineageStatus = {
   readonly restoreId?: string | undefined;
-  /** The replica is joining and has no entry or snapshot yet, so it is compatible with any restore id. */
+  /** True if the replica is joining and has no data yet, so it can follow a cluster that began with any backup. */
   readonly isBlank?: boolean | undefined;
 };
 
@@ -28,14 +28,15 @@ export class Lineage {
   }
 
   /**
-   * Returns whether to pass a message to raft. A replica without data adopts the restore id of the first leader that
-   * sends it data.
-   * @param peer The sender's last status. Release 0.1.1 sends none.
+   * Returns true if the message may be passed to raft, which requires that both replicas began with the same backup or
+   * with none. A replica without data adopts the restore id of the first leader that sends it data.
+   * @param peer the sender's last status message. Release 0.1.1 sends none.
    */
   admit({ type }: Message, peer: LineageStatus = {}): boolean {
     if (this.isForeign(peer)) return false;
     if (type !== MessageType.MsgApp && type !== MessageType.MsgSnap) return true;
-    // A leader always has data, so the sender's status is out of date. Drop the message until a new status arrives.
+    // The sender's last status says that it has no data, but it now leads. Drop its messages until a new status shows
+    // which backup, if any, its data came from.
     if (peer.isBlank) return false;
     if (this.#own.isBlank) this.#own = { restoreId: peer.restoreId };
     return true;

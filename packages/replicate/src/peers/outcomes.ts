@@ -1,6 +1,6 @@
 /**
- * The commands for which `apply` threw, and their comparison with a peer's. Replicas that disagree about a command have
- * different states from then on, typically because only one of them was upgraded.
+ * Records the commands for which `apply` threw, and compares them with the commands that threw on a peer. Replicas that
+ * disagree about a command have different states from then on, typically because only one of them was upgraded.
  */
 
 /** The limit on remembered indexes at which `apply` threw. When it is exceeded, the older half is dropped. */
@@ -10,11 +10,11 @@ const MAX_REPORTED = 2_000;
 /** The indexes in (after, upTo] at which `apply` threw. */
 export type OutcomeReport = { readonly after: number; readonly upTo: number; readonly thrown: readonly number[] };
 
-/** The first command with different outcomes. */
+/** The first command for which `apply` threw on only one of two replicas. `here` is what happened on this replica. */
 export type Difference = { readonly index: number; readonly here: "applied" | "thrown" };
 
 export class Outcomes {
-  /** Outcomes up to this index are unknown. */
+  /** For the commands up to this index, it is not known whether `apply` threw. */
   #after = 0;
   #thrown: number[] = [];
 
@@ -31,8 +31,8 @@ export class Outcomes {
   }
 
   /**
-   * Reports the known outcomes in (after, upTo], or a prefix if there are too many. Both replicas must have applied
-   * `upTo`.
+   * Lists, for a peer, the indexes in (after, upTo] at which `apply` threw. If there are too many, the report covers a
+   * shorter range. Both this replica and the peer must have applied the entry at `upTo`.
    */
   report(after: number, upTo: number): OutcomeReport | undefined {
     const from = Math.max(after, this.#after);
@@ -44,8 +44,8 @@ export class Outcomes {
   }
 
   /**
-   * Returns the first difference from a peer's report. The `known` difference is kept until either replica has applied
-   * that command again, and the outcomes agree.
+   * Returns the first command that threw on only one of this replica and the reporting peer. An earlier finding,
+   * `known`, is returned unchanged until a replica has applied that command again and the two agree.
    */
   compare({ after, upTo, thrown }: OutcomeReport, known: Difference | undefined): Difference | undefined {
     const from = Math.max(after, this.#after);

@@ -25,8 +25,8 @@ export function restoreMarkOf(restored: Restored): string | undefined {
 }
 
 /**
- * Marks the storage as being restored. It also sets `startedEmpty`, so that peers refuse a replica that has run before
- * and is restored again.
+ * Records in the storage that a restore is in progress. It also sets `startedEmpty`, so that peers which knew this
+ * replica with another storage refuse it, as they would after a wipe.
  */
 export async function markRestore(storage: ReplicaStorage, disk: string, restoreMark: string): Promise<void> {
   const stored: Stored = { disk, startedEmpty: true, peers: [], differences: [], restoreMark };

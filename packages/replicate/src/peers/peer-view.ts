@@ -1,9 +1,10 @@
 /**
- * What a replica knows about its peers, from the statuses that they exchange: who is alive, who runs which version,
- * whose outcomes differ, and whether this replica may take part at all.
+ * Tracks what a replica knows about its peers, from the status messages that they exchange: who is alive, who runs
+ * which version, whose state has diverged, and whether this replica may take part in raft at all.
  *
- * A replica that has lost its data must not vote. So every storage has a random id, which peers save and pass on, and a
- * replica ignores a peer's raft messages until that peer has accepted its current run (the time since its start).
+ * A replica that has lost its data must not vote. So every storage has a random id, which peers save and pass on. After
+ * each start, a replica ignores a peer's raft messages until that peer has checked the id and accepted the replica. A
+ * "run" is the time from one start of a replica until it stops.
  */
 import { type Logger, toHex } from "@quorate/base";
 import { checkLogRegression, formatProgressReport, PeerAckTracker, parseProgressReport } from "@quorate/control";
@@ -33,7 +34,7 @@ export type PeerViewDeps = {
   readonly storage: ReplicaStorage;
   /** The part of the log that is on this replica's disk. */
   readonly log: MemoryStorage;
-  /** The members, or the configured ones while none are known. */
+  /** Returns the cluster's members, or the members from the options if the log has not named any yet. */
   readonly members: () => Members;
   readonly appliedIndex: () => number;
   readonly host: Pick<Host, "now" | "nextTurn">;
@@ -44,7 +45,10 @@ export type PeerViewDeps = {
 };
 
 type Peer = {
-  /** The peer has accepted this start of the replica, or runs release 0.1.1, which does not check starts. */
+  /**
+   * True once the peer has checked, since this replica started, that this replica has lost no data. It is also true for
+   * a peer of release 0.1.1, which makes no such check.
+   */
   hasAccepted: boolean;
   lastActiveMs: number;
   /**
@@ -70,7 +74,7 @@ export class PeerView {
   /** The peers for which a mismatch of the initial members has been logged. */
   readonly #warned = new Set<bigint>();
   readonly #startCommit: number;
-  /** The first members, if this run began with an empty log and without `join`. */
+  /** The ids of the cluster's initial members. It is set only if this replica started empty and without `join`. */
   readonly #bootstrapMembers: string | undefined;
   #isFounding: boolean;
   #presumesLegacy: boolean;
@@ -105,7 +109,7 @@ export class PeerView {
     return this.#peers.get(id)?.status;
   }
 
-  /** Whether this replica or any peer has received a message from `id` after the given time. */
+  /** Returns true if this replica or any peer has received a message from `id` after the given time. */
   wasActiveAfter(id: bigint, ms: number): boolean {
     return id === this.#deps.id || (this.#peers.get(id)?.lastActiveMs ?? ms) > ms;
   }
@@ -137,7 +141,7 @@ export class PeerView {
     return peer.hasAccepted;
   }
 
-  /** Sends the status to all members. */
+  /** Sends this replica's status message to all other members. */
   tick(): void {
     const { urls, removed } = this.#deps.members();
     for (const id of removed) this.#forget(id);
@@ -196,8 +200,8 @@ export class PeerView {
   }
 
   /**
-   * Handles a peer with a different restore id. Its storage id is not recorded, so that it can still be restored from
-   * the right backup.
+   * Handles a peer whose data does not come from the same backup as this replica's. The id of the peer's storage is not
+   * recorded. Otherwise the peer would be refused as wiped once it has been restored from the right backup.
    */
   #refuseForeign(id: bigint, peer: Peer, isNewRun: boolean): void {
     const { id: self, members, logger } = this.#deps;
@@ -221,13 +225,15 @@ export class PeerView {
     );
   }
 
-  /** Decides whether a peer that has just started may take part. Returns undefined if this replica cannot tell yet. */
+  /**
+   * Checks that a peer that has just started has not lost its storage, and is not bootstrapping when it should join.
+   * Returns undefined if this replica cannot tell yet.
+   */
   #checkStart(id: bigint, { run, disk, startedEmpty, isFounding, applied }: PeerStatus): StartCheck | undefined {
     const report = formatProgressReport(this.#acks.reportOn(id));
     const knownDisk = this.recordOf(id)?.disk ?? disk;
     if (startedEmpty && knownDisk !== disk) return { run, report, problem: "lostData" };
-    // While this replica is joining and has no data, it knows neither the initial members nor whether the peer was
-    // wiped.
+    // A joining replica without data knows neither the initial members nor the peer's past, so it cannot decide yet.
     if (applied === 0 && !this.#isFounding && this.#deps.appliedIndex() === 0) return undefined;
     if (!isFounding) return { run, report };
     return { run, report, problem: votersOf(this.#deps.members()).includes(id) ? undefined : "mustJoin" };
@@ -248,9 +254,9 @@ export class PeerView {
   }
 
   /**
-   * Ends bootstrapping once a peer has started with the same initial members, or a majority is about to. It is not
-   * enough that a peer lists this replica as a member: that peer may have been added later, or may have started late
-   * with the current member list.
+   * Decides whether this new replica may write the first entries of its log. It may once a peer is already running with
+   * the same initial members, or once a majority agrees on them. It is not enough that a peer lists this replica as a
+   * member: that peer may have been added later, or may have started late with the current member list.
    */
   #checkBootstrap(id: bigint, { isFounding, firstMembers }: PeerStatus): void {
     const own = this.#firstMembers();
@@ -271,22 +277,25 @@ export class PeerView {
     return this.#bootstrapMembers ?? firstMembersIn(this.#deps.log);
   }
 
-  /** Detects an old copy of the storage, which the storage id does not reveal. */
+  /**
+   * Checks this replica's log against the votes and acknowledgements that a peer remembers receiving from it. Returns a
+   * description of anything missing, which means that the replica was started on an old copy of its storage.
+   */
   #findRegression(peer: bigint, text: string): string | undefined {
     const { id, log, members } = this.#deps;
     const report = parseProgressReport(text);
     if (report === undefined) return undefined;
     const { term, vote } = log.initialState().hardState;
     const own = { id, term, vote, lastIndex: log.lastIndex(), voters: votersOf(members()) };
-    // The commit index that this replica sent as leader can be checked only against the voters of that time. Skip that
-    // check if the voters may have changed.
+    // `ledCommit` is the highest commit index that this replica sent as leader. Whether its own log must reach that
+    // index depends on who the voters were then. So skip that check if the voters may have changed.
     const ledCommit = report.ledCommit > own.lastIndex && this.#mayHaveOtherVoters() ? 0 : report.ledCommit;
     return checkLogRegression(own, new Map([[peer, { ...report, ledCommit }]]));
   }
 
   /**
-   * Whether the log may have unapplied membership changes. The commit index is not synced, so even a change that was
-   * applied before a crash can be unapplied now.
+   * Returns true if the log may have unapplied membership changes. The commit index is not synced, so even a change
+   * that was applied before a crash can be unapplied now.
    */
   #mayHaveOtherVoters(): boolean {
     const { log, appliedIndex } = this.#deps;
@@ -339,8 +348,8 @@ export class PeerView {
   }
 
   /**
-   * Forgets a removed peer. Its stored record is kept while there is space, because after a restart the peer is a
-   * member again until its removal is reapplied.
+   * Forgets a removed peer. Its record on disk is kept while there is space, because when this replica restarts and
+   * replays its log, the peer is a member again until the removal is reapplied.
    */
   #forget(id: bigint): void {
     this.#peers.delete(id);
@@ -351,7 +360,8 @@ export class PeerView {
   }
 
   #compareOutcomes(id: bigint, peer: Peer, { outcomes }: PeerStatus): void {
-    // Ignore a report beyond the applied index. It may have been sent before this replica restarted.
+    // The peer lists the commands for which its `apply` threw. Ignore a list that covers entries not yet applied here,
+    // which can happen after this replica has restarted.
     if (outcomes === undefined || outcomes.upTo > this.#deps.appliedIndex()) return;
     const { differences } = this.#store;
     const known = differences.get(id);
@@ -369,8 +379,8 @@ export class PeerView {
   }
 
   /**
-   * Sends the statuses that are due. It waits for any save, because a status can accept a peer's start, and the peer's
-   * storage id must be durable by then.
+   * Sends the status messages that are due, unless the records of the peers are being saved. A status can allow a peer
+   * to take part in raft, and the id of that peer's storage must be on disk first, so that a later wipe is detected.
    */
   #sendDue(only?: Peer): void {
     if (this.#isStopped || this.#store.isSaving) return;

@@ -10,7 +10,10 @@ import type { OutcomeReport } from "./outcomes.ts";
 
 const STATUS_TYPE = 100 as MessageType;
 
-/** Raft does not use `rejectHint` in these messages, so `mark` sets it. A zero identifies a sender of release 0.1.1. */
+/**
+ * Raft does not use `rejectHint` in these message types. Releases after 0.1.1 set it to 1, so a zero shows that the
+ * sender runs release 0.1.1.
+ */
 const MARKED_TYPES: ReadonlySet<MessageType> = new Set([
   MessageType.MsgHeartbeat,
   MessageType.MsgHeartbeatResp,
@@ -32,7 +35,7 @@ export type PeerRecord = {
   readonly isLegacy: boolean;
 };
 
-/** The sender's verdict on whether one run (one start) of a replica may take part. */
+/** The sender's verdict on whether a newly started peer may take part in raft. `run` identifies that start. */
 export type StartCheck = {
   readonly run: string;
   readonly problem?: "lostData" | "mustJoin" | undefined;
@@ -45,9 +48,12 @@ export type PeerStatus = LineageStatus & {
   /** A random id, which is new at each start of the sender. */
   readonly run: string;
   readonly disk: string;
-  /** The sender's storage was empty when it got the id in `disk`. */
+  /** True if the sender's storage was empty when it was given its random id, `disk`. */
   readonly startedEmpty: boolean;
-  /** Whether peers may record `disk`. It is false while a restart of the sender would look like a wiped storage. */
+  /**
+   * True if peers may record the storage id `disk`. It is false while the id is not saved and the log is empty, because
+   * a restart of the sender would then look like a wiped storage.
+   */
   readonly isDurable: boolean;
   /** The sender is bootstrapping: it is about to write the first entries of a new cluster. */
   readonly isFounding: boolean;
@@ -63,7 +69,7 @@ export type PeerStatus = LineageStatus & {
    */
   readonly silentMs: readonly (readonly [string, number])[];
   readonly startCheck?: StartCheck | undefined;
-  /** The index up to which the sender has compared the recipient's outcomes. */
+  /** The index up to which the sender has checked that `apply` threw for the same commands as on the recipient. */
   readonly compared: number;
   readonly outcomes?: OutcomeReport | undefined;
   /** The sender's newest digest at an index that the recipient has applied. */
@@ -74,7 +80,7 @@ export function statusMessage(from: bigint, to: bigint, status: PeerStatus): Mes
   return newMessage({ type: STATUS_TYPE, from, to, context: toJson(status) });
 }
 
-/** Returns undefined for a message of raft. Throws for a status that cannot be read. */
+/** Parses a peer's status message. Returns undefined for an ordinary raft message, and throws if it is malformed. */
 export function statusIn({ type, context }: Message): PeerStatus | undefined {
   if (type !== STATUS_TYPE) return undefined;
   const status = fromJson(context) as PeerStatus;

@@ -13,7 +13,7 @@ export type Observation = {
 };
 
 export class Observations {
-  /** The first mistake, and the exception behind it, if any. */
+  /** The first bug that was found in the user's state machine, and the exception that revealed it, if any. */
   mistake: { readonly message: string; readonly cause: unknown } | undefined;
   snapshots = 0;
   restores = 0;

@@ -65,7 +65,7 @@ export class ObservedMachine<Command> implements StateMachine<unknown, Command> 
     }
   }
 
-  /** Commands are applied between the first chunk and the others, as they are in a real replica. */
+  /** Takes and verifies a snapshot. It pauses after the first chunk, so that commands are applied in the meantime. */
   async snapshot(): Promise<Uint8Array> {
     const index = this.#index;
     await this.#run("snapshot()", async () => {
@@ -127,9 +127,9 @@ export class ObservedMachine<Command> implements StateMachine<unknown, Command> 
   }
 
   /**
-   * Takes a snapshot of a spare machine while commands are applied in the next turn, as in a real replica. This detects
-   * a `snapshot` that awaits something before it captures the state. The simulation alone would miss that, because it
-   * pauses until the first chunk.
+   * Takes a snapshot of a separate instance of the state machine, and applies commands to it in the next turn of the
+   * event loop. This detects a `snapshot` function that awaits something before it captures the state. The simulated
+   * replicas cannot reveal that bug, because they are paused until a snapshot yields its first chunk.
    */
   async #snapshotUnderLoad(machine: Subject<Command>["machine"], index: number): Promise<Uint8Array> {
     const apply = async (command: Command, i: number): Promise<unknown> => machine.apply(command, index + 1 + i);
@@ -138,7 +138,7 @@ export class ObservedMachine<Command> implements StateMachine<unknown, Command> 
     return readRest();
   }
 
-  /** Restores the bytes on a spare machine, compares its state, and passes it to `use`. */
+  /** Restores a snapshot into a new state machine, checks that its state matches, and passes the machine to `use`. */
   async #verify<T>(
     bytes: Uint8Array,
     index: number,

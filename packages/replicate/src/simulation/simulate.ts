@@ -169,7 +169,10 @@ class Simulation<Command> {
     await this.#until(Promise.all(ids.map((id) => this.#replicas.get(id)!.read())));
   }
 
-  /** Runs the simulation until `call` settles. A failure is recorded from the call's error, which precedes `ended`. */
+  /**
+   * Runs the simulation until `call` settles. If it rejects, the failure is recorded here, because a failing replica
+   * rejects its calls before its `ended` resolves.
+   */
   #until<T>(call: Promise<T>): Promise<T> {
     return this.#world.until(call).catch((error: unknown) => {
       this.#observations.fail("a replica failed", error);

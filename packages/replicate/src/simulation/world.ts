@@ -127,7 +127,7 @@ export class World {
     return write?.what;
   }
 
-  /** Advances the clock, and runs the timers and turns that are due. */
+  /** Advances the clock, and runs the timers and `nextTurn` callbacks that are due. */
   async pass(ms: number): Promise<void> {
     this.#nowMs += ms;
     for (const { timers } of this.#runs.values()) for (const timer of timers) this.#fire(timers, timer);
@@ -173,7 +173,7 @@ export class World {
     return write;
   }
 
-  /** Runs turns until all replicas are idle. */
+  /** Runs the replicas' `nextTurn` callbacks until all replicas are idle. */
   async #settle(): Promise<void> {
     for (let isBusy = true; isBusy; ) {
       await realTurn();
