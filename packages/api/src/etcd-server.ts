@@ -17,9 +17,9 @@ export type { Settled } from "@quorate/member";
 
 /** Limits how long reads may block the event loop. The unit is that of mvcc's budgets: about 0.1 microseconds. */
 export type ReadPace = {
-  /** The budget of all new reads in a turn. Slices of long reads get half as much. */
+  /** The work that all reads may do in one turn of the event loop. Continuing long reads may use half of it. */
   readonly turnUnits: number;
-  /** The budget of one slice of a read. */
+  /** The work that one read may do before it yields to other reads. */
   readonly sliceUnits: number;
 };
 
@@ -62,7 +62,7 @@ export interface HistoryView {
   readonly hasStartedEmpty?: boolean;
   /** Whether the ID was generated during an upgrade, for existing data that was not restored. */
   readonly isContinued?: boolean;
-  /** Whether the member has no leader and a newer history has replaced its history, so that its keys are outdated. */
+  /** True if the member has no leader, and its keys are outdated because the cluster was restored or forced anew. */
   readonly isSuperseded?: boolean;
   /** Set if the history began with a restore or with --force-new-cluster. */
   readonly copy?: HistoryCopy | undefined;
@@ -80,7 +80,7 @@ export type ServingState =
   /** The member needs a while to catch up, and sends its clients to other members. */
   | "behind";
 
-/** How far a backend has committed since it was opened. Live: read it when it is needed. */
+/** A live view of the commits that a backend has made since it was opened. */
 export interface CommitProgress {
   /** The number of buffered changes, which the next commit will include. */
   readonly bufferedChanges: number;
@@ -120,13 +120,13 @@ export interface EtcdServer {
   readonly limits: ServiceLimits;
   readonly raft: RaftView;
   readonly history?: HistoryView | undefined;
-  /** The member's serving state. If this field is absent, the member always serves. */
+  /** Whether the member serves clients now. If this field is absent, the member always serves. */
   readonly serving?: { readonly state: ServingState; readonly forwardsRenewals?: boolean };
   /** The state machine: store, lessor, cluster and alarms. Installing a snapshot replaces it, so do not keep it. */
   readonly machine: Machine;
   /** The watches, which survive the installation of a snapshot. */
   readonly watchable: WatchableStore;
-  /** Replaced together with `machine`. */
+  /** The backend's commit counters. Installing a snapshot replaces this object, so do not keep it. */
   readonly backend: CommitProgress;
   /** The backend's total size, and the part of it that is in use. */
   readonly backendSize: { readonly sizeBytes: number; readonly sizeInUseBytes: number };
@@ -134,9 +134,9 @@ export interface EtcdServer {
   readonly isDiskLow: boolean;
   /** Whether this member or another voter is near its memory limit, so that requests that add data are refused. */
   readonly isMemoryLow?: boolean;
-  /** Undefined if tokens are the simple ones that the machine keeps. */
+  /** Signs and verifies JWTs. It is undefined if the member uses etcd's simple tokens. */
   readonly signedTokens: SignedTokens | undefined;
-  /** Undefined if nothing is measured. */
+  /** Receives events for metrics. It is undefined if no metrics are collected. */
   readonly observer?: ServiceObserver;
   /** The services' timers. They have no clock besides these and `now`. */
   readonly timers: Timers;
@@ -170,7 +170,7 @@ export interface EtcdServer {
   requestStatus?(id: bigint, done: (response: PeerResponse | undefined) => void): void;
   /** Stops the member after a failed read. If this method is absent, the services throw the error instead. */
   fail?(error: unknown): void;
-  /** Maintenance has failed. If the cause is damage, the member may repair itself. */
+  /** Reports the error of a maintenance operation. If the backend is damaged, the member may repair itself. */
   noteFailure?(error: unknown): void;
   /** Reclaims the backend's free space while reads and writes continue. */
   defragment(done: () => void, failed: Failed): void;

@@ -66,7 +66,9 @@ export type Permission = "anybody" | "guest" | "user" | "keys" | "root";
 
 export type Needs<Req> = {
   readonly permission: Permission;
-  /** Lets the gates check the permission for keys. Every method that names keys and can be limited needs it. */
+  /**
+   * Checks the permission for a request's keys before limits apply. Required if the method names keys and is limited.
+   */
   readonly keys?: KeyAccess<Req>;
   /** Describes a request for the audit log, the load counters and the limits. */
   readonly describe: (request: Req) => Action;
@@ -82,8 +84,9 @@ export type Needs<Req> = {
    */
   readonly onLearner?: (request: Req) => boolean;
   /**
-   * Lets a member serve the method although its data may not be current: in every state, or in the state "waiting".
-   * Clients use the `whileWaiting` methods to choose a member, so a member that is behind refuses them.
+   * Lets a member serve the method although its data may be stale: either always, or only during the brief wait for a
+   * read index (the state "waiting"). Clients use the `whileWaiting` methods to choose a member, so a member that is
+   * far behind refuses them.
    */
   readonly withoutData?: "always" | "whileWaiting";
   /**
@@ -101,7 +104,7 @@ type NeedsOf<Service> = {
   readonly [Name in keyof Service]: Service[Name] extends Method<infer Req, infer _Res> ? Needs<Req> : never;
 };
 
-/** An upper bound on the size of the key and value that a traced write puts. */
+/** An upper bound on the size of the key and value that the dashboard's TraceWrite call puts. */
 const TRACED_PUT_BYTES = 64;
 
 /** The load counters sample writes up to this size, and count every larger write. */
@@ -155,7 +158,8 @@ export const METHODS: {
       permission: "keys",
       keys: RANGE_ACCESS,
       describe: rangeAction,
-      // etcd's client would not retry a refusal. The service makes the call wait until the member has caught up.
+      // A lagging member accepts this call, because etcd's client would not retry a refusal. The service then holds the
+      // call until the member has caught up.
       whileBehind: (_, { origin }) => origin?.front === "grpc",
     },
     put: {
@@ -227,7 +231,8 @@ export const METHODS: {
       describe: healthCheck,
       isPublic: ({ history }) => history !== undefined,
       withoutData: "whileWaiting",
-      // Serve the client's probe. If the probe failed, the client would close the connection that renews its leases.
+      // A request with `history` is a connection probe of Quorate's client. Even a lagging member answers it, or the
+      // client would close the connection that renews its leases.
       whileBehind: (request) => request?.history !== undefined,
     },
   },
@@ -323,7 +328,7 @@ export const METHODS: {
   },
 };
 
-/** What AuthStatus needs on a member that claims this version. */
+/** Returns the requirements of AuthStatus, which depend on the etcd version that the member claims. */
 export function authStatusNeeds(claimed: string): typeof METHODS.auth.authStatus {
   const row = METHODS.auth.authStatus;
   return memberBehavior(claimed).hasOpenAuthStatus ? { ...row, permission: "guest" } : row;

@@ -71,7 +71,8 @@ export class Services {
   }
 
   /**
-   * Call this after each step of the member. It releases calls that waited for a leader, and sends new watch events.
+   * Call this whenever the member has processed raft's output. It releases calls that waited for a leader, and sends
+   * new watch events.
    */
   afterStep(): void {
     this.#registry.leaderGate.update();

@@ -1,6 +1,7 @@
 /**
- * An account describes one request: who sent it, what it does, and its result. The gates create the account and the
- * call fills it in. A small request has no account unless it is sampled, or the audit log or limits are enabled.
+ * An `Account` is the record of one request (not a user account): who sent it, what it does, and its result. The audit
+ * log, the limits and the load counters read it. It is created before the admission checks, and filled in as the call
+ * runs. A small request has no `Account` unless it is sampled, or the audit log or limits are enabled.
  */
 import type { OpOutcome, RevokedKeys } from "@quorate/machine";
 import type { Action, Details, KeyOp } from "./action.ts";
@@ -25,13 +26,13 @@ export class Account {
   /** How many requests this request represents in the load counters, or 0 if it was not sampled. */
   readonly weight: number;
   readonly startedMs: number;
-  /** Whether the request has passed the gates. Until then it has had no effect. */
+  /** Whether the request has passed all admission checks. Until then it has had no effect. */
   isAdmitted = false;
   /** The store's revision in the response; 0 without one. */
   revision = 0;
   /** The result of a KV request, with the branches that ran. */
   outcome: OpOutcome | undefined = undefined;
-  /** A lock or an election has written its key. Such calls have no `outcome`. */
+  /** True once a Lock or Election call has written its key. Such calls have no `outcome`. */
   hasPutKey = false;
   /** The number of keys that the request's reads have visited on this member so far. */
   rowsScanned = 0;

@@ -1,7 +1,7 @@
 /**
- * Wraps a call that has a single request, and fills in its account. The wrapper sees the service's result even if the
- * client has left, so the account of a write has its real result. A response stream may never end, so it is audited at
- * its first response.
+ * Wraps a call that has a single request, and records its result in an `Account`, which the audit log, the limits and
+ * the load counters read. The wrapper sees the service's result even if the client has left, so a write is recorded
+ * with its real result. A response stream may never end, so it is audited at its first response.
  */
 import { StatusCode } from "@quorate/base";
 import type { OpOutcome } from "@quorate/machine";
@@ -15,7 +15,7 @@ export const OK: Status = { code: StatusCode.OK, message: "" };
 /** The client has left, or its deadline has passed. */
 export const CANCELLED: Status = { code: StatusCode.Canceled, message: "context canceled" };
 
-/** KV services respond with the machine's outcomes, all others with messages. */
+/** The KV service responds with the state machine's `OpOutcome`. Other services respond with protobuf messages. */
 type Response = OpOutcome | { readonly kind?: undefined; readonly header?: { readonly revision: number } };
 
 export class AccountedCall<Req, Res> extends ForwardingCall<Req, Res> {
@@ -62,7 +62,7 @@ export class AccountedCall<Req, Res> extends ForwardingCall<Req, Res> {
     });
   }
 
-  /** Only reads respond in slices, and a read never waits for its audit record. */
+  /** Unlike `respond`, this never waits for the audit record, because only reads send their response in slices. */
   override respondSliced(byteLength: number, ownsSlices?: boolean): void {
     this.sent(byteLength, undefined);
     this.#end(OK);

@@ -1,6 +1,7 @@
 /**
  * What a request does, in the terms that the audit log, the load counters and the limits share. The table of methods
- * describes every request as an action. An action never holds a value, a password or a token, and no view of the input.
+ * describes every request as an action. An action never holds a value, a password or a token, and never refers to the
+ * request's buffer.
  */
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import { type KeyRange, keyRange, prefixEnd } from "@quorate/mvcc";
@@ -12,8 +13,8 @@ export type ActionKind = "read" | "write" | "login" | "admin";
 export type KeyOp =
   | { readonly op: "get" | "watch" | "delete"; readonly range: KeyRange }
   /**
-   * `range` is a prefix while the key is not yet known, as for a lock. `valueBytes` is undefined if the put keeps the
-   * old value.
+   * For a lock, whose key is not known yet, `range` is the lock's prefix. `valueBytes` is undefined if the put keeps
+   * the old value.
    */
   | { readonly op: "put"; readonly range: KeyRange; readonly valueBytes: number | undefined; readonly lease: bigint }
   | {
@@ -42,7 +43,7 @@ export type Action = {
   readonly isExempt?: boolean | undefined;
 };
 
-/** The API server writes the revision to this key before each compaction, and does not compact if that fails. */
+/** kube-apiserver writes the revision to this key before each compaction, and does not compact if that fails. */
 export const COMPACT_REV_KEY = "compact_rev_key";
 /** The keys that the health checks of etcdctl and of Kubernetes read. */
 const HEALTH_KEYS: readonly string[] = ["health", "/registry/health"];
@@ -85,7 +86,7 @@ export function txnOpAction(op: KeyOp): Action {
   return { kind: "write", op, isExempt: gets <= writes && leaves.every(freesSpace) };
 }
 
-/** The keys that begin with these bytes, given as a latin1 string. */
+/** Returns the range of all keys that begin with `prefix`, which is a latin1 string of bytes. */
 export function prefixRange(prefix: string): KeyRange {
   const key = bytesFromLatin1(prefix);
   return keyRange(key, prefixEnd(key));

@@ -111,7 +111,7 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
     this.inner.fail(code, message);
   }
 
-  /** Counts and charges a response. Returns the milliseconds for which the next one should wait. */
+  /** Reports a response's size to the load counters and rate limits. Returns the delay in ms for the next response. */
   protected sent(bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number {
     const { account } = this;
     if (account === undefined || this.inner.isFinished) return 0;
@@ -126,7 +126,10 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
     return hasCapacity && !this.#awaitsLimit;
   }
 
-  /** The wait ends early if the limit is lifted, and is never extended by what other calls send meanwhile. */
+  /**
+   * Holds back `onDrain` for `waitMs`, to enforce a rate limit. The wait ends early if the limit is lifted, and is
+   * never extended by the bytes that other calls send meanwhile.
+   */
   #awaitLimit(waitMs: number, watched: KeyRange | undefined): void {
     const { account } = this;
     this.#awaitsLimit = true;

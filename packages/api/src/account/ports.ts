@@ -1,4 +1,7 @@
-/** The interfaces of the load counters, the limits and the audit log, which consume accounts. No method may throw. */
+/**
+ * The interfaces of the load counters, the limits and the audit log. Each receives an `Account`, the record of one
+ * request. No method may throw.
+ */
 import type { Cancel } from "@quorate/base";
 import type { KeyRange } from "@quorate/mvcc";
 import type { Status } from "../call/statuses.ts";
@@ -14,18 +17,18 @@ export interface LoadMeter {
    * @param watched the watch's key range, if the response holds watch events.
    */
   sent(account: Account, bytes: number, watched: KeyRange | undefined): void;
-  /** A call has ended, or a request of a stream was accepted or refused. */
+  /** Called when a call has ended, or when a request of a stream was accepted or refused. */
   ended(account: Account, status: Status): void;
 }
 
-/** The points at which the gates consult the limits. Their order is in gates/request-gates.ts. */
+/** The points during a request's admission at which limits are checked. Their order is in gates/request-gates.ts. */
 export type LimitStage = "general" | "specific" | "quota" | "denied";
 
 export type Delay = {
   readonly kind: "delayed";
   /** Removes the request from its queue. */
   readonly cancel: Cancel;
-  /** The caller of `admit` sets this callback, which is called in a later turn. */
+  /** Called when the delay is over, in a later turn of the event loop. The caller of `admit` sets it. */
   onResume: ((refusal: Status | undefined) => void) | undefined;
 };
 
@@ -36,7 +39,8 @@ export const ADMITTED: Admission = { kind: "now" };
 export interface Limiter {
   admit(stage: LimitStage, account: Account): Admission;
   /**
-   * Charges a response. Returns the milliseconds for which a stream should wait before its next one.
+   * Counts a response against the rate limits. Returns the milliseconds for which a stream should wait before its next
+   * one.
    * @param message the encoded response of a stream, or only its events if `watched` is set.
    */
   sent(account: Account, bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number;
@@ -58,7 +62,7 @@ export interface Auditor {
   whenWritten(account: Account, release: (failure: Status | undefined) => void): void;
 }
 
-/** The consumers of accounts. A field is undefined if its feature is not enabled. */
+/** The features that read the record (`Account`) of each request. A field is undefined if its feature is disabled. */
 export type AccountUsers = {
   readonly load?: LoadMeter | undefined;
   readonly limiter?: Limiter | undefined;

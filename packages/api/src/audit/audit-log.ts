@@ -18,7 +18,10 @@ import { AUDIT_FORMAT, formatAccount, textToJson } from "./record.ts";
 import { Repeats } from "./repeats.ts";
 import { hideUnknownName } from "./user-names.ts";
 
-/** How often the log repeats that its policy drops changes. The notice is repeated because old files are deleted. */
+/**
+ * While the policy filters out changes, the log says so in an `Audit.Filtered` line at most this often. The line is
+ * repeated because old log files are deleted.
+ */
 const FILTERED_EVERY_MS = 3_600_000;
 
 /** A log that cannot be written is `refusing` if it is strict, and otherwise `blocked`. */
@@ -94,7 +97,10 @@ export class AuditLog implements Auditor {
     else this.#mark("Audit.Reload", 0, { rules: rules.length });
   }
 
-  /** A strict log that is behind refuses changes, except for changes that the policy would not record anyway. */
+  /**
+   * With --audit-strict, refuses a change while the log is blocked or its queue is full. A change that the policy would
+   * not record anyway is let through.
+   */
   refusal(account: Account): Status | undefined {
     const { isStrict } = this.#options;
     return isStrict && this.#isBehind && isChange(account) && isRecorded(this.#policy.rules, account, "ok")
@@ -112,14 +118,19 @@ export class AuditLog implements Auditor {
     hideUnknownName(account, outcome, this.#isUser);
     const isEvidence = isStrict && account.isAdmitted && isChange(account);
     if (outcome !== "ok" && outcome !== "unknown") this.#recordFailure(account, outcome, status.message);
-    // In strict mode admitted changes get twice the queue, so that a flood of refusals cannot displace their records.
+    // In strict mode, records of changes that may have taken effect can fill the queue to twice its usual limit, so
+    // that a flood of refused requests cannot displace them.
     else if (this.#queue.size >= (isEvidence ? 2 * MAX_QUEUED : MAX_QUEUED)) this.#drop(1);
     else this.#write(formatAccount(account, outcome, status.message), 1);
-    // Readers must be able to log in while the log is behind.
+    // The response to a successful change or login waits for its record. While the log is blocked or full, only changes
+    // in strict mode wait, so that clients can still log in and read.
     return outcome === "ok" && account.action.kind !== "read" && (isEvidence || !this.#isBehind);
   }
 
-  /** Only a change fails if its record cannot be written. A login still succeeds, because reads must continue. */
+  /**
+   * Calls `done` once the request's record is written or given up on. In strict mode a change fails without its record.
+   * A login still succeeds, because reads must continue.
+   */
   whenWritten(account: Account, done: (failure: Status | undefined) => void): void {
     const release: typeof done = isChange(account) ? done : () => done(undefined);
     if (this.#gap === undefined) this.#queue.hold(release);
@@ -145,7 +156,7 @@ export class AuditLog implements Auditor {
 
   /**
    * Records a change that the member has made outside the raft log.
-   * @param failure undefined if it succeeded.
+   * @param failure undefined if the change succeeded.
    */
   recordOwn(method: OwnMethod, details?: Details, failure?: Status, origin?: Origin): void {
     this.record(ownAccount(method, details, origin), failure ?? OK);

@@ -46,7 +46,7 @@ type Batch = { readonly records: number; readonly size: number; held: Release[];
 
 export class AuditQueue {
   readonly counts: AuditCounts = { written: 0, dropped: 0, isBlocked: false };
-  /** The system's code for the current failure. Unlike the message, it has no path. */
+  /** The OS error code of the current write failure, such as ENOSPC. Unlike the error message, it reveals no path. */
   errorCode: string | undefined = undefined;
   /** Called after each batch, before the next one begins. */
   onWritten: (() => void) | undefined = undefined;

@@ -31,7 +31,7 @@ export function keyFromText(text: string): string {
   );
 }
 
-/** `keyToText` as a JSON string. */
+/** Escapes a key with `keyToText`, and quotes the result as a JSON string. */
 export function keyToJson(key: string): string {
   return PLAIN.test(key) ? `"${key}"` : JSON.stringify(keyToText(key));
 }

@@ -1,4 +1,7 @@
-/** Classifies how a request ended. It uses the error message, because the Lock and Election services lose the code. */
+/**
+ * Classifies how a request ended. It goes by the error message, because the Lock and Election services report most
+ * errors with the gRPC code Unknown.
+ */
 import { StatusCode } from "@quorate/base";
 import type { Account } from "../account/account.ts";
 import { type ServiceErrorCode, type Status, statusOf } from "../call/statuses.ts";
@@ -11,7 +14,7 @@ import { type ServiceErrorCode, type Status, statusOf } from "../call/statuses.t
 export const AUDIT_OUTCOMES = ["ok", "denied", "refused", "failed", "cancelled", "unknown"] as const;
 export type AuditOutcome = (typeof AUDIT_OUTCOMES)[number];
 
-/** A strict audit log's response to a request that it did not let through. */
+/** The error for a change that is refused, without being executed, because a strict audit log cannot be written. */
 export const AUDIT_REFUSAL: Status = {
   code: StatusCode.Unavailable,
   message: "quorate: the audit log cannot be written, so this member refuses changes (--audit-strict)",

@@ -1,4 +1,4 @@
-/** Describes the changes that a member makes with no client behind them, as accounts for the audit log. */
+/** Describes for the audit log the changes that a member makes on its own, such as revoking an expired lease. */
 import { idToHex } from "@quorate/base";
 import { type Lessor, revokedKeys } from "@quorate/machine";
 import type { OwnProposal } from "@quorate/member";
@@ -52,7 +52,10 @@ export function proposalAccount(proposal: OwnProposal, lessor: Lessor): Account 
   return ownAccount("Member.SetAlarm", details);
 }
 
-/** The account lists the lease's current keys, in case the member never learns the result of the revocation. */
+/**
+ * Describes the expiry of a lease. It lists the keys that are attached to the lease now, in case the member never
+ * learns which keys the revocation deleted.
+ */
 function expiryAccount(id: bigint, lessor: Lessor): Account {
   const account = accountOf("Member.ExpireLease", { kind: "write", details: { lease: leaseText(id) } });
   if (lessor.has(id)) account.revoked = revokedKeys(lessor.attachedTo(id));

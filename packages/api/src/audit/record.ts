@@ -1,6 +1,7 @@
 /**
- * The format of an audit record: one line of JSON (docs/reference/audit.md). It is built from an account, which holds
- * no value, password or token. Every put passes here, so the line is concatenated directly.
+ * The format of an audit record: one line of JSON (docs/reference/audit.md). It is built from a request's `Account`,
+ * which holds no value, password or token. This code runs for every put, so for speed it builds the line by
+ * concatenation.
  */
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import type { OpOutcome, RevokedKeys } from "@quorate/machine";
@@ -24,7 +25,7 @@ export const MAX_KEYS = 256;
 export type AuditKey = {
   readonly op: "put" | "delete" | "get" | "watch" | "compare";
   readonly key: string;
-  /** Only a range has this field, which is empty if the range has no end. */
+  /** The end of a key range, or "" if the range is unbounded. It is absent for a single key. */
   readonly end?: string;
   /** Set if `key` or `end` was truncated. */
   readonly cut?: true;
@@ -32,7 +33,7 @@ export type AuditKey = {
   readonly bytes?: number;
   readonly lease?: string;
   readonly deleted?: number;
-  /** Lists the first keys that the deletion of a range deleted, in byte order. */
+  /** For a range deletion, the first of the deleted keys in byte order. */
   readonly deletedKeys?: readonly string[];
   /** The transaction branch that contains this operation. It is omitted if it equals the record's `branch`. */
   readonly in?: string;
@@ -57,7 +58,7 @@ export type AuditRecord = {
   readonly details?: Readonly<Record<string, unknown>>;
   /** The number of records dropped since `since`. Only the line that reports a gap has this field. */
   readonly dropped?: number;
-  /** A summary stands for this many calls, the first of which ended at `since`. */
+  /** In a line that summarizes repeated calls, the number of those calls. The first of them ended at `since`. */
   readonly repeated?: number;
   /** Describes a gap that `quorate audit` has found. No member writes this field. */
   readonly gap?: string;

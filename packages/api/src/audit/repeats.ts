@@ -1,6 +1,6 @@
 /**
  * Summarizes repeated calls that had no effect, such as denials, so that they cannot fill the log and rotate other
- * records away. Calls form a group if they have the same user, IP address, front, method and outcome. The first few
+ * records away. Calls form a group if they have the same user, IP address, protocol, method and outcome. The first few
  * calls of a group get their own records, and the rest get one summary per period. A group is forgotten after a period
  * in which it needed no summary.
  */
@@ -15,7 +15,7 @@ const PERIOD_MS = 10_000;
 export const MAX_SINGLES = 10;
 /** Once the individual records of a period total this many characters, all further calls are summarized. */
 const MAX_SINGLES_SIZE = 512 * 1024;
-/** Beyond this many groups, new callers share one group for each method and outcome. */
+/** The most groups of similar calls that are tracked. Further callers share one group per method and outcome. */
 export const MAX_GROUPS = 1_024;
 /** A summary lists distinct keys until they have this many characters. */
 const MAX_KEYS_SIZE = 2_048;
@@ -23,7 +23,7 @@ const MAX_KEYS_SIZE = 2_048;
 export type RepeatsDeps = {
   readonly timers: Pick<Timers, "after">;
   readonly now: () => string;
-  /** Receives the fields of a summary, with the end of its line, and the number of calls that it stands for. */
+  /** Writes a summary line. `fields` is its JSON fields with the closing brace, and `calls` is how many it covers. */
   readonly write: (fields: string, calls: number) => void;
 };
 
@@ -31,7 +31,7 @@ type Group = { singles: number; summary: Summary | undefined };
 
 export class Repeats {
   readonly #deps: RepeatsDeps;
-  /** A group's key is the fields that its calls have in common. */
+  /** The groups of similar calls, keyed by the JSON fields that the calls share: caller, method and outcome. */
   readonly #groups = new Map<string, Group>();
   #singlesSize = 0;
   #cancelTimer: Cancel | undefined = undefined;
@@ -40,7 +40,10 @@ export class Repeats {
     this.#deps = deps;
   }
 
-  /** Returns false if the call needs its own record, whose size must then be passed to `charge`. */
+  /**
+   * Adds a failed call to a summary and returns true, or returns false if the call needs its own record. The size of
+   * that record must then be passed to `charge`.
+   */
   absorb(account: Account, outcome: AuditOutcome, error: string): boolean {
     const group = this.#groupOf(account, outcome);
     this.#schedule();

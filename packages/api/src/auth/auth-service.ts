@@ -37,7 +37,7 @@ import { grantPermission } from "./grant.ts";
 import { PasswordQueue } from "./password-queue.ts";
 import type { Passwords } from "./ports.ts";
 
-/** bcrypt accepts no longer password. */
+/** The longest password that bcrypt accepts. */
 const MAX_PASSWORD_BYTES = 72;
 
 export type AuthDeps = {
@@ -98,7 +98,7 @@ export class AuthService {
       .unary(AuthMethods.roleRevokePermission, auth.roleRevokePermission, this.#changing("authRoleRevokePermission"));
   }
 
-  /** Not cached: installing a snapshot replaces the machine. */
+  /** The auth store. It is looked up each time, because installing a snapshot replaces the state machine. */
   get #auth(): EtcdServer["machine"]["parts"]["auth"] {
     return this.#server.machine.parts.auth;
   }
@@ -124,7 +124,7 @@ export class AuthService {
   #grant(value: AuthRoleGrantPermissionRequest, call: Call<never, Done>): void {
     if (value.perm === undefined) return this.#change(call, { kind: "authRoleGrantPermission", value });
     const { permType, key, rangeEnd } = value.perm;
-    // The request's bytes may be views of the input, and are needed again after the proposal.
+    // Copy the keys, because they may point into the receive buffer and are needed again after the proposal.
     const perm = { permType, key: Uint8Array.from(key), rangeEnd: Uint8Array.from(rangeEnd) };
     grantPermission(this.#server, { caller: call.client.caller, name: value.name, perm }, (result) => {
       if (result.kind === "failed") failCall(call, result.code);
@@ -166,7 +166,8 @@ export class AuthService {
   }
 
   #authenticate(request: AuthenticateRequest, call: Call<AuthenticateRequest, AuthenticateResponse>): void {
-    // A call without `onCancel` counts as running, so a waiting login would hold back its connection's other calls.
+    // A connection limits its running calls, but does not count calls that have `onCancel`. Set it, so that a login
+    // that waits for bcrypt does not hold back the connection's other calls.
     call.onCancel = () => {};
     this.#upToDate(call, () => {
       if (call.isFinished) return;
@@ -175,7 +176,7 @@ export class AuthService {
       const { name, password } = request;
       const user = auth.user(name);
       if (user?.options?.noPassword === true) return failCall(call, "NoPasswordUser");
-      // A copy: the row is only valid until the backend changes.
+      // Copy the hash, because the stored bytes are only valid until the backend changes.
       const hash = user === undefined ? undefined : Uint8Array.from(user.password);
       this.#passwords.verify({ name, password, hash }, call, (isRight) => {
         if (isRight && hash !== undefined) this.#logIn(request, call, hash);
@@ -252,7 +253,8 @@ export class AuthService {
   }
 
   /**
-   * Calls `go` if the caller has the root role after a read index. The gate's earlier check may have used stale state.
+   * Waits for a read index, and then calls `go` if the caller has the root role. The role was already checked when the
+   * call arrived, but possibly against stale state.
    */
   #asRoot<Req, Res>(call: Call<Req, Res>, go: () => void): void {
     this.#upToDate(call, () => {

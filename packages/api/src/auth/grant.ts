@@ -87,7 +87,10 @@ function proposeReplacement(server: EtcdServer, grant: Grant, done: Done): void 
   });
 }
 
-/** If only one of the two entries has failed, its error would wrongly tell the client that nothing has changed. */
+/**
+ * Combines the results of the revocation and the grant that replace a permission. If only one of them failed, the
+ * result is `UNFINISHED`, because the original error would wrongly tell the client that nothing has changed.
+ */
 function combine(revoked: GrantResult, granted: GrantResult): GrantResult {
   if (revoked.kind === "done") return granted.kind === "done" ? granted : UNFINISHED;
   const failedAlike = granted.kind === "failed" && granted.code === revoked.code;

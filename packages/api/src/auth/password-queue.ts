@@ -9,7 +9,7 @@ import type { Passwords } from "./ports.ts";
 import { SharedWork } from "./shared-work.ts";
 
 export const MAX_WAITING_CALLS = 4_096;
-/** The total length of the names and passwords of all waiting calls. */
+/** The limit on the total length of the names and passwords of all waiting calls. */
 const MAX_WAITING_CHARS = 16 * 1024 * 1024;
 
 type Waiter = Pick<Call<never, unknown>, "fail" | "onCancel">;
@@ -25,14 +25,15 @@ export class PasswordQueue {
     this.#passwords = passwords;
   }
 
-  /** `go` is not called if the call ends first. */
+  /** Hashes a password and passes the hash to `go`, unless the call ends first. */
   hash(password: string, call: Waiter, go: (hash: Uint8Array) => void): void {
     this.#wait<Uint8Array>(call, password.length, (done) => this.#passwords.hash(password, done), go);
   }
 
-  /** `go` is not called if the call ends first. */
+  /** Checks a password and passes the result to `go`, unless the call ends first. */
   verify({ name, password, hash }: Attempt, call: Waiter, go: (isRight: boolean) => void): void {
-    // The key includes the name. Otherwise all unknown users would share checks, and timing would reveal who exists.
+    // Logins with the same key share one bcrypt check. Without the name in the key, all unknown users would share
+    // checks, and timing would reveal which users exist.
     const key = JSON.stringify([name, password, hash && latin1FromBytes(hash)]);
     const check = (done: (isRight: boolean | Error) => void): Cancel => this.#passwords.verify(password, hash, done);
     this.#wait<boolean>(call, key.length, (done) => this.#checks.join(key, check, done), go);

@@ -11,8 +11,8 @@ import type { Requester } from "@quorate/machine";
 export type Passwords = {
   readonly hash: (password: string, done: (hash: Uint8Array | Error) => void) => Cancel;
   /**
-   * Whether a password matches a hash. Without a hash the result is false after the same time, so timing does not
-   * reveal which users exist.
+   * Checks a password against a hash. For an unknown user `hash` is undefined, and the check fails but takes just as
+   * long, so that timing does not reveal which users exist.
    */
   readonly verify: (password: string, hash: Uint8Array | undefined, done: (isRight: boolean | Error) => void) => Cancel;
 };

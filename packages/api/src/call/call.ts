@@ -18,7 +18,10 @@ export type Credentials = {
   readonly gatewayName?: string | undefined;
 };
 
-/** The caller's name in records, load and limits while auth is disabled. It must never decide a permission. */
+/**
+ * Returns the name that the audit log, the load counters and the limits use for a caller while auth is disabled. It
+ * must never decide a permission.
+ */
 export function certificateNameOf({ commonName, gatewayName }: Credentials): string {
   return commonName ?? gatewayName ?? "";
 }
@@ -27,7 +30,7 @@ export const NO_CREDENTIALS: Credentials = { token: undefined, commonName: undef
 
 /** The caller, and the metadata that its client sent. Calls of one client may share it. */
 export type Client = {
-  /** `NOBODY` until a gate has checked the credentials. */
+  /** The authenticated user. It is `NOBODY` until the credentials have been checked. */
   readonly caller: Caller;
   readonly credentials: Credentials;
   /** The client's API version: "unknown" if it sent none, undefined if it is not valid UTF-8. */
@@ -37,29 +40,35 @@ export type Client = {
   readonly origin?: Origin | undefined;
 };
 
-/** What the gates need of a call. */
+/** The parts of a call that the admission checks (gates) use. */
 export type GatedCall = Pick<Call<never, unknown>, "client" | "account" | "isFinished" | "fail" | "onCancel">;
 
 export interface Call<Req, Res> {
-  /** Replaced by the gate that authenticates the caller. */
+  /** The sender of the call. Authentication replaces this object with a copy that has `caller` set. */
   client: Client;
-  /** Set by the gates if the request is counted, limited or audited. */
+  /** The request's record for the load counters, the limits and the audit log. It is unset if none of them needs it. */
   readonly account?: Account | undefined;
 
   /** Receives the messages of a streaming client. The service sets it. Messages wait while the call is paused. */
   onMessage: ((request: Req) => void) | undefined;
-  /** A streaming client has sent its last message. */
+  /** Called when a streaming client has sent its last message. */
   onEnd: (() => void) | undefined;
   /**
-   * Called when the client is gone or its deadline has passed. A call without this callback counts as running until it
-   * responds.
+   * Called when the client is gone or its deadline has passed. A call without this callback counts towards its
+   * connection's limit on running calls until it responds.
    */
   onCancel: (() => void) | undefined;
-  /** Stops counting the call as running. Call it if `onCancel` is set late, for example after verifying a token. */
+  /**
+   * Stops counting the call towards its connection's limit on running calls. Call it if `onCancel` is set late, for
+   * example after verifying a token.
+   */
   settle?(): void;
-  /** Keeps this call's connection open for lease renewals if the member falls behind within the next `ms`. */
+  /**
+   * A member that falls behind closes its client connections. This exempts the call's connection for the next `ms`, so
+   * that the client can keep renewing its leases.
+   */
   retainConnection?(ms: number): void;
-  /** The queued output has been sent, and more may be written. */
+  /** Called when the queued output has been sent, and more may be written. */
   onDrain: (() => void) | undefined;
   /** Delivers no messages until `resume`. */
   pause(): void;
@@ -72,8 +81,8 @@ export interface Call<Req, Res> {
   /** Sends the single response. */
   respond(response: Res): void;
   /**
-   * Whether a read's response of `byteLength` bytes must wait because much is already queued for the client. If so the
-   * service drops it, and `again` is called when there is capacity.
+   * Returns true if too much is queued for the client to send a read's response of `byteLength` bytes now. The service
+   * must then discard the response, and repeat the read when `again` is called.
    */
   defersRead(byteLength: number, again: () => void): boolean;
   /**

@@ -8,7 +8,7 @@ import { failCall } from "./statuses.ts";
 type Failing = Pick<Call<never, unknown>, "fail">;
 
 /**
- * The error code of a check; undefined if it passes.
+ * Runs a check and returns its error code, or undefined if it passes.
  * @throws any unexpected error, which must stop the member.
  */
 export function faultOf(check: () => void): MachineErrorCode | undefined {
@@ -22,7 +22,7 @@ export function faultOf(check: () => void): MachineErrorCode | undefined {
   }
 }
 
-/** Runs a check. Returns false if it failed the call. */
+/** Returns true if the check passes. Otherwise fails the call with the check's error, and returns false. */
 export function passes(call: Failing, check: () => void): boolean {
   const fault = faultOf(check);
   if (fault !== undefined) failCall(call, fault);

@@ -8,8 +8,9 @@ import type { EtcdServer } from "../etcd-server.ts";
 type Source = Pick<EtcdServer, "history">;
 
 /**
- * Whether the query must be refused until this member has its history ID. A caller that already knows an ID would take
- * a response without an ID for a rollback of the member, and miss a restore.
+ * Returns true if the query must be refused because this member is still waiting for its history ID, which changes with
+ * each restore. A client that already knows an ID would take a response without one to mean that the member was
+ * downgraded, and would miss a restore.
  */
 export function mustAwaitHistory({ history }: Source, query: HistoryQuery | undefined): boolean {
   return query !== undefined && query.knownId !== 0n && history?.isPending === true;

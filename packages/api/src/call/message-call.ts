@@ -22,7 +22,7 @@ export type MessageCallOptions = {
   readonly maxQueuedBytes: number;
 };
 
-/** Requests of a stream that may wait while its service is paused. */
+/** The most requests of a stream that are buffered while the call is paused. One more fails the call. */
 const MAX_HELD = 4_096;
 
 export class MessageCall implements Call<unknown, unknown> {
@@ -108,7 +108,7 @@ export class MessageCall implements Call<unknown, unknown> {
     this.end();
   }
 
-  /** Never waits: the client has only this one response to read. */
+  /** A read is never deferred here, because no other responses are queued ahead of this call's response. */
   defersRead(): boolean {
     return false;
   }

@@ -91,7 +91,8 @@ const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   ProposalDropped: Unknown,
   BadLeaderTransferee: FailedPrecondition,
   Unhealthy: Unavailable,
-  // The status codes of this error and of ClusterVersionUnavailable depend on the claimed version: see `failCallAs`.
+  // The status codes of this error and of ClusterVersionUnavailable depend on the etcd version that the member claims:
+  // see `failCallAs`.
   NotSupportedForLearner: Unavailable,
   NotPrimary: Unknown,
   RangeStreamSort: Unimplemented,
@@ -147,7 +148,7 @@ export function statusOf(code: ServiceErrorCode): Status {
   return { code: STATUS_CODES[code], message: TEXTS[code] };
 }
 
-/** A status in the format of Go's gRPC, which rejected watches carry as their reason. */
+/** Formats a status as Go's gRPC prints it. A rejected watch has this text as its cancel reason. */
 export function renderStatus({ code, message }: Status): string {
   const name = Object.entries(StatusCode).find(([, value]) => value === code)?.[0] ?? "Unknown";
   return `rpc error: code = ${name} desc = ${message}`;

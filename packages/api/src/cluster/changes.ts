@@ -26,7 +26,10 @@ const READY_SHARE = 0.9;
 
 type Added = (refusal: Status | undefined) => void;
 
-/** Adds a voter, a learner or a read replica. etcd's format is used whenever it has the same result. */
+/**
+ * Adds a voter, a learner or a read replica. The change is proposed in etcd's format where possible. Quorate's own
+ * format is needed for a replica, and for a learner that etcd's rules reject while the cluster has replicas.
+ */
 export function addMember(server: EtcdServer, member: ClusterMember, done: Added): void {
   if (member.isReplica === true) return addInReplicaFormat(server, member, done);
   const refusal = server.limits.strictReconfigCheck ? refuseAdd(server, member) : undefined;
@@ -92,7 +95,7 @@ function refuseRemove(server: EtcdServer, id: bigint): FailureCode | undefined {
   if (cluster.members.get(id)?.isLearner) return undefined;
   const members = cluster.list();
   if (!mayRemove(members, id)) return "MemberNotEnoughStarted";
-  // A disconnected member is not part of the working quorum.
+  // Removing a disconnected member is allowed, because the quorum already works without it.
   if (id !== server.memberId && server.activeSince(id) === undefined) return undefined;
   const voters = members.filter((member) => !member.isLearner);
   return countConnected(server, voters) - 1 < majority(voters.length - 1) ? "Unhealthy" : undefined;

@@ -104,8 +104,8 @@ export class ClusterService {
     const { cluster } = server.machine.parts;
     const isReplica = cluster.isReplica(server.memberId);
     const isCurrent = server.raft.lead !== 0n && (server.serving?.state ?? "serving") === "serving";
-    // A removed replica is no longer marked as a replica. It reports itself stale, or it would look like a healthy
-    // voter.
+    // After its removal from the cluster, a read replica has `isReplica` false. A removed member therefore reports
+    // itself as stale, or clients would take it for a healthy voter.
     const isStale = isReplica ? !isCurrent : cluster.removed.has(server.memberId) || server.serving?.state === "behind";
     call.respond(newMemberListResponse({ header: newHeader(server, 0), ...history, isReplica, isStale }));
   }

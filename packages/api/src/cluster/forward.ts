@@ -24,7 +24,8 @@ export function forwardPromotion(
   done: (promotion: Promotion) => void,
 ): void {
   const deadlineMs = server.now() + server.limits.requestTimeoutMs;
-  // While auth is disabled the token is unchecked. Drop a token that is illegal in an HTTP header: it cannot be valid.
+  // The client's token is forwarded in an HTTP header, and while auth is disabled nothing has validated it. Drop a
+  // token with characters that are illegal in a header, since it cannot be valid.
   const given = waiter.client.credentials.token;
   const token = given !== undefined && /^[!-~]+$/.test(given) ? given : undefined;
   const again = (): void => {

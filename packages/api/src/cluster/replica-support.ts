@@ -1,4 +1,4 @@
-/** Asks the other members whether they support the replica format, before a change in that format is proposed. */
+/** Asks the other members whether they support read replicas, before proposing a membership change that needs it. */
 import { idToHex, latin1FromBytes, StatusCode } from "@quorate/base";
 import { type ClusterMember, REPLICA_FORMAT } from "@quorate/machine";
 import type { Status } from "../call/statuses.ts";

@@ -64,7 +64,7 @@ export class DashboardService {
     serve(defragment, rows.defragment, "writes", (inspector, { memberID: memberId }, call) => {
       const member = this.#server.machine.parts.cluster.members.get(memberId);
       if (member === undefined) failCall(call, "MemberNotFound");
-      // If the learner's own error were relayed, the client would conclude that this member is the learner.
+      // A learner refuses Defragment. Relaying its error would make the client think that this member is a learner.
       else if (member.isLearner && member.isReplica !== true) failCall(call, "LearnerNotDefragmented");
       else passOn(inspector, { memberId, method: MaintenanceService.defragment, request: {} }, call);
     });
@@ -93,7 +93,7 @@ export class DashboardService {
     if (!server.machine.parts.auth.isEnabled) return go();
     if (server.raft.lead !== 0n) return failCall(call, "LoginPossible");
     const user = server.machine.parts.auth.user(name);
-    // A copy: the row is only valid until the backend changes.
+    // Copy the hash, because the stored bytes are only valid until the backend changes.
     const hash = user === undefined || user.options?.noPassword === true ? undefined : Uint8Array.from(user.password);
     this.#passwords.verify({ name, password, hash }, call, (isRight) => {
       const { auth } = server.machine.parts;

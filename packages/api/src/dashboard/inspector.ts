@@ -18,7 +18,7 @@ export type MemberCall = {
 };
 
 export interface Inspector {
-  /** The dashboard may change nothing. */
+  /** Whether the dashboard's actions that change the cluster are refused. */
   readonly isReadOnly: boolean;
   report(done: (outcome: Outcome<ClusterReport>) => void, withHistory?: boolean): void;
   traceWrite(caller: Caller, done: (outcome: Outcome<WriteTrace>) => void): void;

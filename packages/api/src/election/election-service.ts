@@ -104,7 +104,7 @@ export class ElectionService {
     requests.propose(call.client.caller, { kind: "txn", value: txn }, (outcome) => {
       if (outcome.kind === "failed") return failInner(call, outcome.code);
       const { revision, outcomes } = outcome;
-      // No deletion ran if the key is gone or was created again, so the account then records zero deleted keys.
+      // No deletion ran if the key is gone or was created again, so the audit log then records zero deleted keys.
       call.account?.settle(outcomes[0] ?? { kind: "deleteRange", revision, deleted: 0, prevRows: [] });
       call.respond({ header: newHeader(server, revision) });
     });

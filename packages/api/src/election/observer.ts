@@ -20,7 +20,7 @@ export class Observer implements PumpedStream {
   readonly #call: Call<LeaderRequest, LeaderResponse>;
   readonly #deps: Pick<LockQueue, "server" | "pump" | "reads">;
   #stream: WatchStream | undefined = undefined;
-  /** There is no leader, and the stream watches the whole prefix. */
+  /** True while the election has no leader. The stream then watches the whole prefix. */
   #isVacant = false;
   /** Backpressure: nothing is sent until the call has drained. */
   #isBlocked = false;
@@ -44,7 +44,7 @@ export class Observer implements PumpedStream {
 
   drain(): void {
     const { pump } = this.#deps;
-    // The stream is replaced when the leader changes.
+    // Read `#stream` again in each iteration, because `#take` replaces it when the election's leader changes.
     for (let stream = this.#stream; stream !== undefined; stream = this.#stream) {
       if (stream.queued === 0 || this.#isBlocked || !pump.maySend(this)) break;
       this.#take(stream.take()!);
@@ -114,7 +114,7 @@ export class Observer implements PumpedStream {
     this.#stream = openWatches([watch], this, this.#deps);
   }
 
-  /** An observer is registered with the pump only while it watches, so a failed read leaks nothing. */
+  /** Closes the watch and unregisters from the `WatchPump`, so that nothing leaks if the next read fails. */
   #unwatch(): void {
     this.#deps.pump.delete(this);
     this.#stream?.close();

@@ -1,6 +1,6 @@
 /**
- * A call whose client streams. Each request passes the gates before the service receives it, and later requests wait
- * meanwhile, so their order is kept.
+ * A call whose client streams. Each request passes the admission checks (gates) before the service receives it, and
+ * later requests wait meanwhile, so their order is kept.
  */
 import type { Cancel, StatusCode } from "@quorate/base";
 import type { Account } from "../account/account.ts";
@@ -12,21 +12,23 @@ import type { RequestGates } from "./request-gates.ts";
 
 /** A stream as its service sees it. */
 export interface StreamCall<Req, Res> extends Call<Req, Res> {
-  /** The gates have refused a request. Without this callback the call fails. */
+  /** Called when an admission check refuses one request. Without this callback the whole stream fails. */
   onRefused: ((status: Status) => void) | undefined;
 }
 
 export type StreamGates<Req> = RequestGates<Req, PendingRequest>;
 
 export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements StreamCall<Req, Res> {
-  /** The account that responses are charged to. It is the latest account of an admitted request. */
+  /**
+   * The record of a recently admitted request. The stream's responses count towards the load and limits of its user.
+   */
   account: Account | undefined = undefined;
   onMessage: ((request: Req) => void) | undefined = undefined;
   onEnd: (() => void) | undefined = undefined;
   onCancel: (() => void) | undefined = undefined;
   onRefused: ((status: Status) => void) | undefined = undefined;
   readonly #gates: StreamGates<Req>;
-  /** The request that is currently passing through the gates. */
+  /** The request whose admission checks are in progress. */
   #pending: GatedCall | undefined = undefined;
   #isPausedByGates = false;
   #isPausedByService = false;
@@ -53,8 +55,8 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
   }
 
   /**
-   * Also audits the failure, because the service may refuse a request that the gates admitted, such as the renewal of
-   * another user's lease.
+   * Fails the stream and records the failure in the audit log. The service may refuse a request that was already
+   * recorded as admitted, such as the renewal of another user's lease.
    */
   override fail(code: StatusCode, message: string): void {
     if (this.account !== undefined && !this.isFinished) this.deps.auditor?.record(this.account, { code, message });
@@ -80,7 +82,8 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
 
   #deliver(request: Req, { client, account }: PendingRequest): void {
     this.inner.client = client;
-    // Keep charging responses to the known user after a request that needs no identity, such as a watch's cancellation.
+    // Responses count towards the user in `this.account`. Keep a known user when a request without a user arrives, such
+    // as a watch's cancellation.
     if (account !== undefined && (account.user !== "" || !this.account?.user)) this.account = account;
     this.onMessage?.(request);
   }
@@ -100,7 +103,7 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
   }
 }
 
-/** One request on its way through the gates, which treat it as a call of its own. */
+/** Presents one request of a stream as a separate call, so that the admission checks can pass or fail it alone. */
 export class PendingRequest implements GatedCall {
   client: GatedCall["client"];
   readonly account: Account | undefined;

@@ -1,6 +1,7 @@
 /**
- * Predicts whether a service will deny a request for its keys, and with which status. The services and the machine
- * still check for themselves, because permissions can change before a request is read or applied.
+ * Lets the admission checks predict whether a service will deny access to a request's keys, and with which status. The
+ * services and the state machine still check for themselves, because permissions can change before a request is read or
+ * applied.
  */
 import {
   checkMayPut,
@@ -25,7 +26,7 @@ import { PlainTxn } from "../kv/plain-txn.ts";
 export type KeyAccess<Req> = {
   /** @throws MachineError if the caller lacks a permission. */
   readonly check: (state: Judging, caller: Requester, op: KeyOp, request: Req) => void;
-  /** Throws the errors that the service reports in preference to a denial. */
+  /** Throws if the request is invalid. A request that is both invalid and denied gets this error, not the denial. */
   readonly validate?: (request: Req, limits: ServiceLimits) => void;
   /** Whether a member serves the request without a quorum, and so must also deny it without one. */
   readonly isLocal?: (request: Req) => boolean;
@@ -59,7 +60,7 @@ export const TXN_ACCESS: KeyAccess<PlainTxn | TxnRequest> = {
   isLocal: (txn) => !(txn instanceof PlainTxn) && isReadOnlyTxn(txn) && isSerializableTxn(txn),
 };
 
-/** Locks and elections read all the keys that they name, and write only the caller's own. */
+/** Locks and elections need read permission for their whole prefix, but write permission only for the caller's key. */
 export const QUEUE_ACCESS: KeyAccess<unknown> = {
   check(state, caller, op) {
     checkRead(state, caller, op);

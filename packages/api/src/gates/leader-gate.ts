@@ -30,7 +30,7 @@ export class LeaderGate {
   readonly #streams = new OpenStreams();
   #waiters: Waiter[] = [];
   #hasSeenLeader = false;
-  /** How many more polls may find no leader before the gate stops expecting an election and fails its calls. */
+  /** How many more election timeouts may pass without a leader before the calls that require a leader fail. */
   #pollsLeft = MAX_POLLS_AFTER_START;
   #pollsWithoutLeader = 0;
   readonly #quorumObservers = new Set<(isLost: boolean) => void>();
@@ -63,7 +63,7 @@ export class LeaderGate {
   /** Calls `serve` once there is a leader, or fails the call. A stream also fails later if the leader stays lost. */
   admit(call: Omit<GatedCall, "client">, isStream: boolean, serve: () => void): void {
     const settle = (failure: ServiceErrorCode | undefined): void => {
-      // A cancelled call must be failed too, because it counts as running until its handler ends it.
+      // Fail a cancelled call too: until then it counts towards its connection's limit on running calls.
       if (failure !== undefined || call.isFinished) return failCall(call, failure ?? "Timeout");
       if (isStream) this.#streams.add(call);
       serve();
@@ -78,7 +78,7 @@ export class LeaderGate {
     else this.#hold({ isGone: () => false, settle: done });
   }
 
-  /** To be called after each step of the member. */
+  /** Releases waiting calls if there is a leader. Call it whenever the member's raft state may have changed. */
   update(): void {
     if (!this.#hasLeader) return;
     if (this.#pollsWithoutLeader > 0) this.#setPollsWithoutLeader(0);
@@ -100,7 +100,7 @@ export class LeaderGate {
     this.#streams.endAll("NoLeader");
   }
 
-  /** Fails the held calls, and holds no more. */
+  /** Fails the calls that wait for a leader. From now on, a call that would have to wait fails at once. */
   stop(): void {
     this.#isStopped = true;
     this.#fail("Stopped");

@@ -41,7 +41,7 @@ export type RequestHandler<Req, Res> = (request: Req, call: Call<Req, Res>) => v
 export type StreamHandler<Req, Res> = (call: StreamCall<Req, Res>) => void;
 type CallHandler<Req, Res> = (call: Call<Req, Res>) => void;
 
-/** A method behind its gates. Exactly one of the handlers is defined. */
+/** A method whose handler includes the admission checks. Exactly one of `onRequest` and `onCall` is defined. */
 export type ServedMethod = {
   readonly definition: MethodDefinition<unknown, unknown>;
   readonly onRequest: RequestHandler<unknown, unknown> | undefined;
@@ -89,7 +89,10 @@ export class MethodRegistry {
     return this.#methods.get(path);
   }
 
-  /** A method with one request, and one response (`call.respond`) or a stream of them (`call.write`, `call.end`). */
+  /**
+   * Registers a method with one request, and one response (`call.respond`) or a stream of them (`call.write`,
+   * `call.end`).
+   */
   unary<Req, Res>(definition: MethodDefinition<Req, Res>, needs: Needs<Req>, handle: RequestHandler<Req, Res>): this {
     const { onLearner, withoutData } = needs;
     const isStream = definition.isServerStreaming;
@@ -111,7 +114,7 @@ export class MethodRegistry {
     return this.#add(definition, { onRequest, onCall: undefined });
   }
 
-  /** A client-streaming method. Its service receives the requests that pass the gates, with their caller set. */
+  /** Registers a client-streaming method. `handle` receives only the requests that pass the admission checks. */
   stream<Req, Res>(definition: MethodDefinition<Req, Res>, needs: Needs<Req>, handle: StreamHandler<Req, Res>): this {
     const serve = (_request: Req, pending: PendingRequest): void => pending.pass();
     const method = { name: shortNameOf(definition), needs, isClientStreaming: true, serve };
@@ -131,7 +134,8 @@ export class MethodRegistry {
     const onCall: CallHandler<Req, Res> = (call) => {
       const passes = this.#isServed(needs, undefined, call.client);
       if (passes && !call.client.wantsLeader) return admit(call, () => open(call));
-      // A gate may hold the call, so pause its requests until the service has set its handlers.
+      // The call may have to wait for a leader or for the member to catch up. Pause its requests until the service has
+      // set its handlers.
       call.pause();
       const start = (): void => {
         open(call);
@@ -151,8 +155,8 @@ export class MethodRegistry {
   }
 
   /**
-   * Serves or refuses the held calls after a change of the serving state. A member that is behind also ends its watch
-   * streams, so that their clients move to another member.
+   * Call this when `server.serving` changes. It serves or refuses the calls that waited for the member to catch up. A
+   * member that is behind also ends its watch streams, so that their clients move to another member.
    */
   servingChanged(): void {
     this.#servingGate.update();
@@ -186,7 +190,10 @@ export class MethodRegistry {
     return { load, limiter, auditor, timers: this.#server.timers, encodeResponse };
   }
 
-  /** Admits a call, or fails it. A call is counted even if it then fails for lack of a leader. */
+  /**
+   * Fails the call and returns false if the client's API version is invalid. Otherwise counts the call for metrics,
+   * even though it may still fail for lack of a leader.
+   */
   #admit<Req, Res>(call: Call<Req, Res>, isStream: boolean): boolean {
     const { apiVersion } = call.client;
     if (apiVersion === undefined) {

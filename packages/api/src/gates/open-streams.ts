@@ -4,7 +4,7 @@ import { failCall, type ServiceErrorCode } from "../call/statuses.ts";
 
 /** Streams that require a leader are cancelled after this many polls without a leader, one election timeout apart. */
 export const MAX_POLLS_WITHOUT_LEADER = 3;
-/** The number of streams at which ended ones are first swept. */
+/** Ended streams are not removed by `add` until the set has at least this many entries. */
 const MIN_SWEEP = 64;
 
 type Stream = Pick<Call<never, unknown>, "isFinished" | "fail" | "onCancel">;

@@ -27,7 +27,10 @@ export class PermissionGate<Req> {
     return this.#roleFault(caller) === undefined && this.#keyFault(request, caller, op) === undefined;
   }
 
-  /** Decides about a request that `permits` has rejected. `done` receives undefined if it is permitted after all. */
+  /**
+   * Checks a request that `permits` has rejected again, usually after a read index, in case this member had not applied
+   * a new grant yet. `done` receives the denial, or undefined if the request is permitted after all.
+   */
   confirm(request: Req, caller: Requester, op: KeyOp | undefined, done: (denial: Status | undefined) => void): void {
     const isLocal = this.#needs.keys?.isLocal?.(request) === true;
     const decide = (failure?: ServiceErrorCode): void => {

@@ -8,7 +8,9 @@ import type { EtcdServer } from "../etcd-server.ts";
 
 export class QuotaGate {
   readonly #server: EtcdServer;
-  /** Refused requests that wait for the pending alarm. The open calls bound their number. */
+  /**
+   * The callbacks that refuse requests once the proposed NOSPACE alarm is applied. There is one per open call at most.
+   */
   #waiting: (() => void)[] = [];
 
   constructor(server: EtcdServer) {

@@ -57,7 +57,9 @@ export class RequestGates<Req, C extends GatedCall> {
     this.#accountsForAll = deps.auditor !== undefined || deps.limiter !== undefined;
   }
 
-  /** Undefined if nothing needs an account of this request. */
+  /**
+   * Creates the request's record for the audit log, limits and load counters, or returns undefined if none needs it.
+   */
   openAccount(request: Req, { client }: Pick<GatedCall, "client">): Account | undefined {
     const { load, server, identities } = this.#deps;
     const { isSmall, isBatch, describe } = this.#needs;
@@ -98,8 +100,9 @@ export class RequestGates<Req, C extends GatedCall> {
   }
 
   /**
-   * Returns the keys whose permissions the gates must check. A watch's keys are checked nowhere else. Other services
-   * check their own keys, so the gates check those only if a limit may apply to the request.
+   * Returns the keys whose permissions must be checked before the service runs. A watch's keys are checked nowhere
+   * else. Other services check their own keys, so those are checked here only if a limit may apply, to keep a denied
+   * request from using up that limit.
    */
   #keysToCheck(request: Req, { account }: C): KeyOp | undefined {
     if (this.#needs.keys === undefined) return undefined;
@@ -114,7 +117,7 @@ export class RequestGates<Req, C extends GatedCall> {
     else fail(admission?.kind === "refused" ? admission.status : denial);
   }
 
-  /** Takes a permitted request through the remaining gates. */
+  /** Runs the checks that follow the permission check, skipping the limits that the request has already passed. */
   #continue(request: Req, call: C, progress: Progress): void {
     if (typeof progress !== "string") return call.fail(progress.code, progress.message);
     if (progress === "general" && !this.#passesLimits("specific", request, call)) return;
@@ -154,8 +157,8 @@ export class RequestGates<Req, C extends GatedCall> {
 }
 
 /**
- * Resumes a call after a limit's delay. Setting `onCancel` also stops the call from counting as running on its
- * connection, where it would hold back calls that are exempt from limits.
+ * Resumes a call after a limit's delay. Setting `onCancel` also takes the call out of its connection's bounded count of
+ * running calls, so that it does not hold back calls that are exempt from limits.
  */
 function wait(call: GatedCall, delay: Delay, resume: (refusal: Status | undefined) => void): void {
   delay.onResume = (refusal) => {
@@ -165,7 +168,10 @@ function wait(call: GatedCall, delay: Delay, resume: (refusal: Status | undefine
   call.onCancel = delay.cancel;
 }
 
-/** Ends a call whose client is gone, and returns true if so. Otherwise the call would keep counting as running. */
+/**
+ * If the client is gone, ends the call and returns true. Until it is ended, the call counts towards its connection's
+ * limit on running calls.
+ */
 function endIfGone(call: GatedCall): boolean {
   if (!call.isFinished) return false;
   failCall(call, "Timeout");

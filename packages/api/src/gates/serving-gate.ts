@@ -10,7 +10,7 @@ import type { EtcdServer, ServingState } from "../etcd-server.ts";
 import type { Needs } from "../methods.ts";
 import { type LeaderGate, MAX_HELD_CALLS, RELEASES_PER_TURN } from "./leader-gate.ts";
 
-/** This is the only error after which etcd's client sends a write again, because it means that nothing was sent. */
+/** etcd's client retries a write only after an error with this text, which tells it that the write was never sent. */
 const NOT_SENT = "there is no connection available";
 
 type Exemption = Needs<never>["withoutData"];
@@ -37,8 +37,8 @@ export class ServingGate {
   }
 
   /**
-   * Whether a newer history has replaced the member's data, as on a volume from before a restore. Such a member serves
-   * no keys, but still reports its state, so that `quorate status` can give advice.
+   * Whether the member's data is from before the cluster's last restore or --force-new-cluster. Such a member serves no
+   * keys, but still reports its state, so that `quorate status` can give advice.
    */
   get #isSuperseded(): boolean {
     return this.#server.history?.isSuperseded === true;
@@ -60,7 +60,7 @@ export class ServingGate {
     return this.#server.serving?.forwardsRenewals === true && !this.#isSuperseded && !this.#isStopped;
   }
 
-  /** Holds a call that may not pass the gate yet. Calls `serve` once it may pass, or fails the call. */
+  /** Holds a call while the member's data may be stale. Calls `serve` once the member can serve, or fails the call. */
   hold(call: GatedCall, exemption: Exemption, serve: () => void): void {
     const wait = (): void => {
       if (this.passes(exemption)) return serve();

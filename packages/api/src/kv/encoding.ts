@@ -8,7 +8,9 @@ import { sizeNumber, Writer } from "@quorate/proto";
 import { HeaderEncoder, type HeaderSource } from "../call/header.ts";
 import { PartsWriter } from "./parts-writer.ts";
 
-/** Short responses share slabs, since they are sent together at the end of the turn. Long ones get their own array. */
+/**
+ * The size of a buffer that short responses share, since they are sent together. A long response gets its own array.
+ */
 const SLAB_BYTES = 64 * 1024;
 
 /** Protobuf tags: the field number times 8, plus 2 for a length-delimited field. */
@@ -45,7 +47,8 @@ export class KvEncoder {
   }
 
   /**
-   * Encodes a response as a list of parts around its pre-encoded ("packed") rows. Returns undefined without such rows.
+   * Encodes a long response as a list of buffers, reusing the rows that were encoded during the read (`packed`) without
+   * copying them. Returns undefined if there are no such rows.
    */
   parts(outcome: RangeOutcome | TxnOutcome): ResponseParts | undefined {
     const packed = packedBytes(outcome);

@@ -2,7 +2,7 @@
 import { RingQueue } from "@quorate/base";
 
 export type Sender = {
-  /** A user at an address. */
+  /** Identifies the client, as "user@address". */
   readonly client: string;
   readonly connection: number;
 };

@@ -101,7 +101,7 @@ export class KvService {
   }
 
   #readRange(request: RangeRequest, call: RangeCall): void {
-    // A cancelled call must still be ended, because it counts as running until then.
+    // Fail a cancelled call too: until then it counts towards its connection's limit on running calls.
     if (call.isFinished) return failCall(call, "Timeout");
     if (!mayRange(this.#server, request, call)) return;
     if (request.rangeEnd === undefined && this.#reads.hasBudget) return this.#readKey(request, call);
@@ -131,7 +131,7 @@ export class KvService {
     if (!call.defersRead(row?.length ?? 0, () => this.#readRange(request, call))) call.respond(outcome);
   }
 
-  /** @param again repeats the read, if the client must first read other responses. */
+  /** @param again repeats the read later, if too many unread responses are queued for the client to send this one. */
   #respond<Req, Outcome extends RangeOutcome | TxnOutcome>(
     call: Call<Req, Outcome>,
     outcome: Outcome,
@@ -238,7 +238,7 @@ export class KvService {
   }
 }
 
-/** A method whose responses are encoded from another type than its response message. */
+/** Returns the method with a different response encoder, so that the service can respond with an `Outcome` directly. */
 function withEncoder<Req, Res, Outcome>(
   { path, isClientStreaming, isServerStreaming, decodeRequest }: MethodDefinition<Req, Res>,
   encodeResponse: (outcome: Outcome) => Uint8Array,
@@ -246,7 +246,7 @@ function withEncoder<Req, Res, Outcome>(
   return { path, isClientStreaming, isServerStreaming, decodeRequest, encodeResponse };
 }
 
-/** Completes the call of a put. It retains the call, but nothing of the request. */
+/** Returns the callback that responds to a put. It is created here so that it does not keep the request in memory. */
 function putResponder(call: PutCall): (settled: Settled) => void {
   return (settled) => {
     if (settled.kind === "put") call.respond(settled);

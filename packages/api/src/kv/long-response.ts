@@ -1,6 +1,6 @@
 /**
- * Responses that are too long for one turn: rows are encoded as they are read, and the parts are sent as fast as the
- * client reads. Sent parts are released, so such a response is in memory only once, and shrinks.
+ * Responses that are too long for one turn of the event loop: rows are encoded as they are read, and the parts are sent
+ * as fast as the client reads. Sent parts are released, so such a response is in memory only once, and shrinks.
  */
 import { EMPTY_BYTES, StatusCode } from "@quorate/base";
 import type { PackedRows, RowBuffer } from "@quorate/machine";
@@ -8,7 +8,7 @@ import { Writer } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
 import { beginRow, encodeRows, type ResponseParts } from "./encoding.ts";
 
-/** Rows are encoded into a part once they reach either of these limits. */
+/** Collected rows are encoded into one buffer, a part of the response, once they reach either of these limits. */
 const PART_BYTES = 128 * 1024;
 const PART_ROWS = 1_000;
 /** The longest message that etcd sends. */
@@ -20,14 +20,16 @@ export class ResponseRows implements RowBuffer {
   #rows: Uint8Array[] = [];
   #rowBytes = 0;
   #partBytes = 0;
-  /** The part that `reserve` is filling. While a part is open, `#rows` is empty. */
+  /** The buffer into which rows are currently written directly. While it is set, `#rows` is empty. */
   #open: Writer | undefined = undefined;
 
   get rows(): readonly Uint8Array[] {
     return this.#rows;
   }
 
-  /** The encoded parts. Reading this closes the open part, so read it only after the last row. */
+  /**
+   * The rows that are already encoded. Reading this finishes the current buffer, so read it only after the last row.
+   */
   get packed(): PackedRows | undefined {
     this.#closePart();
     return this.#partBytes === 0 ? undefined : { parts: this.#parts, byteLength: this.#partBytes };
@@ -46,7 +48,8 @@ export class ResponseRows implements RowBuffer {
   }
 
   /**
-   * Returns a writer for writing a row directly into a part, or undefined while the response is too short for parts.
+   * Returns a writer that puts a row of `length` bytes directly into the encoded response. Returns undefined while the
+   * response is still short, and the caller must then use `push`.
    */
   reserve(length: number): Writer | undefined {
     if (this.#open !== undefined && beginRow(this.#open, length)) return this.#open;

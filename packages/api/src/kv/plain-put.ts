@@ -48,7 +48,7 @@ export function decodePut(bytes: Uint8Array): PlainPut | PutRequest {
   return payloadBytes < 0 ? decodePutRequest(bytes) : new PlainPut(bytes, payloadBytes);
 }
 
-/** Bytes of key and value, or -1 if the request is not plain. */
+/** Returns the size of key plus value, or -1 if the request has other fields or is not canonically encoded. */
 function payloadOf(bytes: Uint8Array): number {
   if (bytes.length < 3 || bytes[0] !== KEY) return -1;
   const key = lengthAt(bytes, 1);

@@ -59,7 +59,7 @@ export class PlainTxn {
 
   /** A fast permission check. False is not yet a denial: the caller must then check the decoded request. */
   isPermitted(auth: AuthStore, requester: Requester): boolean {
-    // Read the shared layout again, because other requests may have overwritten it while the token was verified.
+    // `LAYOUT` is shared, and other requests may have overwritten it since decoding, so parse the bytes again.
     return !auth.isEnabled || (readLayout(this.bytes) && permitsPlainTxn(auth, requester, this.bytes, LAYOUT));
   }
 }
@@ -102,7 +102,7 @@ function writes(ops: PlainBranch): boolean {
   return false;
 }
 
-/** Whether two written keys have the same hash. A collision only sends the request to `checkTxn`. */
+/** Returns true if two written keys have the same hash. A collision is harmless: the request takes the slow path. */
 function mayRepeatKey(bytes: Uint8Array, ops: PlainBranch): boolean {
   if (ops.length < 2) return false;
   let count = 0;

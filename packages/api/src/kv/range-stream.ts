@@ -13,9 +13,9 @@ import type { EtcdServer } from "../etcd-server.ts";
 import type { KvEncoder } from "./encoding.ts";
 import { type KvReads, mayRange } from "./reads.ts";
 
-/** The number of keys in the first piece. */
+/** The number of keys in the first response of a stream. */
 const FIRST_KEYS = 10;
-/** The size limit of a piece. Its key limit is not enough, because that is estimated from the sizes of earlier rows. */
+/** The byte limit of one response. A limit on keys is not enough, because it is estimated from earlier rows' sizes. */
 const MAX_PIECE_BYTES = 16 * 1024 * 1024;
 const NUL: Uint8Array = bytesFromLatin1("\0");
 
@@ -26,7 +26,7 @@ type Progress = {
   readonly request: RangeRequest;
   /** Where the next piece begins. */
   key: Uint8Array;
-  /** Keys that the limit still allows. */
+  /** How many more keys the request's `limit` allows. */
   left: number;
   /** The key limit of the next piece. */
   ask: number;
@@ -63,7 +63,10 @@ export class RangeStreams {
     return this.#server.serving?.forwardsRenewals === true;
   }
 
-  /** As in etcd, only the client's deadline limits the wait for a member that is catching up. */
+  /**
+   * Starts sending after a read index. While the member is catching up, a read index that times out is retried, so that
+   * only the client's deadline limits the wait, as in etcd.
+   */
   #sendWhenCurrent(progress: Progress, call: StreamCall): void {
     this.#server.confirmRead((failure) => {
       if (failure === undefined) this.#send(progress, call);

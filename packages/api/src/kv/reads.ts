@@ -17,18 +17,18 @@ import { FairQueue, type Sender } from "./fair-queue.ts";
 
 const DEFAULT_PACE: ReadPace = { turnUnits: 40_000, sliceUnits: 5_000 };
 /**
- * In each turn, long reads get as much time as the member has spent on other work since their last turn, within these
- * bounds. A small request, which needs several turns, is then delayed little, and a busy member still advances its long
- * reads.
+ * In each turn of the event loop, long reads get as much time as the member has spent on other work since they last
+ * ran, within these bounds. A small request, which needs several turns, is then delayed little, and a busy member still
+ * advances its long reads.
  */
 const SLICES_MS = { least: 0.15, most: 2 } as const;
-/** After its first slice a read is known to be long, and its slices are no longer than this. */
+/** The work that a long read may do each time it is resumed. A unit is about 0.1 microseconds. */
 const LATER_SLICE_UNITS = 1_000;
 /** The number of concurrent long reads. */
 const MAX_ROTATION = 64;
 /**
- * This many slots of the rotation are reserved for clients with no running read, and as many again for connections with
- * no running read.
+ * Of the `MAX_ROTATION` concurrent long reads, this many are reserved for clients with no running read, and as many
+ * again for connections with no running read.
  */
 const RESERVED_SLOTS = 8;
 
@@ -46,12 +46,12 @@ type Read = Sender & {
   readonly startedMs: number;
   store: Store;
   work: Work<void> | undefined;
-  /** Releases the store. Set once the read spans more than one turn. */
+  /** Undoes `store.hold()`. It is set once the read spans more than one turn of the event loop. */
   release: (() => void) | undefined;
 };
 
 export class KvReads {
-  /** The remaining budget of the current slice. */
+  /** The work that the running read may still do before it must yield. */
   readonly budget: Budget = { left: 0, tally: undefined };
   readonly #server: EtcdServer;
   readonly #rotation = new FairQueue<Read>();
@@ -73,7 +73,8 @@ export class KvReads {
   }
 
   /**
-   * Deducts from the turn's budget. A refill is scheduled only when half is spent, so a few small reads need no timer.
+   * Deducts from the work that reads may do in this turn of the event loop. The budget's refill is scheduled only when
+   * half is spent, so a few small reads need no timer.
    */
   spend(units: number): void {
     this.#turnLeft -= units;
@@ -129,7 +130,7 @@ export class KvReads {
   };
 
   /**
-   * Runs one slice. True if the call has ended.
+   * Runs a read until it finishes or must yield. Returns true if the call has ended.
    * @throws any unexpected error, which must stop the member.
    */
   #step(read: Read): boolean {
@@ -172,7 +173,7 @@ export function mayRange<Req, Res>({ machine }: EtcdServer, request: RangeReques
 
 type ReadState = "running" | "done" | "failed";
 
-/** Steps the work, and fails the call on a read error. */
+/** Resumes a read until it next yields. If the read throws, fails the call. */
 function stepped(server: EtcdServer, call: Call<unknown, unknown>, work: Work<void>): ReadState {
   try {
     return work.next().done === true ? "done" : "running";

@@ -26,7 +26,8 @@ export class LeaseForwarder {
   readonly #leader: LeaderClient;
   readonly #batcher: RenewalBatcher<Renewal>;
   /**
-   * For each stream, the renewals that wait to be sent to a leader that takes no batches. `MAX_READ_AHEAD` bounds them.
+   * For each keep-alive stream, the renewals that wait to be sent one by one, because the leader does not support
+   * batches. A stream has at most `MAX_READ_AHEAD` of them.
    */
   readonly #singles = new Map<Waiter, Renewal[]>();
 
@@ -44,7 +45,7 @@ export class LeaseForwarder {
     return this.#batcher.add(renewal);
   }
 
-  /** A lease's remaining TTL. The response's header is meaningless. */
+  /** Gets a lease's remaining TTL from the leader. The caller must replace the response's header. */
   timeToLive(request: LeaseTimeToLiveRequest, waiter: Waiter, done: Pending<LeaseTimeToLiveResponse>["done"]): void {
     this.#sendOne({ waiter, done }, this.#deadlineMs(), (settle) => {
       if (this.#server.raft.isLeader) this.#keeper.timeToLive(request.ID, request.keys, settle);

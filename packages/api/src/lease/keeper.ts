@@ -11,7 +11,7 @@ import type { EtcdServer } from "../etcd-server.ts";
 
 /** How long to wait for the committed entries to be applied (etcd: applyTimeout). */
 const APPLY_WAIT_MS = 1_000;
-/** A renewal that clears a lease checkpoint goes through the log. The rest of its batch waits at most this long. */
+/** Renewing a checkpointed lease needs a raft proposal. The other renewals of its batch wait at most this long. */
 const CHECKPOINT_WAIT_MS = 100;
 /** The largest number of voters for which the leader and one other voter are a quorum. */
 const MAX_VOTERS_FOR_TWO = 3;
@@ -60,7 +60,7 @@ export class LeaseKeeper {
     const { lessor } = this.#server.machine.parts;
     if (!lessor.isPrimary) return done(ids.map(() => failed("NotPrimary")));
     const checkpointed = new Set<bigint>();
-    // The lessor's clock dates from the member's last step. Update it, or the renewed leases would expire too early.
+    // The lessor's clock advances only when it is told to. Update it, or the renewed leases would expire too early.
     lessor.advance(this.#server.now());
     const results = ids.map((id): LeaseResult<number> => {
       const renewal = lessor.renew(id);

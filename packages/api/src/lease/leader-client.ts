@@ -26,7 +26,8 @@ export type Attempt<T> = LeaseResult<T> | undefined;
 export class LeaderClient {
   readonly #server: EtcdServer;
   /**
-   * The last term whose leader did not support batches. Upgrading the leader starts a new term, so each term is tried.
+   * The last term whose leader did not support batches. Batches are tried again in each new term, because the leader
+   * may have been upgraded.
    */
   #termWithoutBatches: number | undefined;
 
@@ -34,7 +35,7 @@ export class LeaderClient {
     this.#server = server;
   }
 
-  /** False once the leader has turned out to be etcd or an earlier release. */
+  /** Whether the leader may support batches of renewals. False once it turns out to be etcd or an older Quorate. */
   get takesBatches(): boolean {
     return this.#termWithoutBatches !== this.#server.raft.term;
   }
@@ -62,7 +63,10 @@ export class LeaderClient {
     );
   }
 
-  /** Sends a request, and gives up when the leader changes. A short lease would expire before the request timed out. */
+  /**
+   * Sends a request to the leader, and gives up as soon as the leader changes. Waiting for the request's timeout
+   * instead could let a short lease expire.
+   */
   #ask(path: string, body: Uint8Array, done: (response: PeerResponse | undefined) => void): void {
     const server = this.#server;
     const { lead } = server.raft;

@@ -35,10 +35,11 @@ const POSITIVE_ID = (1n << 63n) - 1n;
 /** Above 2^23 entries V8 may fail to grow the lessor's Map, which would stop every member at the same entry. */
 const MAX_LEASES = 8_000_000;
 /**
- * How long a lease request marks its connection as needed for renewals. A lagging member keeps a marked connection open
- * but refuses its other calls, which is pure harm to a client that never renews, such as kube-apiserver. So a grant
- * marks the connection only until the first renewal is expected. A renewal marks it for the lease's TTL, up to `max`,
- * because a longer lease leaves enough time to reconnect.
+ * A member that falls behind disconnects its clients, except for connections that are needed to renew leases. These
+ * times say how long a lease request exempts its connection. The member refuses other calls on such a connection, which
+ * only harms a client that never renews, such as kube-apiserver. So a grant exempts it only until the first renewal is
+ * expected. A renewal exempts it for the lease's TTL, up to `max`, because a longer lease leaves enough time to
+ * reconnect.
  */
 const RETAIN_MS = { afterRequest: 5_000, max: 60_000 };
 const MS = 1_000;

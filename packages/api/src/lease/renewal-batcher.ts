@@ -9,8 +9,9 @@ import { MAX_LEASE_BATCH } from "./batch-protocol.ts";
 /** While a member has this many pending renewals, it reads only one at a time from each stream. */
 export const MAX_PENDING_RENEWALS = 8_192;
 /**
- * A batch may be lost, and short leases would expire before it timed out. So the next batch waits at most this long per
- * batch in flight. The wait grows because every further batch costs a slow leader another connection.
+ * A batch normally waits for the previous batch, but that may be lost, and short leases would expire before it timed
+ * out. So the wait is limited to this time multiplied by the number of batches in flight. It grows because every
+ * further batch costs a slow leader another connection.
  */
 const BATCH_WAIT_MS = 100;
 

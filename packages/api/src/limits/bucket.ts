@@ -13,10 +13,14 @@ import { Tokens } from "./tokens.ts";
 const RELEASES_PER_TURN = 250;
 /** Timers overflow at about 25 days. */
 const MAX_TIMER_MS = 60_000;
-/** Range reads that may start together before the size of any response is known. */
+/**
+ * Until a response size is known, each range read prepays the bucket's byte capacity divided by this number, so that
+ * only about this many range reads start together.
+ */
 const FIRST_RANGE_READS = 4;
 /**
- * A larger response raises the advance payment to its size. Each smaller response lowers the advance by this factor.
+ * A read prepays an estimate of its response size. A larger response raises the estimate to its own size, and each
+ * smaller response lowers the estimate by up to this factor.
  */
 const ADVANCE_DECAY = 0.75;
 
@@ -37,7 +41,10 @@ export class Bucket {
   /** The waiting calls, in order of arrival. */
   readonly #queue = new Set<Queued>();
   #queuedBytes = 0;
-  /** When the first queued call is released. Later debts do not postpone it, or busy streams would starve the queue. */
+  /**
+   * When the first queued call is released. Bytes that are charged later do not postpone this time, or busy streams
+   * would starve the queue.
+   */
   #dueMs = Number.POSITIVE_INFINITY;
   #cancelTimer: Cancel | undefined = undefined;
 
@@ -58,12 +65,12 @@ export class Bucket {
     return this.#queue.size === 0 && this.#waitMs(all, all) === 0;
   }
 
-  /** The time until the debt of bytes is repaid. */
+  /** The time until the bucket's balance of bytes is no longer negative. */
   get debtMs(): number {
     return this.#bytes.waitMs(0, this.#clock.now());
   }
 
-  /** The queue must be empty. */
+  /** Changes the rate. No call may be waiting in the queue. */
   setRate(rate: Rate): void {
     this.#rate = rate;
     this.#calls.setRate(rate.callsPerSecond, rate.burstMs, this.#clock.now());
@@ -85,7 +92,7 @@ export class Bucket {
     return size === 0 || this.#queuedBytes + heldBytes <= this.#rate.maxQueuedBytes;
   }
 
-  /** What a request should pay in advance for its response. */
+  /** Returns the estimated size of a read's response, which is charged to the bucket before the read runs. */
   advanceFor({ shape }: Cost): number {
     if (shape === undefined || !Number.isFinite(this.#rate.bytesPerSecond)) return 0;
     return this.#advances[shape] ?? (shape === "range" ? this.#bytes.capacity / FIRST_RANGE_READS : 0);

@@ -1,4 +1,4 @@
-/** What the rates need to know of a request: who sent it, which keys it names, and its size. */
+/** What the rate limits need to know of a request: who sent it, which keys it names, and its size. */
 import { contains, type KeyRange } from "@quorate/mvcc";
 import type { Account } from "../account/account.ts";
 import { type ActionKind, type KeyOp, rangeOfPut } from "../account/action.ts";
@@ -7,7 +7,7 @@ import { appended } from "./short-lists.ts";
 /** The kind of a read, used to predict its response size. A `wide` read extends beyond the prefixes of a rule. */
 export type ReadShape = "key" | "range" | "wide";
 
-/** The part of a demand that one rule is charged for. */
+/** The part of a request's size that counts against one rate limit rule. */
 export type Cost = Readonly<Pick<Demand, "shape" | "writtenBytes" | "heldBytes">>;
 
 export type Demand = {
@@ -16,9 +16,11 @@ export type Demand = {
   readonly address: string;
   readonly kind: ActionKind;
   readonly op: KeyOp | undefined;
-  /** The request names these ranges, in any branch or comparison. */
+  /** All key ranges that the request names, in any branch or comparison. */
   ranges: KeyRange[];
-  /** The ranges that the request reads, without single keys. A write with such a range also matches rules for reads. */
+  /**
+   * The multi-key ranges that the request reads. A writing transaction with such a range also matches rules for reads.
+   */
   readonly listed: KeyRange[];
   shape: ReadShape | undefined;
   /** The bytes of the keys and values that the request puts. For a transaction, the larger branch counts. */
@@ -27,7 +29,11 @@ export type Demand = {
   heldBytes: number;
 };
 
-/** @param watched the watch's range when charging its events. The account cannot tell, because watches share it. */
+/**
+ * Summarizes a request for the rate limits.
+ * @param watched the watch's key range, when its events are being charged. All watches of a stream share one `Account`,
+ * so the range cannot be taken from there.
+ */
 export function demandOf({ user, origin, action }: Account, watched?: KeyRange): Demand {
   const demand: Demand = {
     user: action.kind === "login" ? "" : user,
@@ -46,7 +52,8 @@ export function demandOf({ user, origin, action }: Account, watched?: KeyRange):
 }
 
 /**
- * Returns the part of the demand within the prefixes. That is the same object if the prefixes are empty or cover it.
+ * Returns the part of a request's cost that falls within a rule's prefixes. Returns `demand` itself if the rule has no
+ * prefixes, or if they cover all keys of the request.
  */
 export function costWithin(prefixes: readonly KeyRange[], demand: Demand): Cost {
   if (prefixes.length === 0 || areWithin(prefixes, demand.ranges)) return demand;
@@ -67,7 +74,7 @@ function writtenWithin(prefixes: readonly KeyRange[], op: KeyOp): number {
   return op.range.from.length + (op.valueBytes ?? 0);
 }
 
-/** Returns the bytes that the operation writes at most. */
+/** Adds the operation's ranges and sizes to `demand`. Returns the most bytes that the operation can write. */
 function add(demand: Demand, op: KeyOp): number {
   if (op.op === "txn") {
     for (const range of op.compare) addRange(demand, range);

@@ -114,7 +114,10 @@ function ofAll(ops: readonly KeyOp[], scope: Scope, credited: Set<string>): Grow
   return sum;
 }
 
-/** `credited` is needed only inside a transaction, where a key's current size must not be subtracted twice. */
+/**
+ * Returns the keys and bytes that a put adds. In a transaction, `credited` has the keys whose current size was already
+ * subtracted, so that it is not subtracted twice.
+ */
 function ofPut(put: PutOp, scope: Scope, credited?: Set<string>): Growth {
   const key = rangeOfPut(put).from;
   if (put.valueBytes === undefined || !contains(scope.usage.range, key)) return NONE;

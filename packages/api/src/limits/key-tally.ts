@@ -21,7 +21,7 @@ export function boundsOf(prefixes: readonly KeyRange[]): string[] {
 
 export class KeyTally {
   readonly #bounds: readonly string[];
-  /** Maps the first key of a segment to the bytes of its rows. */
+  /** The bytes of the rows in each segment (the keys between two adjacent bounds), by the segment's first key. */
   readonly #sums = new Map<string, { bytes: number }>();
   /** The segment of the previous row, cached because the next row is usually in the same segment. */
   #last = { from: OPEN_END, to: OPEN_END, sum: { bytes: 0 } };
@@ -73,7 +73,7 @@ export class KeyTally {
     }
   }
 
-  /** A stored row begins with its key. */
+  /** Adds a row's size to the sum for its key. The key is the first field of an encoded row. */
   #addRow(r: Reader, end: number): void {
     const rowBytes = end - r.pos;
     const keyBytes = r.tag() === KEY_TAG ? r.length() : 0;

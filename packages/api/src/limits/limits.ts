@@ -76,7 +76,8 @@ export class Limits implements Limiter {
   }
 
   sent(account: Account, bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number {
-    // Watch events are always charged, even if the stream's last request was exempt, such as a progress request.
+    // Watch events always count against the rates. `account` describes a recent request of the stream, and that request
+    // may be exempt from limits, as a progress request is.
     return account.action.isExempt && watched === undefined ? 0 : this.#rates.sent(account, bytes, watched, message);
   }
 

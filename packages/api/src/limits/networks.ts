@@ -1,7 +1,7 @@
 /** Represents IP addresses and CIDR blocks as strings of bits, so that testing membership is a prefix comparison. */
 import { isIpv4, isIpv6 } from "@quorate/base";
 
-/** "4" or "6", followed by the leading bits. */
+/** An address or CIDR block: "4" or "6" for the IP version, followed by the network's bits as "0" and "1". */
 export type Network = string;
 
 /** The family and first 96 bits of ::ffff:a.b.c.d, which is an IPv4 address. */
@@ -23,7 +23,7 @@ export function parseNetwork(text: string): Network | undefined {
   return network.startsWith(MAPPED) ? `4${network.slice(MAPPED.length)}` : network;
 }
 
-/** The empty address of a Unix socket is in no network. */
+/** Returns true if the address is in one of the networks. The empty address of a Unix socket is in none. */
 export function isInAny(address: string, networks: readonly Network[]): boolean {
   const bits = CACHE.get(address) ?? cached(address);
   // This runs for every call. `startsWith` means the same, but takes nearly twice as long on these strings.
@@ -33,7 +33,7 @@ export function isInAny(address: string, networks: readonly Network[]): boolean 
 
 function cached(address: string): string {
   if (CACHE.size >= MAX_CACHED) CACHE.clear();
-  // A link-local address ends with its zone.
+  // Remove the zone of a link-local address, such as "%eth0".
   const bits = parseNetwork(address.replace(/%.*/, "")) ?? "";
   CACHE.set(address, bits);
   return bits;

@@ -35,7 +35,7 @@ type Waiter = QuotaWaiter & {
 export class QuotaWaits {
   readonly #server: EtcdServer;
   readonly #host: QuotaWaitsHost;
-  /** Callbacks know a waiter only by its serial number, so they do not retain a cancelled request. */
+  /** The waiting writes by serial number. Callbacks capture only that number, so a cancelled request can be freed. */
   readonly #waiters = new Map<number, Waiter>();
   readonly #sizeByRule = new Map<string, Size>();
   #bytes = 0;
@@ -56,7 +56,7 @@ export class QuotaWaits {
     const { timers, limits } = this.#server;
     const bytes = demandOf(account).heldBytes;
     const delay: Delay = { kind: "delayed", cancel: () => this.#remove(serial), onResume: undefined };
-    // Half of the request timeout is below the five seconds after which etcdctl gives up.
+    // Wait for at most half of the request timeout, which is less than the five seconds after which etcdctl gives up.
     const cancelTimer = timers.after(limits.requestTimeoutMs / 2, () => this.#advance(serial, "nothing"));
     this.#waiters.set(serial, { account, delay, rule, bytes, cancelTimer, awaits: "read index" });
     this.#sizeByRule.set(rule, { calls: size.calls + 1, bytes: size.bytes + bytes });

@@ -30,21 +30,25 @@ type Reservation = Growth & { readonly ledger: Ledger };
 /** A write in flight. A write that can only free space has no reservations, but later writes still wait for it. */
 type InFlight = { readonly serial: number; readonly reservations: readonly Reservation[] };
 type Excess = { readonly rule: LimitRule; readonly maximum: string };
-/** Caches each ledger's joint growth of the writes in flight, while one group of waiting writes is decided. */
+/**
+ * For each quota, caches the most that the writes in flight can add together when each key is counted once. It is valid
+ * only while one group of waiting writes is checked.
+ */
 type Joints = Map<Ledger, JointGrowth>;
 
 export class Quotas {
   readonly #server: EtcdServer;
   readonly #onLimited: OnLimited;
   #rules: readonly QuotaRule[] = [];
-  /** The store that the ledgers follow. */
+  /** The store in which quota usage is being counted, or undefined if there are no quotas. */
   #store: Store | undefined = undefined;
-  /** The entries are in the order of their serial numbers. */
+  /** The writes that were admitted and have not finished, oldest first. */
   readonly #inFlight = new Map<Account, InFlight>();
   #serial = 0;
   readonly #waits: QuotaWaits;
   /**
-   * The Lock and Campaign calls that hold a reservation. Unlike other writes, they stay open after their key is stored.
+   * The Lock and Campaign calls that have reserved quota. Unlike other writes, they stay open after their key is
+   * stored.
    */
   readonly #entering = new Set<Account>();
   #cancelCount: Cancel | undefined = undefined;
@@ -86,7 +90,7 @@ export class Quotas {
     this.#count();
   }
 
-  /** Counts again if a snapshot has replaced the store. */
+  /** Recounts the usage of all quotas if a snapshot has replaced the store. */
   followStore(): void {
     if (this.#store === undefined) return;
     const { store } = this.#server.machine.parts;
@@ -161,7 +165,7 @@ export class Quotas {
   }
 
   /**
-   * Reserves the write's growth, or returns the quota that the write exceeds.
+   * Reserves quota for the keys and bytes that a write adds, or returns the quota that the write exceeds.
    * @param joints set only for the second check, after the write has waited.
    */
   #reserve(account: Account, op: KeyOp, rules: readonly QuotaRule[], joints: Joints | undefined): Excess | undefined {
@@ -172,7 +176,8 @@ export class Quotas {
       const { rule, ledger } = entry;
       const growth = this.#growthOf(op, entry);
       let maximum = excessOf(entry, growth, growth);
-      // A rule that only reports cannot delay the write to see what the writes in flight add, so it ignores them.
+      // Only an enforced rule counts the writes in flight. Their size is an estimate, and a report-only rule cannot
+      // delay this write until the exact size is known.
       if (rule.isEnforced) maximum ??= this.#excessInFlight(op, entry, growth, joints);
       if (maximum !== undefined && rule.isEnforced) return { rule, maximum };
       if (maximum !== undefined && joints === undefined) this.#onLimited(rule, "over_quota", account);
@@ -191,7 +196,10 @@ export class Quotas {
     return undefined;
   }
 
-  /** Deletions are credited only if the write does not fit otherwise, because that takes a scan. */
+  /**
+   * Returns how much a write adds to a quota's prefix. The space that its deletions free is subtracted only if the
+   * write does not fit otherwise, because measuring that takes a scan.
+   */
   #growthOf(op: KeyOp, entry: QuotaRule): Growth {
     const { store } = this.#server.machine.parts;
     const { usage, inFlight } = entry.ledger;
@@ -201,7 +209,10 @@ export class Quotas {
     return op.op === "txn" ? growthOf(op, store, usage, true) : growth;
   }
 
-  /** The sum of the reservations and the joint growth are both upper bounds, so the smaller one counts. */
+  /**
+   * Returns the maximum, if any, that the write exceeds together with the writes in flight. Their total growth has two
+   * upper bounds: the sum of their reservations, and `JointGrowth`, which counts each key once. The smaller is used.
+   */
   #excessInFlight(op: KeyOp, entry: QuotaRule, growth: Growth, joints: Joints | undefined): string | undefined {
     const { ledger } = entry;
     const sum = sumOf(ledger.inFlight, growth);
@@ -237,10 +248,7 @@ export class Quotas {
     }
   }
 
-  /**
-   * Counts the stored usage of the prefixes. One slice runs now, which is enough for small prefixes, and the rest
-   * later.
-   */
+  /** Counts the keys and bytes under each quota's prefix. Large prefixes take several turns of the event loop. */
   #count(): void {
     this.#cancelCount?.();
     const budget = { left: this.#server.limits.readPace?.sliceUnits ?? SLICE_UNITS };

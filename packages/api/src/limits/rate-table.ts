@@ -1,6 +1,6 @@
 /**
- * Finds the buckets that a request must pay. Failed logins and denied calls have buckets of their own, so that they
- * never use up the rate that a rule gives to a user's permitted work.
+ * Finds the token buckets that a request is charged to. Failed logins and denied calls have buckets of their own, so
+ * that they never use up the rate that a rule gives to a user's permitted work.
  */
 import { MAX_WAITING_CALLS } from "../auth/password-queue.ts";
 import type { Bucket, Clock } from "./bucket.ts";
@@ -13,7 +13,10 @@ import { appended } from "./short-lists.ts";
 /** However low a rule's rate is, an address may have this many logins that are in progress or have recently failed. */
 export const MIN_LOGIN_BURST = 10;
 
-/** `permitted` has the `general` and the `specific` rules. `bytes` has the `permitted` rules that limit bytes. */
+/**
+ * The groups of rate rules. `general` rules apply before authentication, and `specific` rules after it. `permitted` is
+ * both together, and `bytes` is those among them that limit bytes. `denied` and `login` limit denied calls and logins.
+ */
 export type RateGroup = "general" | "specific" | "permitted" | "bytes" | "denied" | "login";
 
 export type Due = { readonly rule: LimitRule; readonly bucket: Bucket; readonly cost: Cost };
@@ -61,7 +64,10 @@ export class RateTable {
   }
 }
 
-/** @param isArrival whether the rules see the request for the first time, and so count it. */
+/**
+ * Returns the token bucket and the cost for each rule of `group` that matches the request.
+ * @param isArrival true the first time that the request is checked, so that each rule counts the match once.
+ */
 export function duesOf(group: readonly RatedRule[], demand: Demand, isArrival = false): Due[] {
   let dues: Due[] | undefined;
   for (const { rule, buckets } of group) {
@@ -76,7 +82,7 @@ function namesNobody({ users, prefixes }: LimitRule): boolean {
   return users.length === 0 && prefixes.length === 0;
 }
 
-/** A general rule needs neither the caller's identity nor a permission. */
+/** Returns true if the rule depends on neither the user nor the keys, so that it can apply before authentication. */
 function isGeneral({ rule, rate }: RatedRule): boolean {
   return namesNobody(rule) && rate.per !== "user";
 }

@@ -21,7 +21,10 @@ const FAILED_LOGINS: readonly string[] = [statusOf("AuthFailed").message, status
 
 export type OnLimited = (rule: LimitRule, outcome: LimitOutcome, account: Account) => void;
 
-/** A refundable payment. A read prepays its expected response size, and a login prepays one call in case it fails. */
+/**
+ * Tokens that were taken from a bucket and may be given back. A read prepays its expected response size, and a login
+ * prepays one call in case it fails.
+ */
 type Advance = Due & { readonly calls: number; readonly bytes: number };
 
 type Waiter = Queued & {
@@ -29,7 +32,7 @@ type Waiter = Queued & {
   readonly demand: Demand;
   readonly group: RateGroup;
   readonly delay: Delay;
-  /** The buckets that the call has yet to pay. */
+  /** The token buckets that the call has not been charged to yet, each with its cost. */
   dues: readonly Due[];
   queue: Bucket;
   cost: Cost;
@@ -76,7 +79,7 @@ export class Rates {
     if (isLogin && stage !== "general") return ADMITTED;
     const group = isLogin ? "login" : stage;
     const { groups } = this.#table;
-    // A property with a computed name is slow to read, so the two common groups are named.
+    // This equals `groups[group]`, but avoids the slow computed lookup for the two common groups.
     const rules = group === "general" ? groups.general : group === "specific" ? groups.specific : groups[group];
     if (rules.length === 0) return ADMITTED;
     const demand = demandOf(account);
@@ -89,7 +92,9 @@ export class Rates {
     return blocker === undefined ? ADMITTED : this.#holdBack(account, demand, group, blocker);
   }
 
-  /** Returns the time until the buckets that the response was charged to are out of debt. */
+  /**
+   * Charges a response's bytes to the matching token buckets. Returns the ms until no balance of theirs is negative.
+   */
   sent(account: Account, bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number {
     const rules = this.#table.groups.bytes;
     if (rules.length === 0 || account.action.kind === "login") return 0;
@@ -110,14 +115,17 @@ export class Rates {
         bucket.pay(0, own - (advances?.find((advance) => advance.bucket === bucket)?.bytes ?? 0));
         if (own > 0 || bytes === 0) waitMs = Math.max(waitMs, bucket.debtMs);
       }
-      // A rule that only reports is not charged while in debt. It delays nothing, so its debt would grow without bound.
+      // A report-only rule delays nothing, so its balance could fall without bound. Charge it only if not negative.
       else if (bucket.debtMs === 0) bucket.pay(0, own);
       else if (watched !== undefined && own > 0) this.#onLimited(rule, "delayed", account);
     }
     return Math.ceil(waitMs);
   }
 
-  /** Refunds the advances of a read that had no response or an empty one, and of a login that did not fail. */
+  /**
+   * Returns prepaid tokens to their buckets: the estimated bytes of a read that had no response or an empty one, and
+   * the token of a login that did not fail.
+   */
   ended(account: Account, status: Status): void {
     const advances = this.#takeAdvances(account);
     if (advances === undefined || FAILED_LOGINS.includes(status.message)) return;
@@ -166,8 +174,8 @@ export class Rates {
   }
 
   /**
-   * Delays or refuses a call. A call that a specific rule holds back gets its payment to the general rules refunded,
-   * and pays them again when it continues.
+   * Delays or refuses a call. A call that a rule for a user or prefix holds back has already been charged to the
+   * general rules, which name neither. Those tokens are refunded, and taken again when the call continues.
    */
   #holdBack(account: Account, demand: Demand, arrivedIn: RateGroup, blocker: Due): Admission {
     if (arrivedIn === "specific") this.#refundGeneral(account, demand);
@@ -190,8 +198,8 @@ export class Rates {
   }
 
   /**
-   * Called when a waiter reaches the head of its queue. It pays that bucket, and then continues or joins the next
-   * queue.
+   * Called when a waiting call is released from a bucket's queue. Charges that bucket, and then either resumes the call
+   * or queues it at the next bucket that lacks tokens.
    */
   #move(waiter: Waiter): void {
     const { account, queue } = waiter;
@@ -233,7 +241,7 @@ function enqueue(waiter: Waiter, { bucket, cost }: Pick<Due, "bucket" | "cost">)
   bucket.add(waiter);
 }
 
-/** Returns the due with the longest delay, or undefined if no enforced rule makes the call wait. */
+/** Returns the entry whose bucket would delay the call longest, or undefined if no enforced rule delays it. */
 function slowest(dues: readonly Due[]): Due | undefined {
   let found: Due | undefined;
   let longestMs = 0;

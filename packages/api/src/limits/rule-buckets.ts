@@ -28,7 +28,7 @@ export class RuleBuckets {
     return sum;
   }
 
-  /** Clients keep their balances and debts. The queues must be empty. */
+  /** Changes the rate of all buckets. They keep their balances unless `per` changes. No call may be waiting. */
   setRate(rate: Rate): void {
     if (rate.per !== this.#rate.per) this.#byClient.clear();
     this.#rate = rate;
@@ -36,7 +36,10 @@ export class RuleBuckets {
     for (const bucket of this.#byClient.values()) bucket.setRate(rate);
   }
 
-  /** Callers without a user are told apart by address, so that one of them cannot delay all the others. */
+  /**
+   * Returns the caller's token bucket. Callers without a user are told apart by address, so that one of them cannot
+   * delay all the others.
+   */
   of({ user, address }: Demand): Bucket {
     const { per } = this.#rate;
     if (per === undefined) return this.#shared;

@@ -31,7 +31,7 @@ export type LimitRule = {
   readonly prefixes: readonly KeyRange[];
   readonly only: "reads" | "writes" | undefined;
   readonly rate: Rate | undefined;
-  /** Applies to every write in its range, whatever the conditions. */
+  /** The quota applies to every write in its key range, regardless of the rule's other conditions. */
   readonly quota: Quota | undefined;
 };
 

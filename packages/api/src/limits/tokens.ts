@@ -3,7 +3,7 @@
  */
 
 const MS = 1_000;
-/** Rounding errors must not cause a wait. */
+/** A shortfall of tokens below this amount is a rounding error, and causes no wait. */
 const EPSILON = 1e-6;
 
 export class Tokens {

@@ -4,7 +4,7 @@ import type { LaggingWatcher } from "@quorate/proto";
 import type { PumpedStream } from "../watch/pump.ts";
 import { cut, keyMessage, keyName } from "./names.ts";
 
-/** Streams, watchers and queued responses that are looked at in one turn: about a millisecond. */
+/** How many streams, watchers and queued responses are examined per event loop turn. This takes about a millisecond. */
 export const SLICE_STEPS = 5_000;
 
 export function findLaggingWatchers(

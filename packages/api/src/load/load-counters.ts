@@ -1,6 +1,7 @@
 /**
  * Counts the requests that this member receives, by user, address, prefix and key, over a sliding minute. It is always
- * on, so its memory is fixed and it does nothing at rest: the oldest period is reused when the next request comes.
+ * on, so its memory is fixed and it does no work while idle: the minute is divided into periods, and the oldest period
+ * is cleared only when a request comes.
  */
 import type { KeyRange } from "@quorate/mvcc";
 import type { LoadName, LoadTable, MemberLoad } from "@quorate/proto";
@@ -19,7 +20,10 @@ const PERIOD_MS = 10_000;
 const PERIODS = 6;
 /** Watch responses up to this size are sampled. Larger responses are always counted. */
 const SMALL_RESPONSE_BYTES = 16 * 1024;
-/** Counting each key of every batch would take a sixth of a busy member's time. */
+/**
+ * Transactions with many operations are sampled at this lower rate. Counting all their keys would take a sixth of a
+ * busy member's time.
+ */
 const BATCH_RATE: SampleRate = { samplesPerMs: 0.05, adjustMs: 500 };
 const SLOW_MS = 100;
 /** The client-streaming methods. Their responses without events are only acknowledgements, and are not counted. */
@@ -67,7 +71,7 @@ export class LoadCounters implements LoadMeter {
       if (weight > 0) this.#addBytes(account, watched, WATCHED, bytes, weight);
       return;
     }
-    // The bytes of an outcome are divided among its keys when the call ends.
+    // Skip a KV response (it has an `outcome`), because `ended` counts its bytes key by key.
     if (account.weight === 0 || account.outcome !== undefined || CLIENT_STREAMS.has(account.method)) return;
     const { op } = account.action;
     const range = op?.op === "txn" ? undefined : op?.range;
@@ -91,7 +95,9 @@ export class LoadCounters implements LoadMeter {
     if (nowMs - account.startedMs >= SLOW_MS) noteSlow(period, account, { shares, status, nowMs });
   }
 
-  /** @param limit the maximum number of names listed for each count, and of slow requests. */
+  /**
+   * @param limit how many top users, addresses, prefixes and keys are listed per measure, and how many slow requests.
+   */
   report(limit: number): Omit<MemberLoad, "watchers" | "limits" | "auditPolicy"> {
     const nowMs = this.#clock.now();
     const first = Math.max(0, this.#indexAt(nowMs) - PERIODS + 1);
@@ -143,7 +149,7 @@ export class LoadCounters implements LoadMeter {
     if (range !== undefined) this.#addToKey(period, range);
   }
 
-  /** Sets `#counts` to one call with the total cost of `shares`, multiplied by `weight`. */
+  /** Fills `#counts` for one call: the sum of its per-key costs (`shares`), multiplied by its sampling weight. */
   #setCounts(shares: readonly Share[], weight: number): void {
     const counts = this.#counts;
     counts[CALLS] = weight;

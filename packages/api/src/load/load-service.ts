@@ -18,7 +18,10 @@ import { LoadCounters } from "./load-counters.ts";
 
 const DEFAULT_LIMIT = 20;
 const MAX_LIMIT = 100;
-/** A member cannot vouch for a certificate to its peers: anybody who reaches the peer port could claim a name. */
+/**
+ * The error for another member's load if the caller logged in by certificate. Only a token can be forwarded, because
+ * anybody who reaches the peer port could claim a certificate's name.
+ */
 const NO_TOKEN = "a login by certificate cannot be passed on to it";
 
 /** A member's load, or an error that is worded to follow the member's name in a sentence. */
@@ -32,9 +35,9 @@ export type AskLoad = (
 type RuleFiles = () => Pick<MemberLoad, "limits" | "auditPolicy">;
 
 export type LoadDeps = {
-  /** The counters that the gates feed. Without them every report is empty. */
+  /** This member's request counters. Without them every report is empty. */
   readonly load?: LoadCounters | undefined;
-  /** Without it, a member reports only its own load. */
+  /** Fetches another member's load. If it is undefined, a member reports only its own load. */
   readonly askLoad?: AskLoad | undefined;
   /** Reports the rules of this member, and how often each has matched. */
   readonly ruleFiles?: RuleFiles | undefined;

@@ -13,7 +13,7 @@ const KUBERNETES = "/registry/";
 /** A number, a UUID or a hash. */
 const ID = /^[a-f-]*\d[\da-f-]*$/i;
 
-/** A range is named by its first key. */
+/** Returns the name under which a key's load is counted. A range is named by its first key, plus a marker. */
 export function keyName({ from, single }: KeyRange): string {
   const name = from.length > MAX_NAME_LENGTH ? cut(from) + CUT : from;
   return single ? name : name + RANGE;

@@ -7,11 +7,11 @@ import { type Cancel, Prng, type Timers } from "@quorate/base";
 
 export type LoadClock = { readonly timers: Pick<Timers, "after">; now(): number };
 
-/** `adjustMs` must be long enough for some tens of samples. */
+/** The target rate of samples, and how often sampling is adjusted. `adjustMs` must span some tens of samples. */
 export type SampleRate = { readonly samplesPerMs: number; readonly adjustMs: number };
 
 const USUAL_RATE: SampleRate = { samplesPerMs: 1, adjustMs: 100 };
-/** The gap is adjusted after this many samples, so a shorter burst is counted in full. */
+/** The gap between samples is adjusted after this many samples, so a shorter burst is counted in full. */
 const ADJUST_SAMPLES = 256;
 /** One adjustment multiplies the gap between samples by at most this: a burst says little about the rate. */
 const MAX_GROWTH = 4;
@@ -21,7 +21,7 @@ export class Sampler {
   readonly #clock: LoadClock;
   readonly #rate: SampleRate;
   readonly #random = new Prng("sampler");
-  /** The mean distance between samples, and so the weight of each. */
+  /** On average one in this many events is sampled, so each sample stands for this many events. */
   #gap = 1;
   /** Events up to and including the next sample. */
   #left = 1;

@@ -11,13 +11,13 @@ export type Share = {
   readonly read: number;
   readonly written: number;
   /**
-   * The weight by which `spread` assigns scanned rows to this share. It is the key count plus one for a range read that
-   * has no row count of its own, and 0 otherwise.
+   * This operation's weight when `spread` divides the request's scanned rows among its operations. For a range read
+   * that did not count its own scanned rows, it is the key count plus one. Otherwise it is 0.
    */
   readonly size: number;
 };
 
-/** Empty if the request names no key. */
+/** Returns the cost of a finished request for each of its keys or ranges. The list is empty if it names no key. */
 export function sharesOf({ action: { op }, outcome, hasPutKey, rowsScanned }: Account): Share[] {
   const shares: Share[] = [];
   if (op === undefined) return shares;

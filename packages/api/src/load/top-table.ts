@@ -12,7 +12,7 @@ import { addCounts, type Counts, MEASURES, newCounts } from "./counts.ts";
 export const KEPT = 32;
 /** The table is twice as large as what an eviction can keep, so an eviction frees at least half of it. */
 export const CAPACITY: number = 2 * KEPT * MEASURES;
-/** A row has its counts, and then their errors. */
+/** The length of one name's row: its counts, followed by the error bound of each count. */
 const ROW = 2 * MEASURES;
 
 /** The true counts are between `counts` and `counts + error`. */
@@ -87,7 +87,8 @@ export class TopTable {
   }
 
   /**
-   * Whether a row survives the eviction by exceeding any threshold. If not, the floor is raised to the row's counts.
+   * Returns true if a row survives the eviction, because one of its counts exceeds the threshold. Otherwise raises
+   * `#floor`, the upper bound on the counts of evicted names, to cover this row.
    */
   #keeps(at: number): boolean {
     const rows = this.#rows;
@@ -98,8 +99,9 @@ export class TopTable {
   }
 
   /**
-   * Adds this table's rows to `merged`. A name's error starts as the sum of the floors of all tables. Each table that
-   * has the name then replaces its own floor in that sum with the row's error.
+   * Adds this table's rows to `merged`. A table's floor is the highest count that a name missing from it can have. A
+   * name's error starts as the sum of the floors of all tables. Each table that has the name then replaces its own
+   * floor in that sum with the row's error.
    */
   #mergeInto(merged: Map<string, Estimate>, floors: Counts): void {
     for (const [name, at] of this.#offsets) {

@@ -53,7 +53,9 @@ export class CreationReads {
   }
 }
 
-/** The prefix of all keys of a lock or election. A copy: the name may be a view of the request's buffer. */
+/**
+ * Returns the prefix of all keys of a lock or election. It copies `name`, which may point into the request's buffer.
+ */
 export function prefixOf(name: Uint8Array): Uint8Array {
   const prefix = new Uint8Array(name.length + 1);
   prefix.set(name);

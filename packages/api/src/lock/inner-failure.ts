@@ -24,7 +24,7 @@ export function failInner(call: Pick<Call<never, unknown>, "fail">, code: InnerF
   if (isOwn(code)) call.fail(StatusCode.Unknown, TEXTS[code]);
   // Keep the status of a stopping member, because only that status makes clients try another member.
   else if (code === "Stopped") failCall(call, code);
-  // etcd has no such error, so no client expects it to lose its status.
+  // NoMemory keeps its own status code too. etcd has no such error, so no client expects Unknown for it.
   else if (code === "NoMemory") failCall(call, code);
   else call.fail(StatusCode.Unknown, statusOf(code).message);
 }

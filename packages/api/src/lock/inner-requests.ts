@@ -21,7 +21,7 @@ import type { ServiceErrorCode } from "../call/statuses.ts";
 import type { EtcdServer, Settled } from "../etcd-server.ts";
 import { QuotaGate } from "../gates/quota-gate.ts";
 
-/** A request and its result have the same kind. */
+/** The kinds of request that locks and elections propose. A successful result has the same `kind` as its request. */
 type Kind = "txn" | "deleteRange" | "leaseGrant";
 type InnerRequest = Extract<InternalRaftRequestBody, { readonly kind: Kind }>;
 type Answer<K extends Kind> =
@@ -57,7 +57,7 @@ export class InnerRequests {
   }
 
   /**
-   * Proposes a transaction whose success branch puts the call's key, and records in the account whether the put ran.
+   * Proposes a transaction whose success branch puts a lock's or election's key. Sets `account.hasPutKey` if it ran.
    */
   put(caller: Caller, txn: TxnRequest, account: Account | undefined, done: (answer: Answer<"txn">) => void): void {
     this.propose(caller, { kind: "txn", value: txn }, (answer) => {

@@ -34,8 +34,8 @@ import { openSession } from "./session.ts";
 /** The maximum number of waiters of all locks and elections together. Each waiter costs a few watches. */
 const MAX_WAITING = 10_000;
 /**
- * How often, and at what interval, the member tries to delete the key of a waiter that gave up. Without retries the key
- * could remain for as long as its lease is kept alive.
+ * How many times, and at what interval, the member tries to delete the key of a waiter that gave up. Without retries
+ * the key could remain for as long as its lease is kept alive.
  */
 const LEAVE_TRIES = 10;
 const LEAVE_RETRY_MS = 1_000;
@@ -84,7 +84,8 @@ export class LockQueue {
   enter<Req, Res>({ name, lease, value }: Arrival, call: Call<Req, Res>, entered: (entry: Entry) => void): void {
     const { caller } = call.client;
     const prefix = prefixOf(name);
-    // A proposal cannot be cancelled: `wait` sees that the call has ended.
+    // A proposal cannot be cancelled, so do nothing now. `wait` later sees that the call has ended, and deletes the
+    // key.
     call.onCancel = () => {};
     openSession(this, { caller, lease }, (session) => {
       if (session.kind === "failed") return failInner(call, session.code);
@@ -139,8 +140,9 @@ export class LockQueue {
   }
 
   /**
-   * Deletes the key of a waiter that gave up, unless it has been created again. The member does so in its own name: the
-   * caller was allowed to write the key, but may by now have an old token or no permission.
+   * Deletes the key of a waiter that gave up, unless the key has been created again. The deletion runs with the
+   * member's own permissions: the caller was allowed to write the key, but may by now have an old token or no
+   * permission.
    */
   leave(entry: Pick<Entry, "key" | "created">, triesLeft: number = LEAVE_TRIES): void {
     const { ofMembers } = this.server.machine.parts.auth;
@@ -185,8 +187,8 @@ function keysUnder(range: RangeRequest): RequestOpRequest {
 function standingOf({ succeeded, outcomes, revision }: TxnOutcome, value: Uint8Array): Standing {
   const [own, others] = outcomes;
   if (succeeded) {
-    // The new key is the newest; the second row is the key to wait for. It is copied, so that the wait does not retain
-    // the row's buffer.
+    // The rows are newest first, so row 0 is the new key and row 1 is the key to wait for. Copy that key, so that the
+    // wait does not keep the row's buffer in memory.
     const older = rowsOf(others)[1]?.key.slice();
     const isFirst = older === undefined;
     return { created: revision, revision, older, isFirst, isFound: false, hasOtherValue: false };

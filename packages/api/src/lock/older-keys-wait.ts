@@ -18,7 +18,7 @@ import type { PumpedStream, WatchPump } from "../watch/pump.ts";
 import type { CreationReads } from "./creation-reads.ts";
 import { openWatches } from "./open-watches.ts";
 
-/** A key in a queue. */
+/** The position of a waiter's key in the queue of a lock or election. */
 export type Place = {
   /** The prefix of all keys of the queue. */
   readonly prefix: Uint8Array;
@@ -32,7 +32,7 @@ export type Place = {
 };
 
 export type Waited =
-  /** `revision` is the store's, for the response header. */
+  /** The waiter's key is now the oldest. `revision` is the store's current revision, for the response header. */
   | { readonly kind: "first"; readonly revision: number }
   /** The waiter's key is gone: its lease ended, or it was deleted. */
   | { readonly kind: "lost" }
@@ -111,7 +111,10 @@ export class OlderKeysWait<Req, Res> implements PumpedStream {
     return this.#deps.server.machine.parts.store.index.get(latin1FromBytes(key))?.created === created;
   }
 
-  /** @param seen a revision at which both keys existed. */
+  /**
+   * Watches for the deletion of the next older key or of the waiter's own key.
+   * @param seen a revision at which both keys existed.
+   */
   #watch(older: Uint8Array, seen: number): void {
     const deletions = { rangeEnd: undefined, startRevision: seen + 1, noPut: true, noDelete: false };
     const keys = [older, this.#place.key];

@@ -3,10 +3,10 @@ import { DEFAULT_WATCH_STREAM_OPTIONS, type WatchCreate, type WatchStream } from
 import type { EtcdServer } from "../etcd-server.ts";
 import type { PumpedStream, WatchPump } from "../watch/pump.ts";
 
-/** The other fields of a create request matter only to clients. */
+/** The options of a watch that a service creates for itself. The omitted options matter only to clients. */
 export type InnerWatch = Pick<WatchCreate, "key" | "rangeEnd" | "startRevision" | "noPut" | "noDelete">;
 
-/** @param owner is drained in a later turn when there are events. */
+/** Opens a stream with the given watches. When it has events, `owner.drain` is called asynchronously. */
 export function openWatches(
   watches: readonly InnerWatch[],
   owner: PumpedStream,
@@ -16,7 +16,7 @@ export function openWatches(
   stream.onReady = () => pump.ready(owner);
   for (const watch of watches)
     stream.create({ ...watch, watchId: 0, prevKv: false, fragment: false, progressNotify: false });
-  // Watchers that start in the past need the pump to catch up.
+  // A watcher that starts at a past revision gets its old events only in a catch-up pass, so schedule one.
   if (server.watchable.isBehind) pump.wake();
   return stream;
 }

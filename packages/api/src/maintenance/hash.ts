@@ -18,7 +18,9 @@ export type HashKvResult =
       readonly hashRevision: number;
       /** The store's revision when hashing began, for the response header. */
       readonly currentRevision: number;
-      /** Whether a different hash means different data. */
+      /**
+       * Whether the hash can be compared with another member's hash, so that a mismatch proves that their data differs.
+       */
       readonly isComparable: boolean;
     }
   | { readonly kind: "failed"; readonly code: MachineErrorCode };
@@ -63,7 +65,7 @@ export function hashKv(
   slice();
 }
 
-/** Hashes for one slice. Returns true when the hash is complete. */
+/** Hashes rows for about `SLICE_MS`. Returns true when the hash is complete. */
 function stepped(run: HashRun, server: EtcdServer): boolean {
   const untilMs = server.now() + SLICE_MS;
   do if (run.step(ROWS_PER_STEP)) return true;

@@ -1,4 +1,7 @@
-/** etcd's Maintenance service, as of the claimed version. Status always has the quota and the storage version. */
+/**
+ * etcd's Maintenance service. It behaves like the etcd version that the member claims, except that Status always
+ * reports the quota and the storage version.
+ */
 
 import { fail, hasCode, StatusCode } from "@quorate/base";
 import { checkRoot, type MemberBehavior, memberBehavior, storageVersionOf } from "@quorate/machine";
@@ -145,7 +148,7 @@ export class MaintenanceService {
       isLearner: isLearner(server),
       isReplica: isReplica(server),
       storageVersion: this.#storageVersion(),
-      // -1 is no limit, as in the flag.
+      // -1 means that there is no quota, as in --quota-backend-bytes.
       dbSizeQuota: Number.isFinite(limits.quotaBytes) ? limits.quotaBytes : -1,
       downgradeInfo: this.#behavior.reportsDowngrade ? downgradeInfo : undefined,
     });

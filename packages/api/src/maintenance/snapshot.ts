@@ -19,7 +19,7 @@ export type SnapshotCall = Call<SnapshotRequest, SnapshotResponse>;
 
 export type SnapshotOptions = {
   readonly sum: Digest;
-  /** The storage version; "" if the claimed version reports none. */
+  /** The storage version, or "" if the etcd version that the member claims does not report it. */
   readonly version: string;
   readonly failed: Failed;
 };

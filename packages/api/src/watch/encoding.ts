@@ -65,7 +65,7 @@ export class WatchEncoder {
 
   /**
    * Encodes a response without events.
-   * @param query the latest history query that the stream has received.
+   * @param query the client's latest request for the history ID, by which it detects a restore.
    */
   control(reply: WatchReply, query?: HistoryQuery, hasHeartbeats = false): Uint8Array {
     const { watchId, created, canceled, compactRevision, cancelReason } = reply;

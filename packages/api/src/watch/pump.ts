@@ -9,18 +9,24 @@ import type { Account } from "../account/account.ts";
 import { stopOnDamage } from "../call/checks.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 
-/** How often lagging watchers are retried if nothing wakes the pump (etcd: 100 ms if unsynced, 10 ms for victims). */
+/** How often lagging watchers are retried if `wake` is not called (etcd: 100 ms if unsynced, 10 ms for victims). */
 const CATCH_UP_MS = 100;
-/** The bytes that all streams together may send in one turn. The response that crosses the limit is not split. */
+/**
+ * The bytes that all streams together may send in one turn of the event loop. The response that crosses the limit is
+ * not split.
+ */
 const TURN_BYTES = 256 * 1024;
 
 /** A watch stream that the pump drives. */
 export interface PumpedStream {
-  /** Sends queued responses, as far as the client's buffers and the turn's budget allow. */
+  /** Sends queued responses until the client's buffers are full or `WatchPump.maySend` returns false. */
   drain(): void;
   /** Ends the stream because the member is stopping. */
   stop(): void;
-  /** Returns undefined if no watcher of the stream can be behind. Locks and elections do not implement this method. */
+  /**
+   * Returns the stream's state for the report on lagging watchers, or undefined if none of its watchers can be behind.
+   * Locks and elections do not implement this method.
+   */
   backlog?(): Backlog | undefined;
 }
 
@@ -36,7 +42,7 @@ export class WatchPump {
   eventsSent = 0;
   readonly #server: EtcdServer;
   readonly #open = new Set<PumpedStream>();
-  /** Streams that have new output since their last drain, and an empty set to swap with it. */
+  /** `#ready` has the streams with responses to send. `#spare` is an empty set that replaces it during iteration. */
   #ready = new Set<PumpedStream>();
   #spare = new Set<PumpedStream>();
   /** The bytes sent since the budget of `TURN_BYTES` was last renewed. */
@@ -91,12 +97,14 @@ export class WatchPump {
     this.#ready.delete(stream);
   }
 
-  /** Marks a stream that was empty at its last drain as having output. */
+  /** Notes that a stream has responses to send, so that its `drain` is called in the next pass. */
   ready(stream: PumpedStream): void {
     this.#ready.add(stream);
   }
 
-  /** Whether `stream` may send more in this turn; if not, it is drained again in the next. */
+  /**
+   * Returns true if this event loop turn's byte budget is not used up. Otherwise schedules `stream` for the next turn.
+   */
   maySend(stream: PumpedStream): boolean {
     if (this.#turnBytes < TURN_BYTES) return true;
     this.#ready.add(stream);
@@ -104,14 +112,14 @@ export class WatchPump {
     return false;
   }
 
-  /** A stream handed a response to its call. */
+  /** Counts a sent response against `TURN_BYTES`, and for metrics. */
   sent(bytes: number, events: number): void {
     this.#turnBytes += bytes;
     this.eventsSent += events;
     this.#server.observer?.watchSent(events);
   }
 
-  /** Schedules one catch-up for the next turn, however often it is called in this one. */
+  /** Schedules a pass that sends queued responses and syncs lagging watchers. Repeated calls schedule only one pass. */
   wake(): void {
     if (this.#cancelTurn !== undefined || this.#isStopped) return;
     this.#cancelTurn = this.#server.timers.nextTurn(() => {
@@ -136,7 +144,7 @@ export class WatchPump {
     this.#scheduleCatchUp();
   }
 
-  /** Ends all streams, because a watcher may have been moved past events that it did not get. */
+  /** Ends all streams after a failed read of the store, because a watcher may have skipped events. */
   #fail(error: unknown): void {
     stopOnDamage(this.#server, error);
     this.stop();

@@ -70,7 +70,7 @@ class ServedStream implements PumpedStream {
   #historyQuery: HistoryQuery | undefined = undefined;
   /** The call's buffers are full: nothing is sent until it drains. */
   #isBlocked = false;
-  /** No requests are read, because too many of their responses are queued. */
+  /** True while the client's requests are not read, because too many responses are queued. */
   #isPaused = false;
   /** True while sending from inside a store transaction. Watches must not be closed then, so closing is deferred. */
   #isInStoreTxn = false;
@@ -205,7 +205,8 @@ class ServedStream implements PumpedStream {
   #sendHeartbeat(): void {
     if (this.#isBlocked || this.#call.isFinished) return;
     this.#isBlocked = !this.#call.writeBytes(encodeHeartbeat());
-    // A client that wants heartbeats cannot request progress, but needs a recent revision to resume after a compaction.
+    // Also send a progress notification. A client that uses heartbeats cannot request one itself, but needs a recent
+    // revision to resume its watches after a compaction.
     this.#stream.requestProgress();
     this.drain();
   }
