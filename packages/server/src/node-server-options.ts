@@ -22,7 +22,7 @@ const LOG_MEMORY_SHARE = 0.25;
  * generation and need full collections.
  */
 const RESIDENT_LOG_BYTES = 64 * 1024;
-/** A pause of the process counts against lease TTLs for at most this many heartbeats. */
+/** If the process is suspended, at most this many heartbeat intervals of that time count against lease TTLs. */
 const CLOCK_STEP_HEARTBEATS = 3;
 /** How often the remaining TTL of long leases is checkpointed, if the feature gate is on. */
 const LEASE_CHECKPOINT_MS = 5 * 60_000;
@@ -64,9 +64,9 @@ export function peerTlsOf(config: Config, logger: StructuredLogger): PeerTls | u
 }
 
 /**
- * DNS is not authenticated, and anybody can get a public certificate for a host of their own. So a member that finds
- * its peers in DNS and has no CA file requires the domain in their certificates. As in etcd, this does not apply after
- * a restart, when the members are known.
+ * Returns the domain that peers' certificates must name, if any. DNS is not authenticated, and anybody can get a public
+ * certificate for a host of their own. So a member that finds its peers in DNS and has no CA file requires the domain
+ * in their certificates. As in etcd, this does not apply after a restart, when the members are known.
  */
 function discoveryDomainOf(config: Config): string | undefined {
   const { discovery, peerTls } = config;

@@ -64,7 +64,7 @@ export async function openServer(
     await checkPortsFree([...options.listenPeerUrls, ...clientUrls(options)]);
     const plan = await planStart(options, dir, { ...deps, client: peerClient, logger, peerTls });
     lock = plan.lock;
-    // A server opens with a repair still pending only if the operator has chosen to use the data as it is.
+    // Drop any repair that is still pending. That happens only if the operator has chosen to use the data as it is.
     await deps.journal.cancel();
     await ensureAutoCertificates(options, logger);
     const effective = { ...options, forceNewCluster: plan.forced !== undefined };
@@ -82,7 +82,7 @@ export async function openServer(
 type OpenDeps = {
   readonly dir: DataDir;
   readonly logger: StructuredLogger;
-  /** Backs /debug/events. Only present at log level debug. */
+  /** The recent log lines that /debug/events shows. They are kept only at log level debug. */
   readonly recentLines: RecentLogs | undefined;
   readonly peerClient: PeerClient;
   readonly lock: DataDirLock;
@@ -106,7 +106,7 @@ class QuorateServer implements RunningServer {
   readonly #turn = new Turn();
   readonly #router = new Router();
   readonly #passwords: NodePasswords;
-  /** Issued simple tokens; undefined with JWT. */
+  /** The simple auth tokens that were issued, or undefined if the member uses JWTs. */
   readonly #tokens: SimpleTokens | undefined;
   readonly #tracing: Tracing | undefined;
   readonly #ports: Ports;
@@ -221,7 +221,10 @@ class QuorateServer implements RunningServer {
     };
   }
 
-  /** If the peers show that a member with a blank log has run before, the data that this start created is removed. */
+  /**
+   * Stops the server because of what its peers report. `Forgetful` means that the member started empty although it has
+   * run before. The files that this start created are then removed, so that the next start is refused too.
+   */
   #refused(error: StartError): void {
     if (error.code === "Forgetful") this.#undo = () => undoFirstStart(this.#deps.dir);
     this.#end({ kind: "failed", error });
@@ -237,7 +240,7 @@ class QuorateServer implements RunningServer {
       gate: blankLogGateOf(lostDiskDeps(peers), opened.start.log, clusterVersion, (error) => this.#refused(error)),
       services: () => this.#served!.services,
       onOtherHistory: (error) => this.#refused(error),
-      // Send responses in the turn that produced them.
+      // Write the buffered responses to their sockets now, instead of in a later turn of the event loop.
       afterStep: () => this.#turn.flush(),
       onLeadChanged: () => this.#leadChanged(),
       suspendClients: (done) => void this.#ports.suspend("disk", DRAIN_MS).then(done),

@@ -85,7 +85,7 @@ class RepairingServer implements RunningServer {
     await this.#open(pending && this.#mayRepair ? new RepairNeeded(pending) : undefined);
   }
 
-  /** Records the start once. Reopening the server after a repair does not count as another start. */
+  /** Records whether this start used --force-new-cluster. Reopening after a repair does not count as another start. */
   async #recordStart(forcedIndex: number | undefined): Promise<void> {
     if (this.#isStartRecorded) return;
     this.#isStartRecorded = true;
@@ -97,7 +97,9 @@ class RepairingServer implements RunningServer {
     this.#config = { ...this.#config, forceNewCluster: false };
   }
 
-  /** Only an orderly stop with enough disk space saves the last revision in the backend. */
+  /**
+   * The revision that the backend has after shutdown. It is known only after a graceful stop with enough disk space.
+   */
   get #savedRevision(): number | undefined {
     const member = this.#current?.member;
     return this.#exit === "stop" && member?.hasDiskSpace ? member.machine.parts.store.currentRev : undefined;

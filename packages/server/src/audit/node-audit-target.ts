@@ -28,7 +28,7 @@ const STDOUT = 1;
 
 export interface AuditTarget {
   /**
-   * Writes from `offset` on, and returns the new offset.
+   * Writes some of `lines`, starting at `offset`. Returns the offset of the first unwritten byte.
    * @throws EAGAIN if a stream is full.
    */
   write(lines: Buffer, offset: number): number;
@@ -97,7 +97,7 @@ class FileTarget implements AuditTarget {
     return this.#file.cleaned();
   }
 
-  /** Another program, such as logrotate, may have moved, removed or truncated the file. */
+  /** Reopens the file and returns true if another program, such as logrotate, has moved, removed or truncated it. */
   #reopenIfChanged(): boolean {
     const found = statSync(this.#path, { throwIfNoEntry: false });
     if (found?.ino === this.#known.ino && found.size >= this.#known.size) return false;
@@ -130,7 +130,7 @@ class StreamTarget implements AuditTarget {
     return offset + writeSync(this.#fd, lines, offset, end - offset);
   }
 
-  /** Standard output may be redirected to a file. */
+  /** Syncs only if the stream is really a regular file, as when standard output is redirected. */
   sync(): void {
     if (this.#fd !== undefined && fstatSync(this.#fd).isFile()) fdatasyncSync(this.#fd);
   }
@@ -144,7 +144,10 @@ function openStream(path: string): number {
   return openSync(path, constants.O_WRONLY | constants.O_APPEND | constants.O_NONBLOCK | constants.O_NOCTTY);
 }
 
-/** Linux can reopen a pipe or terminal in non-blocking mode. A socket gets that mode from the main thread. */
+/**
+ * Returns a descriptor for standard output that does not block, if possible. On Linux a pipe or terminal is reopened in
+ * non-blocking mode. If it is a socket, the main thread has already set that mode.
+ */
 function openStdout(): number {
   const stats = fstatSync(STDOUT);
   try {

@@ -13,7 +13,7 @@ const MAX_RETRY_MS = 100;
 export type AuditThreadData = TargetOptions & { readonly syncs: boolean };
 /** Lines to write, or null to close the target. */
 export type AuditThreadRequest = string | null;
-/** `true`: the target is open, or the batch is written. */
+/** A message from the writer thread. `true` means that the log was opened, or that a batch is finished. */
 export type AuditThreadReport = true | { readonly kind: "failing" | "warning"; readonly reason: string };
 
 const port = parentPort ?? fail("this module runs in a thread");

@@ -17,7 +17,7 @@ function hasUser({ machine }: MemberServer, name: string): boolean {
   try {
     return machine.parts.auth.user(name) !== undefined;
   } catch {
-    // A call that ends while the backend is closed or damaged still needs its record.
+    // The backend is closed or damaged. Treat the user as unknown, so that the audit record is still written.
     return false;
   }
 }
@@ -27,8 +27,8 @@ function recordRestore(member: MemberServer, audit: AuditLog): void {
   const { history } = member.history.label;
   if (history.kind !== "new" || history.origin !== "restore") return;
   const { since: restoredAt, revision: toRevision = 0, savedMs } = history;
-  // In a cluster with etcd members the history never gets an ID and stays "new". A higher revision than the restored
-  // one shows that this is not the first start.
+  // Record the restore only once. In a cluster with etcd members, `history.kind` stays "new" on later starts too, so a
+  // later start is recognized by a revision above the restored revision.
   if (member.machine.parts.store.currentRev > toRevision) return;
   const saved = savedMs === undefined ? {} : { savedAt: new Date(savedMs).toISOString() };
   audit.recordOwn("Member.Restore", { toRevision, restoredAt, ...saved });

@@ -1,4 +1,4 @@
-/** Converts the tree of an `--audit-policy` file to rules, and warns about rules that can never take effect. */
+/** Converts a parsed `--audit-policy` file to rules, and warns about rules that can never take effect. */
 import { AUDIT_OUTCOMES, type AuditRule, methodsMatching } from "@quorate/api";
 import { quote } from "@quorate/flags";
 import {

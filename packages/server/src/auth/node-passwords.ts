@@ -12,7 +12,7 @@ type Job = () => Promise<void>;
 /** At most half of the four threads that Node's pool has by default. */
 const MAX_RUNNING = availableParallelism() > 2 ? 2 : 1;
 
-// All members of a process share the pool, so they share the queue.
+// The jobs that wait for Node's thread pool. All members in a process share that pool, so they share this queue.
 const waiting = new Set<Job>();
 let running = 0;
 
@@ -48,7 +48,7 @@ export class NodePasswords implements Passwords {
     }, done);
   }
 
-  /** Without a hash it reports false after the same delay, so that timing does not reveal which users exist. */
+  /** For an unknown user `hash` is undefined. The check then fails just as slowly, so timing does not reveal users. */
   verify(password: string, hash: Uint8Array | undefined, done: (isRight: boolean | Error) => void): Cancel {
     return this.#enqueue(async (bcrypt) => {
       if (hash !== undefined) return bcrypt.verify(password, latin1FromBytes(hash));

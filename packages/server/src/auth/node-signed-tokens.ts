@@ -23,7 +23,7 @@ export class NodeSignedTokens implements SignedTokens {
   readonly #verifying: KeyObject;
   readonly #known = new Map<string, Known>();
 
-  /** @param options with keys that the configuration has validated. */
+  /** @param options the JWT settings. Their keys were already validated when the configuration was read. */
   constructor(options: JwtTokens) {
     this.#options = options;
     const { signMethod, publicKey, privateKey = "" } = options;
@@ -62,7 +62,7 @@ export class NodeSignedTokens implements SignedTokens {
   }
 
   /**
-   * Nothing is parsed before the signature is verified, with the configured method.
+   * Verifies a token's signature with the configured method, and only then parses its claims.
    * @throws for some invalid tokens.
    */
   async #read(token: string): Promise<Known | undefined> {

@@ -1,4 +1,7 @@
-/** Plans clusters whose URLs contain host names. A name is resolved only if URLs that should match differ as text. */
+/**
+ * Determines a new member's initial cluster when peer URLs may contain host names. A name is resolved only if URLs that
+ * should match differ as text.
+ */
 
 import { textsOf } from "@quorate/flags";
 import { type OnUnknownHost, withAddresses } from "@quorate/http";

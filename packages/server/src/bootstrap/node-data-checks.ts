@@ -56,7 +56,7 @@ export async function checkDataDir(dir: DataDir): Promise<FoundData> {
   return { hasLog, etcd };
 }
 
-/** Files in the data directory that are not the member's, as on a dedicated volume. */
+/** Lists the entries of the data directory that the member did not create, such as a volume's lost+found. */
 export function foreignFilesIn({ root }: DataDir): string[] {
   return readdirSync(root).filter((name) => !["member", OWN_CERTIFICATES, LOCK_NAME].includes(name));
 }
@@ -68,7 +68,7 @@ export function permissionProblem({ root }: DataDir): string | undefined {
   return `directory "${root}" exists with the permission ${mode.toString(8)}; 700 is recommended, so that nobody else can read the data`;
 }
 
-/** True if the WAL may start at a snapshot. */
+/** Returns true if the directory has raft snapshot files, in which case the WAL may not start at the first entry. */
 export function hasSnapshots({ snap }: DataDir): boolean {
   return existsSync(snap) && readdirSync(snap).some((name) => name.endsWith(".snap"));
 }

@@ -30,13 +30,17 @@ import { readHistoryRecord } from "./node-history-file.ts";
 
 type Log = ReturnType<typeof readStoredLog>;
 
-/** Tells the peers that this member is forcing a cluster. Release it just before the member listens for them. */
+/**
+ * A temporary listener on the peer port, which tells other members that this member is starting with
+ * --force-new-cluster. Release it just before the member opens its real peer listeners.
+ */
 export type ForceClaim = { readonly release: () => Promise<void> };
 
 const NO_CLAIM: ForceClaim = { release: () => Promise.resolve() };
 
 /**
- * Checks a locked directory that has a log. Returns undefined if the log is empty.
+ * Checks that --force-new-cluster is safe. The data directory must be locked and have a WAL. Returns undefined if the
+ * log is empty.
  * @throws StartError `BadCluster`, `BadData`
  */
 export async function verifyForcedStart(
@@ -69,8 +73,8 @@ export async function verifyForcedStart(
 }
 
 /**
- * A member without data ignores the flag, as in etcd.
- * @throws StartError `BadCluster` if it would bootstrap an empty cluster beside a survivor.
+ * Warns that --force-new-cluster is ignored because the member has no data, as in etcd.
+ * @throws StartError `BadCluster` if the member would bootstrap an empty cluster while a peer forces its own.
  */
 export async function verifyIgnoredFlag(
   options: Config,

@@ -21,7 +21,9 @@ import { type DataDir, dataDir } from "@quorate/storage";
 
 const NAME = "history.json";
 
-/** A damaged record does not stop the start: the member takes the ID from its peers again. */
+/**
+ * Reads `history.json`. A damaged file does not stop the start: the member gets the history ID from its peers again.
+ */
 export async function readHistoryRecord(dir: DataDir, logger: Pick<Logger, "warn">): Promise<HistoryRecord> {
   const records = await Promise.all(pathsOf(dir).map((path) => readRecord(path, logger)));
   return records.find(({ kind }) => kind === "known") ?? records[0] ?? UNMARKED;
@@ -39,18 +41,20 @@ export async function checkWalHistory(dir: DataDir): Promise<void> {
   );
 }
 
-/** Replaces the record atomically and durably. */
+/** Writes `history.json` atomically and durably. */
 export async function writeHistoryRecord(dir: DataDir, record: HistoryRecord): Promise<void> {
   for (const path of pathsOf(dir).slice(0, record.kind === "known" ? 2 : 1))
     await replaceFile(path, formatHistoryFile(record), 0o600);
 }
 
-/** Removes the record. Call this only for a directory without data. */
+/** Removes `history.json`. Call this only for a directory without data. */
 export function removeHistoryRecord(dir: DataDir): void {
   for (const path of pathsOf(dir)) rmSync(path, { force: true });
 }
 
-/** Copies the record to another directory. etcd ignores the file, but Quorate needs it if the member migrates back. */
+/**
+ * Copies `history.json` to another directory. etcd ignores the file, but Quorate needs it if the member migrates back.
+ */
 export async function copyHistoryRecord(from: DataDir, to: DataDir): Promise<void> {
   const record = await readHistoryRecord(from, silentLogger);
   if (record.kind !== "unmarked") await writeHistoryRecord(to, record);

@@ -7,14 +7,15 @@ import type { PeerClient } from "../peers/node-peer-client.ts";
 /** How long one member may take to answer. */
 const ASK_TIMEOUT_MS = 10_000;
 /**
- * A short timeout, because a peer without a quorum cannot answer, and may need this member to start to get a quorum.
+ * The timeout for asking a peer whether a downgrade is in progress. It is short because a peer without a quorum cannot
+ * answer, and the quorum may depend on this member starting.
  */
 const DOWNGRADE_TIMEOUT_MS = 3_000;
 
 export type RunningCluster = { readonly clusterId: bigint; readonly members: readonly ClusterMember[] };
 
 /**
- * Returns the first valid response, trying the URLs in sorted order.
+ * Asks the peers for the member list. Returns the first valid response, trying the URLs in sorted order.
  * @throws StartError `JoinFailed`.
  */
 export async function askMembers(client: PeerClient, urls: readonly string[]): Promise<RunningCluster> {

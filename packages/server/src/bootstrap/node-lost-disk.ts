@@ -1,4 +1,7 @@
-/** Runs the `control` package's checks for a lost disk and for a different history over the peers' HTTP ports. */
+/**
+ * Asks a starting member's peers whether the member has lost data, or has data from before a restore of the cluster.
+ * The checks themselves are in the `control` package.
+ */
 import { readdirSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { StartError } from "@quorate/base";
@@ -23,7 +26,7 @@ export type KnownPeers = {
   readonly others: readonly ClusterMember[];
 };
 
-/** @throws StartError `Forgetful` if a member without a log has run before. */
+/** @throws StartError `Forgetful` if this member has no WAL although its peers know that it has run before. */
 export async function verifyFirstStart(peers: KnownPeers, isFounder: boolean): Promise<void> {
   const refusal = await new Promise<StartError | undefined>((done) =>
     checkFirstStart(lostDiskDeps(peers), isFounder, done),
@@ -32,8 +35,8 @@ export async function verifyFirstStart(peers: KnownPeers, isFounder: boolean): P
 }
 
 /**
- * Checks a restarting member's data against its peers. A history mismatch takes precedence, because peers of another
- * history know nothing about this member's log.
+ * Checks a restarting member's data against its peers. A different history ID, which means that one side was restored
+ * or bootstrapped anew, is reported first, because such peers know nothing about this member's log.
  * @throws StartError `OtherHistory`, or `Forgetful` if the log is older than the peers remember it.
  */
 export async function verifyRestart(

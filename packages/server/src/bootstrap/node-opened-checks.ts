@@ -1,4 +1,4 @@
-/** The checks of a start that need the opened data: its version, its history, a lost disk, and its hash. */
+/** The start-up checks that need the opened WAL and backend: cluster version, history ID, lost entries, and KV hash. */
 import { formatLabel } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
 import { type ClusterMember, withoutOtherReplicas } from "@quorate/machine";

@@ -49,7 +49,10 @@ export type StartPlan = {
   readonly peers: readonly ClusterMember[];
   /** The version to advertise; undefined if it depends on the cluster version in our backend. */
   readonly version: string | undefined;
-  /** Present if --force-new-cluster takes effect. Releasing the directory lock also releases this claim. */
+  /**
+   * Present if --force-new-cluster takes effect. It is the temporary listener that announces this to the peers, and it
+   * is also closed when the directory lock is released.
+   */
   readonly forced?: ForceClaim;
 };
 
@@ -60,7 +63,7 @@ type StartDeps = JoiningDeps & {
 };
 
 /**
- * Returns the plan and the lock on its directory.
+ * Determines the member's identity and peers, and locks its data directory.
  * @throws StartError or StorageError, with nothing locked and nothing written.
  */
 export async function planStart(
@@ -84,7 +87,7 @@ export async function planStart(
     for (const path of paths) await locks.take(path);
     // Another process may have used the directory before this one took the lock. If so, plan again.
     if (hasLogIn(dir) !== hadLog) plan = await planFor(options, dir, deps);
-    // A directory that was restored by this very start counts as empty, so --force-new-cluster does not apply to it.
+    // --force-new-cluster applies only to a WAL that existed before this start, not to one from --restore-from.
     const mayForce = options.forceNewCluster && hadLog && hasLogIn(dir);
     const forced = mayForce ? await verifyForcedStart(options, dir, deps) : undefined;
     locks.claim = forced;
@@ -106,7 +109,10 @@ export async function planStart(
   }
 }
 
-/** Holds the locks on the data and WAL directories and the claim of a forced start, and releases them together. */
+/**
+ * Holds the locks on the data and WAL directories, and the temporary peer listener of --force-new-cluster (`claim`). It
+ * releases them together.
+ */
 class DirectoryLocks implements DataDirLock {
   claim: ForceClaim | undefined;
   readonly #locks = new Map<string, DataDirLock>();
@@ -132,7 +138,7 @@ function hasLogIn(dir: DataDir): boolean {
   return hasWal(createNodeDisk(), dir);
 }
 
-/** An existing data directory determines the identity; otherwise the flags or the running members do. */
+/** Takes the member's identity from its data directory if it has a WAL, and otherwise from the flags or its peers. */
 async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<StartPlan> {
   const { client, logger, lookup = newSrvLookup() } = deps;
   const { hasLog, etcd } = await checkDataDir(dir);
@@ -160,7 +166,8 @@ async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<St
     const first = { id: plan.id, clusterId: plan.clusterId, bootstrap: undefined };
     return { first, peers: plan.members, version: claimed };
   }
-  // With a WAL, the flags matter only if the first start stopped right after creating it.
+  // If a WAL exists, --initial-cluster matters only if the first start stopped right after creating that WAL. So errors
+  // in the flags are then ignored.
   const plan = hasLog ? tryPlan(options) : await planFirstStart(options, sha1, warnUnknownHost(deps.logger));
   if (plan === undefined) return { first: undefined, peers: [], version };
   if (!hasLog) await verifyFirstStart({ client, id: plan.id, others: plan.members }, true);
@@ -168,7 +175,7 @@ async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<St
   return { first: { id: plan.id, clusterId: plan.clusterId, bootstrap }, peers: plan.members, version };
 }
 
-/** Returns undefined if the member must bootstrap the cluster. */
+/** Joins the cluster that --join names. Returns undefined if the member must bootstrap the cluster instead. */
 async function planJoinFlag(
   options: Config & { readonly join: JoinConfig },
   dir: DataDir,
@@ -183,7 +190,7 @@ async function planJoinFlag(
   return admission && planAdmitted(admission, dir);
 }
 
-/** Returns undefined unless the member has --restore-from and is allowed to bootstrap a cluster. */
+/** Carries out --restore-from. Returns undefined without that flag, or if the member may not bootstrap a cluster. */
 async function tryRestoreFlag(
   options: Config,
   dir: DataDir,

@@ -18,7 +18,7 @@ import type { PeerClient } from "../peers/node-peer-client.ts";
 import { askVersion } from "./node-join.ts";
 
 /**
- * The directory must be locked.
+ * Returns the etcd version that the member advertises. The data directory must be locked.
  * @throws StartError `Incompatible`
  */
 export async function claimInDirectory(

@@ -14,7 +14,7 @@ export type ClusterFlags = Pick<Config, "name" | "initialCluster" | "initialClus
 export type ClusterPlan = {
   readonly id: bigint;
   readonly clusterId: bigint;
-  /** Ascending by id. */
+  /** The members, sorted by ascending ID. */
   readonly members: readonly ClusterMember[];
 };
 
@@ -93,7 +93,7 @@ export function planJoin(
 }
 
 /**
- * A new cluster must list this member's advertised URLs.
+ * Checks that --initial-cluster lists this member's advertised URLs.
  * @throws StartError `BadCluster`.
  */
 export function checkOwnUrls(flags: ClusterFlags, normalize: UrlNormalizer = asWritten): void {

@@ -42,7 +42,7 @@ export type AuthConfig = {
    */
   readonly takesCommonNames: boolean;
   readonly bcryptCost: number;
-  /** For simple tokens; JWTs have their own TTL. */
+  /** The TTL of simple tokens. JWTs have their own TTL. */
   readonly tokenTtlMs: number;
 };
 
@@ -117,7 +117,7 @@ function jwtTokens(options: ReadonlyMap<string, string>, host: AuthHost): Parsed
   return fault === undefined ? { value: tokens } : { problem: fault };
 }
 
-/** etcd's error, followed by the detail that etcd logs separately. */
+/** Returns etcd's error for invalid auth options, followed by the reason, which etcd only logs. */
 function invalid(why: string): { readonly problem: string } {
   return { problem: `${INVALID}: ${why}` };
 }

@@ -55,7 +55,7 @@ export function buildConfig(input: BuildInput): Parsed<Omit<Config, "limits">> |
   if ("problem" in gates) return gates;
   const autoCompaction = autoCompactionOf(input);
   if ("problem" in autoCompaction) return autoCompaction;
-  // Uses the name exactly as given, because that directory may already hold data.
+  // The default directory keeps any spaces or quotes around the name, because such a directory may already hold data.
   const dataDir = fields.dataDir || `${fields.name}.etcd`;
   const tls = tlsOf(input, dataDir);
   if ("problem" in tls) return tls;
@@ -85,10 +85,10 @@ export function buildConfig(input: BuildInput): Parsed<Omit<Config, "limits">> |
   };
 }
 
-/** The fields that are not simply the value of their flag, and cannot be invalid. */
+/** Returns the configuration fields that are derived from their flag's value, and need no validation. */
 function adjusted(fields: FlagFields, values: FlagValues) {
   const quota = fields.quotaBackendBytes;
-  // Commits are not deferred with --etcd-copy=continuous, because that copy contains only committed data.
+  // With --etcd-copy=continuous, backend commits are not deferred, because the copy for etcd has only committed data.
   const defers = values.isDefault("backend-batch-interval") && fields.etcdCopy !== "continuous";
   return {
     name: bareText(fields.name),
@@ -123,8 +123,8 @@ function gatesOf({
     notices.push({ level: "warn", line, fields: {} });
   }
   const isExplicit = all.has("InitialCorruptCheck") || all.has("AllAlpha");
-  // With periodic checks, etcd names a corrupt member in an alarm. That works only if the member can start, so the
-  // initial check is then off by default.
+  // With --corrupt-check-time, operators expect an alarm that names the corrupt member, as in etcd. That member must be
+  // running for this, so the initial check, which could stop its start, is then off by default.
   const byDefault = values.number("corrupt-check-time") > 0 ? "off" : "quick";
   const extent = isExplicit ? "full" : byDefault;
   const initialCorruptCheck = gates.value.InitialCorruptCheck ? extent : "off";
@@ -155,7 +155,7 @@ function autoCompactionOf({ values, notices }: BuildInput): Parsed<AutoCompactio
   if ("problem" in duration) {
     return { problem: `error parsing CompactionRetention: time: invalid duration ${quote(text)}` };
   }
-  // In revision mode etcd reads a duration as its number of nanoseconds, so it never compacts either.
+  // Turn compaction off. In revision mode, etcd keeps one revision per nanosecond of a duration, to the same effect.
   if (mode === "revision" || duration.value < 0) {
     const line = `--auto-compaction-retention ${quote(text)} is not valid in ${mode} mode; auto-compaction is off`;
     notices.push({ level: "warn", line, fields: {} });

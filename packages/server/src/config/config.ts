@@ -24,11 +24,13 @@ export type JoinConfig = RemoteCluster & {
   readonly replaces: boolean;
   /** Whether the member joins as a read replica. */
   readonly isReplica?: boolean;
-  /** A learner left behind by another member's join is removed once it has been dead for this long. */
+  /**
+   * If another member's unfinished --join left a learner behind, that learner is removed after being down this long.
+   */
   readonly learnerTimeoutMs: number;
   /** Whether the member bootstraps `initialCluster` instead of joining, if none of the listed members has data. */
   readonly mayBootstrap: boolean;
-  /** A removed member joins again if this token differs from the token with which it last had a leader. */
+  /** The value of --rejoin-token. A removed member joins again if the value has changed since it last had a leader. */
   readonly rejoinToken?: string;
 };
 
@@ -40,7 +42,7 @@ export type RestoreConfig = {
   readonly identityFile: string | undefined;
   /** If the location has no backup, the members wait instead of starting an empty cluster. */
   readonly isRequired?: boolean;
-  /** Selects the series to restore if two clusters have written to the same backup. */
+  /** If two clusters have written to the same backup location, selects whose backups are restored. */
   readonly history?: string;
 };
 
@@ -51,7 +53,7 @@ type Derived = {
   /** Undefined if the WAL is inside the data directory. */
   readonly walDir: string | undefined;
   /**
-   * How long a commit of few changes may be deferred, in place of `backendBatchIntervalMs`. Undefined disables that.
+   * How long the backend may wait to commit while it has few changes. If undefined, `backendBatchIntervalMs` applies.
    */
   readonly backendDeferMs: number | undefined;
   readonly featureGates: FeatureGates;
@@ -62,7 +64,7 @@ type Derived = {
   readonly join?: JoinConfig;
   readonly restore?: RestoreConfig;
   readonly autoCompaction: AutoCompaction;
-  /** For the https URLs among the client and metrics listeners. */
+  /** The TLS settings of the client and metrics listeners that have https URLs. */
   readonly clientTls: TlsConfig | undefined;
   readonly peerTls: TlsConfig | undefined;
   readonly peerSkipClientSanVerification: boolean;
@@ -80,6 +82,6 @@ type Derived = {
   readonly limits: LimitsConfig | undefined;
   /** Whether --initial-advertise-peer-urls was set explicitly. */
   readonly hasGivenPeerUrls: boolean;
-  /** The etcd version (N.N.N) that this member reports. Undefined: the cluster version. */
+  /** The etcd version (N.N.N) that this member reports. If undefined, it reports the cluster version. */
   readonly advertiseVersion: string | undefined;
 };

@@ -33,6 +33,6 @@ export function discoveryOf(values: FlagValues): Parsed<DiscoverySettings> | und
     keepaliveTimeoutMs: values.number("discovery-keepalive-timeout"),
     skipsVerification,
   };
-  // Member IDs are derived from this token, so it must match etcd's in a mixed cluster.
+  // Use the discovery token as the cluster token, as etcd does, so that a mixed cluster derives the same member IDs.
   return { value: { discovery: { kind: "service", ...service }, initialClusterToken: token } };
 }

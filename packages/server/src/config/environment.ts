@@ -33,7 +33,7 @@ export function applyEnvironment(
     notices.push({
       level: "warn",
       line: "unrecognized environment variable",
-      // Only the name: the value may be a password.
+      // Log only the name, because the value may be a password.
       fields: { "environment-variable": variable },
     });
   }

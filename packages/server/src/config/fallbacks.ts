@@ -18,7 +18,7 @@ const notNegative: Rule = (values, name) =>
   values.number(name) < 0 ? { value: 0, why: "is negative; using 0" } : undefined;
 
 const RULES: Readonly<Record<string, Rule>> = {
-  // No fallback: etcd rejects a negative value too.
+  // Unlike other durations, a negative value is not replaced with 0 here. It is rejected later, as in etcd.
   "compact-hash-check-time": () => undefined,
   "backend-batch-limit": notNegative,
   "compaction-batch-limit": notNegative,

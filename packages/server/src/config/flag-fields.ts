@@ -9,7 +9,7 @@ type CamelCase<Name> = Name extends `${infer Head}-${infer Tail}` ? `${Head}${Ca
 type Unit<R extends FlagRow> = R[1] extends "duration" ? "Ms" : R[4] extends { unit: "Ms" } ? "Ms" : "";
 type Choice<R extends FlagRow> = R[4] extends { choices: readonly (infer Word)[] } ? Word : never;
 
-/** --auto-defrag is `autoDefrag`. Times end in Ms: --raft-read-timeout is `raftReadTimeoutMs`. */
+/** One field per flag: --auto-defrag is `autoDefrag`. Times end in Ms: --raft-read-timeout is `raftReadTimeoutMs`. */
 export type FlagFields = { readonly [R in Row as `${CamelCase<R[0]>}${Unit<R>}`]: ValueByKind<Choice<R>>[R[1]] };
 
 export function flagFields(values: FlagValues): FlagFields {

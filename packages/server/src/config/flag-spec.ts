@@ -24,7 +24,7 @@ export type ValueByKind<Choice = string> = {
   uint: number;
   uint32: number;
   int: number;
-  /** "1m30s"; milliseconds in the configuration, integer nanoseconds in the file. */
+  /** A Go duration such as "1m30s", held in milliseconds. A configuration file gives it in integer nanoseconds. */
   duration: number;
   /** Comma-separated; sorted by text. */
   urls: readonly MemberUrl[];
@@ -66,7 +66,7 @@ export type FlagRow = readonly [name: string, kind: FlagKind, initial: string, h
 type RowOptions = Support & {
   /** The path in the configuration file if it is not the flag's name, or "none". */
   readonly file?: string;
-  /** etcd 3.5 prefixes the name with "experimental-". */
+  /** Set if etcd 3.5 has this flag with the prefix "experimental-". */
   readonly experimental?: true;
   readonly choices?: readonly string[];
   /** The value of the field in `Config` if the flag is 0. */
@@ -92,7 +92,9 @@ export function specsOf(group: string, ...tables: (readonly FlagRow[])[]): FlagS
   }));
 }
 
-/** Except in strings, spaces and quotes around a value are ignored. Errors have etcd's wording. */
+/**
+ * Parses a flag's value, with etcd's error messages. Surrounding spaces and quotes are kept only for "string" flags.
+ */
 function parseValue(spec: Pick<FlagSpec, "kind" | "initial" | "choices">, given: string): Parsed<FlagValue> {
   if (spec.kind === "string") return { value: given };
   const text = bareText(given);

@@ -38,12 +38,12 @@ export type Build = {
   /** Quorate's version. */
   readonly version: string;
   readonly node: string;
-  /** Go's names: linux, amd64. */
+  /** The operating system and architecture under Go's names, such as linux and amd64. */
   readonly os: string;
   readonly arch: string;
 };
 
-/** Four lines in the form that scripts read from etcd. */
+/** Returns the output of --version, in etcd's four-line format, which scripts parse. */
 export function versionText(advertiseVersion: string, { version, node, os, arch }: Build): string {
   return [
     `etcd Version: ${advertiseVersion}`,

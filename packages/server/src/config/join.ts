@@ -4,7 +4,7 @@ import type { Config } from "./config.ts";
 import { accessOf } from "./remote-cluster.ts";
 
 const TIMEOUTS = { dialTimeoutMs: 5_000, requestTimeoutMs: 10_000, keepaliveTimeMs: 10_000, keepaliveTimeoutMs: 6_000 };
-/** The timeout must be long enough for a joining learner to renew its lease several times. */
+/** A joining learner shows that it is alive by renewing a lease. The timeout must allow for several renewals. */
 const MIN_LEARNER_TIMEOUT_MS = 5_000;
 
 type Cluster = Pick<Config, "initialCluster" | "initialClusterState" | "discovery">;
@@ -27,7 +27,7 @@ export function joinOf(values: FlagValues, name: string, cluster: Cluster): Pars
   if (access.value.password !== "" && access.value.user === "") return { problem: "--join-password needs --join-user" };
   const learnerTimeoutMs = values.number("join-learner-timeout");
   if (learnerTimeoutMs < MIN_LEARNER_TIMEOUT_MS) return { problem: "--join-learner-timeout must be at least 5s" };
-  // A member that is listed alone has nobody to confirm that the cluster is new.
+  // Bootstrapping needs other members in --initial-cluster, because they must confirm that no cluster exists yet.
   const mayBootstrap =
     !isReplica && initialClusterState === "new" && initialCluster.has(name) && initialCluster.size > 1;
   const own = { skipsVerification: false, replaces, learnerTimeoutMs, mayBootstrap, ...(isReplica && { isReplica }) };

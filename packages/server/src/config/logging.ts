@@ -32,7 +32,7 @@ function levelOf(text: string): LogLevel | undefined {
   return word === "dpanic" ? "panic" : LOG_LEVELS.find((level) => level === word);
 }
 
-/** Undefined if rotation is disabled. */
+/** Returns the log rotation settings, or undefined if rotation is disabled. */
 function rotationOf(values: FlagValues, outputs: readonly string[]): Parsed<LogRotation | undefined> {
   if (!values.isOn("enable-log-rotation")) return { value: undefined };
   const files = outputs.filter((one) => !["default", "stderr", "stdout"].includes(one));

@@ -29,7 +29,7 @@ function ruleOf(method: SignMethod): KeyRule | undefined {
   }
 }
 
-/** Returns the first error. */
+/** Checks the JWT keys, and returns the first error message, if any. */
 export function findKeyFault({ signMethod, publicKey = "", privateKey = "" }: JwtTokens): string | undefined {
   const rule = ruleOf(signMethod);
   const isMissing = privateKey === "" && (rule === undefined || publicKey === "");

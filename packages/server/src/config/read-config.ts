@@ -19,7 +19,7 @@ import { applyImageDefaults } from "./image-defaults.ts";
 import type { Notice } from "./notice.ts";
 import { startLine } from "./start-line.ts";
 
-/** Access to the machine. */
+/** What reading the configuration needs from the host: its files, its address and its platform. */
 export type ConfigHost = TlsHost &
   AuthHost & {
     /** Reads a whole file, or throws. */

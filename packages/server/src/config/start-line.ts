@@ -35,7 +35,7 @@ function memberFields(config: Config): LogFields {
     "election-timeout": formatGoDuration(config.electionTimeoutMs),
     "initial-election-tick-advance": config.initialElectionTickAdvance,
     "snapshot-count": config.snapshotCount,
-    // 0 is no limit, as in the flags.
+    // An unlimited number is logged as 0, which is how the flags express it.
     "max-wals": finiteOr0(config.maxWals),
     "max-snapshots": finiteOr0(config.maxSnapshots),
     "snapshot-catchup-entries": config.snapshotCatchupEntries,
@@ -61,7 +61,7 @@ function clusterFields(config: Config): LogFields {
 
 function limitFields(config: Config): LogFields {
   return {
-    // -1 is no limit, as in the flag.
+    // An unlimited quota is logged as -1, which is how the flag expresses it.
     "quota-backend-bytes": Number.isFinite(config.quotaBackendBytes) ? config.quotaBackendBytes : -1,
     "max-request-bytes": config.maxRequestBytes,
     "max-txn-ops": config.maxTxnOps,

@@ -1,4 +1,4 @@
-/** The TLS settings of a member: which side needs certificates, their source, and what is missing or ignored. */
+/** A member's TLS settings for clients and for peers: where certificates come from, and what is missing or ignored. */
 
 import {
   type FlagValues,
@@ -18,7 +18,7 @@ import type { Notice } from "./notice.ts";
 
 type TlsSettings = Pick<Config, "clientTls" | "peerTls">;
 
-/** Self-signed certificates are stored under `dataDir`. */
+/** Returns the client and peer TLS settings. Self-signed certificates are stored under `dataDir`. */
 export function tlsOf(input: BuildInput, dataDir: string): Parsed<TlsSettings> {
   const { values } = input;
   const rules = tlsRules(values);
@@ -43,7 +43,7 @@ type Side = {
   readonly scheme: string;
   /** etcd's directory for self-signed certificates. */
   readonly folder: string;
-  /** The flags with this side's listen and advertise URLs. */
+  /** The names of the flags with the listen and advertise URLs of this side (client or peer). */
   readonly urls: readonly string[];
   /** The flags that make certificates mandatory. */
   readonly requiring: readonly string[];
@@ -81,7 +81,7 @@ function clientSide(input: BuildInput, rules: TlsRules, dataDir: string): Parsed
     : { value: own };
 }
 
-/** Even if this member listens without TLS, its peers may use https, now or later. */
+/** Returns the peer TLS settings. Given files are loaded even without an https listener, for dialing https peers. */
 function peerSide(input: BuildInput, rules: TlsRules, dataDir: string): Parsed<TlsConfig | undefined> {
   const { values, readFile, findTlsFault } = input;
   const own = selfSignedSide(input, PEER_SIDE, rules, dataDir);
@@ -100,7 +100,7 @@ const PEER_FILES = [
   "peer-trusted-ca-file",
 ];
 
-/** Undefined if a certificate is given or auto TLS is off. */
+/** Returns the settings for a self-signed certificate, or undefined if a certificate is given or auto TLS is off. */
 function selfSignedSide(input: BuildInput, side: Side, rules: TlsRules, dataDir: string): TlsConfig | undefined {
   const { values, notices } = input;
   const flag = `${side.prefix}auto-tls`;
@@ -141,7 +141,7 @@ function missingPair(values: FlagValues, client: readonly MemberUrl[]): string |
   return "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url";
 }
 
-/** Clients use HTTP/2, which forbids most TLS 1.2 suites. */
+/** Checks --cipher-suites against HTTP/2, which clients use and which forbids most TLS 1.2 suites. */
 function suitesProblem({ values, notices }: BuildInput, client: readonly MemberUrl[]): string | undefined {
   const useless = suitesWithoutHttp2(values);
   if (useless.length === 0 || !client.some(({ secure }) => secure)) return undefined;

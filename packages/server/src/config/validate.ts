@@ -8,7 +8,7 @@ const MAX_ELECTION_MS = 50_000;
 /** A tracing rate is per million. */
 const MAX_SAMPLING_RATE = 1_000_000;
 
-/** Returns the first error. */
+/** Checks the flag values, and returns the first error message, if any. */
 export function validate(input: BuildInput): string | undefined {
   const { values } = input;
   return (

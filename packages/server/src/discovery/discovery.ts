@@ -23,7 +23,7 @@ export type RemoteCluster = {
 
 /** An existing cluster in which the members of a new cluster register. */
 export type DiscoveryService = RemoteCluster & {
-  /** Names the new cluster in the service. Member ids are derived from it too. */
+  /** The new cluster's name in the discovery service. Member IDs are derived from it too. */
   readonly token: string;
 };
 

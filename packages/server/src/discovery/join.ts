@@ -8,7 +8,10 @@ export class RetryableError extends Error {
   override readonly name = "RetryableError";
 }
 
-/** Accesses one cluster's keys. All methods throw `RetryableError`, or StartError if a retry would not help. */
+/**
+ * Accesses a new cluster's keys in the discovery service. All methods throw `RetryableError`, or StartError if a retry
+ * would not help.
+ */
 export type RegistryClient = {
   readonly read: () => Promise<Registry & { readonly revision: number }>;
   /** Writes the registration unless its key exists. */

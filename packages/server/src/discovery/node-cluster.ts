@@ -24,7 +24,7 @@ export async function discoverCluster(
   const listed = answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
   const faults = answers.flatMap((answer) => (answer.status === "rejected" ? [messageOf(answer.reason)] : []));
   if (listed.length === 0) throw new StartError("BadCluster", `error querying DNS SRV records: ${faults.join("; ")}`);
-  // A member that is listed exactly as it advertises itself need not resolve the other names.
+  // If the SRV records contain this member's advertised URLs literally, no host name needs resolving to find it.
   const isListed = own.every(({ text }) => listed.some((url) => url.text === text));
   const addresses = await withAddresses(isListed ? [] : [...own, ...listed].map(({ text }) => text), (host, error) =>
     logger.warn("cannot resolve the host of a peer URL yet", { host, error }),

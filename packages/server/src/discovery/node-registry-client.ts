@@ -98,7 +98,7 @@ function registryOf(size: RangeResponse, members: RangeResponse): Registry & { r
   };
 }
 
-/** Trims the newline that a shell may leave. Invalid UTF-8 can match nothing, and becomes "". */
+/** Decodes a key or value, and trims whitespace such as a newline from a shell. Invalid UTF-8 becomes "". */
 function textIn(bytes: Uint8Array): string {
   return decodeUtf8(bytes)?.trim() ?? "";
 }

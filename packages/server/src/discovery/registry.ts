@@ -7,7 +7,7 @@ import { StartError } from "@quorate/base";
 import { prefixEnd } from "@quorate/mvcc";
 import { encodeUtf8 } from "@quorate/proto";
 
-/** The key ends in the member's id; the text is name=url, comma-separated for several URLs. */
+/** A member's entry in the discovery service. `key` ends in the member's ID, and `text` is name=url[,name=url]. */
 export type Registration = { readonly key: string; readonly text: string };
 
 export type Registry = {
@@ -70,7 +70,7 @@ function sizeOf(text: string | undefined): number {
   return size;
 }
 
-/** Two members with the same name would be merged into one with the URLs of both. */
+/** Throws if two members have the same name, because they would be merged into one member with the URLs of both. */
 function checkNames(accepted: readonly Registration[]): void {
   const byName = new Map<string, string>();
   for (const { text } of accepted) {

@@ -8,7 +8,7 @@ import { type InternalRaftRequestBody, newDeleteRangeRequest, newLeaseRevokeRequ
 
 /** As both key and range end, this selects all keys. */
 const ALL = new Uint8Array(1);
-/** Far below a member's limit of pending proposals. */
+/** How many leases are revoked concurrently. It is far below a member's limit on pending proposals. */
 const LEASES_AT_ONCE = 1_000;
 /**
  * Errors caused by an election or an auth change. They are safe to retry, because the request cannot still take effect.
@@ -29,7 +29,7 @@ export async function clearStore(store: Store): Promise<void> {
 }
 
 async function attempt(store: Store): Promise<FailureCode | undefined> {
-  // A follower may not know all leases yet, or that auth is enabled.
+  // Wait for a read index first, because a follower may not know all leases yet, or that auth is enabled.
   const unconfirmed = await new Promise<FailureCode | undefined>((resolve) => store.confirmRead(resolve));
   if (unconfirmed !== undefined) return unconfirmed;
   const leases = store.machine.parts.lessor.list();

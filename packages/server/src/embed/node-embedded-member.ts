@@ -190,7 +190,7 @@ export class HostedMember implements EmbeddedMember {
     });
   }
 
-  /** A data directory that is opened again may get another peer port, which the member list must show. */
+  /** Updates this member's peer URL in the member list, because a reused data directory may run on a new port. */
   async #updatePeerUrl(): Promise<void> {
     const { member } = this.server;
     const listed = member.machine.parts.cluster.members.get(member.memberId);

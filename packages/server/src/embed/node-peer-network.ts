@@ -39,7 +39,7 @@ export class PeerNetwork {
     }
   }
 
-  /** The connections that were cut have lost bytes, so they are closed. Their members dial again. */
+  /** Ends all partitions. Their connections have lost bytes, so they are closed, and the members dial again. */
   heal(): void {
     for (const link of this.#links.values()) {
       if (link.isCut) for (const socket of link.sockets) socket.destroy();
@@ -57,7 +57,7 @@ export class PeerNetwork {
 
 function track({ isCut, sockets }: Link, socket: Socket): void {
   if (isCut) silence(socket);
-  // Short requests reuse their sockets.
+  // The socket may be tracked already, because HTTP keep-alive reuses it for several requests.
   if (sockets.has(socket)) return;
   sockets.add(socket);
   socket.once("close", () => sockets.delete(socket));

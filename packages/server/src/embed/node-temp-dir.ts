@@ -25,7 +25,7 @@ function removeAll(): void {
   for (const path of paths) removeQuietly(path);
 }
 
-/** A file that is still open must not make the exit fail. */
+/** Removes a directory and ignores errors, so that a file that is still open cannot make the exit fail. */
 function removeQuietly(path: string): void {
   try {
     rmSync(path, { recursive: true, force: true, maxRetries: 3 });

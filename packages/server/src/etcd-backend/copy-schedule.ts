@@ -1,9 +1,9 @@
 /**
- * When `--etcd-copy=continuous` renews the copy for etcd: soon after the member becomes idle, rarely while it is busy,
- * and with a bound on the bytes written.
+ * Decides when `--etcd-copy=continuous` rewrites `member/snap/db`, the copy of the backend in etcd's format: soon after
+ * the member becomes idle, rarely while it is busy, and with a bound on the bytes written.
  */
 
-/** Up to this size a copy is cheap, and follows every commit. */
+/** A backend of up to this size is cheap to copy, so it is copied soon after every commit. */
 export const SMALL_COPY_BYTES: number = 1024 * 1024;
 /** After a small copy, the next copy waits this many times the copy's duration, within the two bounds below. */
 const SMALL_PAUSE_FACTOR = 30;
@@ -26,9 +26,9 @@ export class CopySchedule {
   #endedMs: number;
   #tookMs = 0;
   #tookBeforeMs = 0;
-  /** When the token bucket is full again. */
+  /** The time at which the token bucket that limits copied bytes will be full again. */
   #refilledMs: number;
-  /** The index of a membership change that the copy lacks. */
+  /** The log index of a membership change that is not yet in the copied backend, or Infinity if there is none. */
   #membershipIndex = Number.POSITIVE_INFINITY;
 
   constructor(nowMs: number) {
@@ -63,7 +63,7 @@ export class CopySchedule {
     return nowMs >= this.#committedMs + IDLE_MS;
   }
 
-  /** Records an attempt, successful or not. */
+  /** Records an attempt to copy the backend, successful or not. */
   copied(bytes: number, startedMs: number, endedMs: number): void {
     this.#endedMs = endedMs;
     this.#tookBeforeMs = this.#tookMs;

@@ -22,7 +22,7 @@ export type EtcdCopyDeps = {
   /** `confState` is a new object after each membership change, so changes can be detected by identity. */
   readonly raft: { readonly confState: ConfState; readonly appliedIndex: number };
   readonly hasSpace: () => boolean;
-  /** A copy reads every row, so it is often the first to find damage. */
+  /** Receives the error of a failed copy. Copying reads every row, so it is often the first to find backend damage. */
   readonly onFailure?: (error: unknown) => void;
   readonly logger: StructuredLogger;
 };
@@ -46,15 +46,18 @@ export class EtcdCopy {
     this.#deps = deps;
   }
 
-  /** Call it when the backend is complete and durable, and before the member takes its first step. */
+  /**
+   * Removes etcd's backend file, or in the mode "continuous" starts keeping it current. Call this once Quorate's
+   * backend is complete and durable, and before raft starts.
+   */
   async start(): Promise<void> {
     if (this.#mode === "stop") await removeEtcdBackend(this.#deps.dir);
     this.#phase = "running";
   }
 
   /**
-   * Renews the copy if that is due. Polled, because a restart or a received snapshot outdates the copy without a
-   * commit.
+   * Rewrites etcd's backend file if that is due. This is polled, because a restart or a received snapshot makes the
+   * file outdated without any commit.
    */
   tick(): void {
     if (this.#mode !== "continuous" || this.#phase !== "running") return;
@@ -66,7 +69,7 @@ export class EtcdCopy {
     if (this.#schedule.begin(this.#wantedBytes, index, nowMs)) this.#copyInProgress = this.#renew();
   }
 
-  /** Call it after each step of the member, and after each commit. */
+  /** Copies membership changes promptly. Call it after raft's output is processed, and after each backend commit. */
   afterStep(): void {
     if (this.#mode !== "continuous") return;
     const { confState, appliedIndex } = this.#deps.raft;
@@ -76,8 +79,8 @@ export class EtcdCopy {
   }
 
   /**
-   * Resolves when the copy has what is committed. Call it before the backend is closed. A member that never started
-   * leaves the file alone.
+   * Brings etcd's backend file up to the last commit. Call it before the backend is closed. If `start` was never
+   * called, the file is left alone.
    */
   async stop(appliedIndex: number): Promise<void> {
     const hasRun = this.#phase === "running";
@@ -94,7 +97,8 @@ export class EtcdCopy {
   }
 
   /**
-   * The state that the copy should have. A copy that cannot be kept current is removed, so that nobody relies on it.
+   * The applied index that etcd's backend file should have, or "none" if the backend is too large or the disk too full.
+   * A file that cannot be kept current is removed, so that nobody relies on it.
    */
   get #wanted(): CopyState {
     const { stats, committed } = this.#deps.backend();

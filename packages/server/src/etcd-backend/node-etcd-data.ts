@@ -39,7 +39,7 @@ import { Progress, type StructuredLogger } from "@quorate/telemetry";
 import { checkStamp, encodeStamp } from "./copy-stamp.ts";
 
 const ETCD_BACKEND_NAME = "db";
-/** This file, next to an imported backend, holds the bbolt transaction ID of the import's source in decimal. */
+/** A file next to an imported backend. It holds the bbolt transaction ID that etcd's file had when it was imported. */
 const IMPORTED_TXID_NAME = "imported-txid";
 const WHAT_TO_DO = `put back the file that belongs here, or ${REPLACE_MEMBER}`;
 /** The small buckets that describe the cluster and the applied position. */
@@ -96,7 +96,10 @@ function importNoteOf(backend: string): string {
   return join(dirname(backend), IMPORTED_TXID_NAME);
 }
 
-/** Reads the WAL before the start repairs it, so that a mismatch is refused with the directory unchanged. */
+/**
+ * Reads etcd's backend and checks it against the WAL. This happens before start-up repairs the WAL, so a mismatch is
+ * refused with the directory unchanged.
+ */
 function readChecked(dir: DataDir): EtcdBackend | undefined {
   const etcd = readEtcdBackend(dir);
   if (etcd !== undefined && hasWal(createNodeDisk(), dir)) checkMatchesWal(etcd, readStoredLog(dir));
@@ -104,7 +107,8 @@ function readChecked(dir: DataDir): EtcdBackend | undefined {
 }
 
 /**
- * Undefined if the file is missing or empty, which etcd treats as no rows.
+ * Reads the metadata of etcd's backend. Returns undefined if the file is missing or empty, which etcd treats as no
+ * rows.
  * @throws StartError `BadData`
  */
 export function readEtcdBackend(dir: DataDir): EtcdBackend | undefined {
@@ -158,7 +162,7 @@ export async function importEtcdBackend(
   withImage(path, (image, source) => {
     if (checkStamp(source, image)?.isIntact === false) throw new Error("its checksum does not match");
   });
-  // etcd 3.5 may fail to persist a learner's promotion.
+  // etcd 3.5 may fail to store a learner's promotion in its backend, so take promotions from the WAL.
   const voters = votersInLog(restored, index);
   const promoted = members.filter(({ id, isLearner }) => isLearner && voters.has(id));
   const confState = confStateOf(members, promoted);
@@ -203,7 +207,9 @@ function positionMismatch({ index, term }: AppliedPosition, log: Log): string | 
   return `its entry ${index} is of term ${term}, that of the log of term ${known}`;
 }
 
-/** Derived from the member list: the ConfState that etcd stores may be an older cluster's. */
+/**
+ * Builds the ConfState from the member list, because the ConfState in etcd's backend may be from an earlier cluster.
+ */
 function confStateOf(members: readonly ClusterMember[], promoted: readonly ClusterMember[]): ConfState {
   const learners = members.filter((member) => member.isLearner && !promoted.includes(member));
   const voters = members.filter((member) => !learners.includes(member));
@@ -217,7 +223,7 @@ function termAt({ snapshot, entries }: Log, index: number): number {
 }
 
 /**
- * Writes an image as etcd's backend: complete, stamped and durable. Returns its path.
+ * Writes a bbolt image to etcd's backend file, atomically and durably, with a trailing checksum. Returns its path.
  * @param onWritten called with the bytes written so far.
  */
 export async function writeEtcdBackend(
@@ -255,7 +261,7 @@ function pathIn({ snap }: DataDir): string {
   return `${snap}/${ETCD_BACKEND_NAME}`;
 }
 
-/** The position that storage writes into a backend imported from this snapshot. */
+/** Returns the applied index, term and ConfState to store in a backend that is imported from this snapshot. */
 export function positionOf({ index, term, confState }: SnapshotMetadata): ImagePosition {
   return { index, term, confState: formatConfState(confState) };
 }

@@ -55,7 +55,7 @@ export function seekAdmission(
   });
 }
 
-/** Keeps a client of the endpoints open while `use` runs. */
+/** Runs `use` with a client that is connected to the --join endpoints, and then closes the client. */
 export async function withJoinRuntime<T>(
   remote: JoinConfig,
   logger: StructuredLogger,
@@ -141,7 +141,10 @@ export async function servingPeers<T>(
   }
 }
 
-/** Finishes the member's own join in the background, until the server ends. A plain learner is promoted. */
+/**
+ * Finishes an unfinished --join in the background: gets this member promoted from learner to voter, unless it is a read
+ * replica. It gives up when the server stops.
+ */
 export function finishOwnJoin(
   { join: remote }: Config,
   dir: DataDir,

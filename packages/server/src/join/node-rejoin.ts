@@ -17,7 +17,7 @@ export class Rejoin {
   readonly #join: JoinConfig;
   readonly #logger: StructuredLogger;
   readonly #record: { readonly path: string; readonly text: string };
-  /** The write of the record. It is undefined until this process has seen a leader. */
+  /** The write of `rejoin.json`. It is undefined until this process has seen a leader. */
   #recording: Promise<void> | undefined;
 
   constructor({ root }: DataDir, join: JoinConfig, logger: StructuredLogger) {
@@ -29,8 +29,8 @@ export class Rejoin {
   }
 
   /**
-   * Records the current token. A leader contacts only cluster members, so any later removal happened while this token
-   * was in use, and must not cause a rejoin.
+   * Stores the current --rejoin-token, so that it cannot cause a rejoin. Having a leader proves that this member is
+   * still in the cluster, so the token was not set in response to any later removal.
    */
   sawLeader(): void {
     this.#recording ??= replaceFile(this.#record.path, this.#record.text, 0o600).catch((error: unknown) =>
@@ -39,8 +39,8 @@ export class Rejoin {
   }
 
   /**
-   * Decides the exit of a removed member after its server has closed. To rejoin, it reports a failure, so that its
-   * supervisor restarts it.
+   * Called when a removed member's server has closed. If --rejoin-token has changed, moves the data aside and reports a
+   * failure, so that the supervisor restarts the process, which then joins again.
    */
   async afterRemoval(member: RemovedMember): Promise<ServerEnd> {
     const { path, text } = this.#record;

@@ -1,4 +1,4 @@
-/** Converts the tree of a limits file into rules (docs/reference/limits.md). Each function throws a `RuleError`. */
+/** Converts a parsed limits file into rules (docs/reference/limits.md). Each function throws a `RuleError`. */
 import { type LimitRule, newRate, parseNetwork, type Quota, type Rate } from "@quorate/api";
 import { parseGoDuration, quote } from "@quorate/flags";
 import {
@@ -32,7 +32,7 @@ type Fields = Partial<Record<Key, FileNode>>;
 
 /** The number of rules is limited because every request is matched against all of them. */
 const MAX_RULES = 1_000;
-/** Timers are too coarse to reach a rate with a shorter burst. */
+/** The shortest `burst`. With a shorter one, timers would be too coarse to let calls through at the full rate. */
 const MIN_BURST_MS = 10;
 /** Rule names are restricted because they appear in metric labels and error messages. */
 const NAME = /^[\w.:/-]{1,63}$/;
@@ -63,7 +63,7 @@ export function readLimits(root: FileNode | undefined): RuleSet<LimitRule> {
   return { rules: read, notes };
 }
 
-/** @param mayEnforce false if the whole file only reports, whatever its rules say. */
+/** @param mayEnforce false if the file has `mode: report`, which overrides the mode of each rule. */
 function ruleOf(node: FileNode, mayEnforce: boolean, notes: RuleNote[]): LimitRule {
   const fields = withoutBlanks(fieldsOf(node, "a rule", RULE_KEYS), notes);
   if (fields.name === undefined) throw new RuleError(node, "a rule needs a name");
@@ -142,7 +142,7 @@ function withoutBlanks(written: Fields, notes: RuleNote[]): Fields {
   return fields;
 }
 
-/** Warns of values that are valid, but often mean something else. */
+/** Warns about values that are valid, but are probably not what the author meant. */
 function noteSurprises(fields: Fields, { prefixes, quota }: LimitRule, notes: RuleNote[]): void {
   const warn = (key: Key, text: string): void => void notes.push(warningAt(fields[key]!, `${key} ${text}`));
   if (quota === undefined && prefixes.some(({ from }) => from === "")) warn("prefix", "is empty, and matches all keys");
@@ -183,7 +183,7 @@ function positive(fields: Fields, key: Key, read: typeof numberOf): number | und
   return value;
 }
 
-/** A rate may repeat its unit, as in 5MiB/s. */
+/** Returns the text of a numeric field, without the optional "/s" of a rate such as 5MiB/s. */
 function amountText(fields: Fields, key: Key): string | undefined {
   const text = fields[key] && textOf(fields[key], key).trim();
   return key.endsWith("-per-second") ? text?.replace(/\/\s*s(?:ec(?:ond)?)?$/, "") : text;

@@ -5,7 +5,7 @@ import { type LimitsStats, RateLimiter } from "@quorate/telemetry";
 import { type MonitorDeps, RuleMonitor } from "../rules/node-rule-monitor.ts";
 import { LIMITS_FORMAT, type LimitsConfig } from "./limits-config.ts";
 
-/** Each rule logs each outcome at most once in this time. */
+/** A rule logs each kind of delay or refusal at most once in this time. */
 const LOG_INTERVAL_MS = 10_000;
 
 const LINES: Readonly<Record<LimitOutcome, readonly [enforced: string, reported: string]>> = {

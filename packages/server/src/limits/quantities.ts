@@ -11,7 +11,7 @@ const COUNT_UNITS: ReadonlyMap<string, number> = new Map([
   ["M", 1e6],
 ]);
 const SIZE_UNIT = /^(?:([kmgt])(i?))?b?$/;
-/** In Kubernetes `m` is a thousandth, and `Mb` is commonly a megabit. */
+/** These units are refused: in Kubernetes `m` is a thousandth, and `Mb` is commonly a megabit. */
 const AMBIGUOUS_UNIT = /^(?:m|[KMGT]i?b)$/;
 const MAX_NUMBER = 1e19;
 

@@ -24,7 +24,8 @@ export function announceStart(
     "initial-advertise-peer-urls": textsOf(config.initialAdvertisePeerUrls),
     "advertise-client-urls": clientUrls,
   });
-  // Only a new member waits for its history ID. That takes a quorum, and a restarted member may be ready without one.
+  // A new member is ready only once it has the history ID, by which clients detect a restore. A restarted member does
+  // not wait for the ID, because getting it needs a quorum, and such a member may serve without a quorum.
   const awaitsHistory = !member.raft.isPublished;
   const timer = setInterval(() => {
     if (member.serving.isCatchingUp || !member.raft.isPublished || (awaitsHistory && member.history.isPending)) return;

@@ -1,4 +1,6 @@
-/** Implements the host's `Backends` on LMDB: takes images to send, opens received images, and discards old backends. */
+/**
+ * Implements `Backends` on LMDB: exports the backend for snapshots, opens received snapshots, and discards backends.
+ */
 
 import type { ImageExport as ImageForServices } from "@quorate/api";
 import type { Backends, Image, Opened } from "@quorate/host";
@@ -41,7 +43,7 @@ export class NodeBackends implements Backends<LmdbBackend, PeerImage> {
   readonly sizeBytes = (): number => this.maintenance.backend.stats.sizeBytes;
   readonly sizeInUseBytes = (): number => this.maintenance.backend.stats.sizeInUseBytes;
 
-  /** Adds the backend's path and advice to a damage error that does not have them yet. */
+  /** If the error reports backend damage, adds the backend's path and recovery advice, unless it has them already. */
   locate(error: unknown): unknown {
     return locateDamage(this.maintenance.backend.file, error);
   }
@@ -69,7 +71,7 @@ export class NodeBackends implements Backends<LmdbBackend, PeerImage> {
 
   async #takeImage(use: (image: Image<PeerImage>) => void): Promise<void> {
     const { backend } = this.maintenance;
-    // Open the index checkpoint before taking the image, so that the checkpoint cannot be newer than the image.
+    // Open the saved key index (the checkpoint) before pinning the backend, so that it cannot be newer than the data.
     const checkpoint = await openCheckpoint(backend.file);
     const { snapshot: rows, image: pinned } = await backend.pinSnapshot().catch(async (error: unknown) => {
       await checkpoint?.close();
@@ -87,7 +89,7 @@ export class NodeBackends implements Backends<LmdbBackend, PeerImage> {
     }
   }
 
-  /** Readers keep using the current backend until the new one is complete. */
+  /** Opens a received snapshot as the new backend. Reads use the old backend until the new one is complete. */
   async #open(snapshot: SnapshotMetadata): Promise<Opened<LmdbBackend>> {
     const { dir, options } = this.#deps;
     const file = await importSnapshot(dir, positionOf(snapshot), options.quotaBytes);
@@ -98,7 +100,7 @@ export class NodeBackends implements Backends<LmdbBackend, PeerImage> {
   }
 }
 
-/** Adapts an image to the callbacks with which services read it, a chunk at a time. */
+/** Wraps an exported backend in the callback interface with which the Snapshot call reads it, a chunk at a time. */
 export function readerOf({ byteLength, chunks, close }: ImageExport): ImageForServices {
   const iterator = chunks[Symbol.asyncIterator]();
   return {

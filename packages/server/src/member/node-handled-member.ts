@@ -29,7 +29,10 @@ import {
 import { descriptorBudget } from "@quorate/tls";
 import type { MemberServer } from "./node-member-server.ts";
 
-/** The audit origin of a promotion that a follower forwarded. The follower's own audit log names the client. */
+/**
+ * The audit log records this as the source of a MemberPromote request that a follower has forwarded. The real client
+ * appears in that follower's audit log.
+ */
 const PEER = { front: "peer", address: "", port: 0 } as const;
 
 export type HandledOptions = {
@@ -142,7 +145,7 @@ function metricsSourcesOf(
     pendingProposals: () => member.pendingProposals,
     alarms: () => alarmsOf(server),
     authRevision: () => server.machine.parts.auth.revision,
-    // -1 is no limit, as in the flag. A read replica ignores its quota.
+    // Report -1 if there is no quota, as the flag does. That includes read replicas, which ignore their quota.
     quotaBytes: () => (Number.isFinite(quotaBytes) && !isReplica(server) ? quotaBytes : -1),
     diskFreeBytes: () => server.diskGuard.monitor.freeBytes,
     control: () => ({
@@ -177,7 +180,7 @@ function metricsSourcesOf(
   };
 }
 
-/** Counters that other components keep are copied at each scrape. */
+/** Copies the counters of raft, storage and the transport into the metrics. It runs at each scrape. */
 function copyCounts({ raft: member, storage, transport, machine, memberId }: MemberServer, metrics: Metrics): void {
   metrics.server.leaderChangesSeenTotal = member.figures.leaderChanges;
   metrics.server.proposalsFailedTotal = member.figures.proposalsFailed;

@@ -1,4 +1,7 @@
-/** The I/O for a member's history ID: storing it in a file, and refusing peers that have a different history. */
+/**
+ * The I/O for a member's history ID, which changes when the cluster is restored or forced anew: storing the ID in a
+ * file, and refusing peers that have a different ID.
+ */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { messageOf } from "@quorate/base";
 import { type ControlPorts, HISTORY_HEADER, type HistoryKeeper, isOpenToOtherHistories } from "@quorate/control";
@@ -7,7 +10,7 @@ import type { StructuredLogger } from "@quorate/telemetry";
 import { writeHistoryRecord } from "../bootstrap/node-history-file.ts";
 
 export class HistoryFile {
-  /** The latest write. It never rejects. */
+  /** Resolves when the latest write of `history.json` has ended. It never rejects. */
   saving: Promise<void> | undefined;
   readonly save: ControlPorts["history"]["save"];
 
@@ -24,7 +27,7 @@ export class HistoryFile {
   }
 }
 
-/** Rejects a request from a member of a different history, and returns true. Returns false for any other request. */
+/** If the peer's history ID conflicts with this member's, as after a restore, refuses its request and returns true. */
 export function refuseOtherHistory(keeper: HistoryKeeper, request: IncomingMessage, response: ServerResponse): boolean {
   const { url = "", headers } = request;
   if (isOpenToOtherHistories(url) || keeper.admits(headers[HISTORY_HEADER]?.toString())) return false;

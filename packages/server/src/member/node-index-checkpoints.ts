@@ -1,7 +1,7 @@
 /**
- * Writes index checkpoints next to the backend's file. In the background it also verifies the backend, and checks all
- * rows against the index. The format and the policy are in mvcc. A checkpoint that cannot be written only makes a start
- * or a join slower.
+ * Writes index checkpoints: saved copies of the key index, which spare a start from reading every row. In the
+ * background it also verifies the backend, and checks all rows against the index. The format and the policy are in
+ * mvcc. A checkpoint that cannot be written only makes a start or a join slower.
  */
 import { once } from "node:events";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
@@ -15,10 +15,11 @@ import type { StructuredLogger } from "@quorate/telemetry";
 
 const POLL_MS = 1_000;
 /**
- * No checkpoint is needed for less replay work than this: about 10,000 small rows, or tens of milliseconds at a start.
+ * The key index is not saved while a start would have less than this to replay: about 10,000 small rows, which take
+ * tens of milliseconds.
  */
 const MIN_REPLAY_BYTES = 12 * 1024 * 1024;
-/** After each slice, background work pauses for this many times the slice's duration. */
+/** The background scan of rows pauses this many times as long as it has just worked. */
 const REST_FACTOR = 9;
 const RETRY_MS = 60_000;
 /** A checkpoint is synced after this many bytes, because unsynced data delays the WAL's syncs on the same disk. */
@@ -28,7 +29,7 @@ const SHUTDOWN_MS = 10_000;
 const CHECK_ROWS = 64;
 const CHECK_SLICE_MS = 2;
 
-/** Opens a backend's checkpoint for reading. Returns undefined if there is none, or if it cannot be opened. */
+/** Opens a backend's saved key index for reading. Returns undefined if there is none, or if it cannot be opened. */
 export function openCheckpoint(backendFile: string): Promise<FileHandle | undefined> {
   return open(checkpointPath(backendFile), "r").catch(() => undefined);
 }
@@ -56,11 +57,13 @@ export type IndexCheckpointsDeps = {
 
 export class IndexCheckpoints {
   readonly #deps: IndexCheckpointsDeps;
-  /** Interrupts the pauses. */
+  /** Aborted at shutdown, to wake the background loops from their sleep. */
   readonly #stopping = new AbortController();
   readonly #policies = new WeakMap<Machine, CheckpointPolicy>();
   #work: Promise<unknown> | undefined;
-  /** Serializes the writing of checkpoints, which both the poll and the sending of snapshots may request. */
+  /**
+   * The latest checkpoint write. Periodic writes and writes for a snapshot chain onto it, so that they never overlap.
+   */
   #saving: Promise<number> = Promise.resolve(0);
   #isAbandoned = false;
   #isVerified = false;
@@ -200,8 +203,9 @@ export class IndexCheckpoints {
   }
 
   /**
-   * Handles a failed scan. If the index came from a checkpoint that no scan has confirmed, the checkpoint may be at
-   * fault. It is then removed, so that the next start either succeeds or reports the real damage.
+   * Handles a failed check of the rows against the key index. If the index was loaded from a checkpoint file and no
+   * check has passed since, that file may be at fault. The file is then removed, so that the next start either succeeds
+   * or reports the real damage.
    */
   async #scanFailed(cause: unknown): Promise<void> {
     const { host, logger } = this.#deps;

@@ -32,7 +32,7 @@ export type MemberServerDeps = Omit<PeerLinksDeps, "host" | "timers"> &
     readonly slow: SlowLog;
     /** The members that the backend lists, or the members from the flags if the backend has none yet. */
     readonly knownMembers: readonly ClusterMember[];
-    /** Called after each step of the member. */
+    /** Called each time the member has processed a batch of events. */
     readonly afterStep: () => void;
     readonly onLeadChanged: () => void;
     readonly onFatal: (error: unknown) => void;
@@ -50,7 +50,7 @@ export type MemberParts = {
   readonly sharedTimers: SharedTimers;
 };
 
-/** Builds the host on the opened WAL and backend, the transport and the event loop. */
+/** Creates the `MemberHost`, which drives raft, and connects it to the WAL, the backend and the peer transport. */
 export function partsOf(
   options: MemberServerOptions,
   opened: OpenedMember,

@@ -1,4 +1,4 @@
-/** A running member on real files, sockets and clocks. `ControlledMember` makes its decisions. */
+/** A running member on real files, sockets and clocks. The logic that needs no I/O is in the base class. */
 import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
 import type { Failed, ImageExport as ServedImage } from "@quorate/api";
 import { type AppliedPosition, messageOf } from "@quorate/base";
@@ -27,7 +27,7 @@ const MAX_COMMIT_WAIT_MS = 5_000;
 
 /** A removed member keeps running this long, so that its peers learn that the removal is committed (as in etcd). */
 const LINGER_AFTER_REMOVAL_MS = 1_000;
-/** The longest that slices of background work hold the event loop. */
+/** How long background work may run before it yields to the event loop. */
 const SLICE_MS = 2;
 
 export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
@@ -83,7 +83,7 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
 
   /**
    * Connects to the known peers and starts ticking.
-   * @param steps observes every step.
+   * @param steps hooks that run around each batch of events that the member processes.
    */
   start(steps: Pick<HostEvents, "isTiming" | "stepping" | "stepped"> = {}): void {
     const { knownMembers, onLeadChanged, onRemoved, onFatal, afterStep, metrics, logger } = this.#deps;
@@ -113,7 +113,7 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
     }, tickMs);
   }
 
-  /** Disconnects the peers and takes no further step. `stop` must follow, and then commits nothing. */
+  /** Simulates a crash: disconnects the peers and stops raft. `stop` must still be called, and then commits nothing. */
   kill(): void {
     if (this.#isStopping || this.#killed !== undefined) return;
     clearInterval(this.#ticker);
@@ -139,14 +139,12 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
     try {
       await Promise.all([this.#backends.maintenance.close(), abandoned, this.#historyFile.saving]);
     } finally {
-      // A WAL that was waiting for disk space fails to close, but it holds everything that was acknowledged.
+      // Closing fails if the WAL was waiting for disk space. That is harmless: it has every acknowledged entry.
       await this.storage.close().catch((error: unknown) => this.#endOnFullDisk(error));
     }
   }
 
-  /**
-   * Commits all applied entries, because tools read a stopped member's backend and its copy for etcd without the WAL.
-   */
+  /** Commits all applied entries to the backend, because offline tools read the backend without replaying the WAL. */
   async #commitApplied(): Promise<void> {
     const { backend } = this.host;
     const timeout = delay(MAX_COMMIT_WAIT_MS, false, { ref: false });
@@ -173,7 +171,7 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
     return this.links.transport;
   }
 
-  /** The first handler of the peer port. It refuses requests for another member or history, and serves raft's paths. */
+  /** The first handler of the peer port. It refuses requests with the wrong member or history ID, and serves raft. */
   get peerPort(): Pick<Transport, "handle"> {
     return {
       handle: (request, response) =>

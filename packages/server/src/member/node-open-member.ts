@@ -52,7 +52,7 @@ export type BackendOptions = MachineOptions & {
 export type OpenedState = { readonly backend: LmdbBackend; readonly machine: Machine };
 
 /**
- * Opens the backend and loads or builds the key index, in slices.
+ * Opens the backend and loads or builds the key index, yielding regularly to the event loop.
  * @throws StorageError
  */
 export async function openState(
@@ -133,7 +133,7 @@ export async function openMember(options: OpenOptions): Promise<OpenedMember> {
 type ExistingBackend = {
   readonly file: string;
   readonly state: OpenedState;
-  /** Set if etcd has since run in this directory, or a tool has changed its backend. */
+  /** etcd's backend file, if it must be imported because etcd or one of its tools has written to it since. */
   readonly etcd: EtcdBackend | undefined;
 };
 
@@ -209,11 +209,14 @@ async function maybeDefragment(backend: LmdbBackend, { defragThresholdBytes, log
   logger.info("finished defragmenting the backend on boot", { ...sizes, "new-db-size-bytes": sizeBytesAfter });
 }
 
-/** Creates a backend that reaches the snapshot at which the WAL starts. If the WAL is complete, it may be empty. */
+/**
+ * Creates a backend with all entries up to the snapshot at which the WAL starts, and returns its path. If the WAL
+ * starts at the first entry, an empty backend is enough.
+ */
 async function makeBackend(options: OpenOptions, restored: Restored): Promise<string> {
   const { dir, quotaBytes } = options;
   const snapshot = restored.snapshot?.metadata;
-  // A received image comes first: the copy for etcd is older and may be damaged.
+  // Prefer a snapshot file received from a peer, because etcd's backend file is older and may be damaged.
   if (snapshot !== undefined && existsSync(imageFile(dir, snapshot)))
     return importSnapshot(dir, positionOf(snapshot), quotaBytes);
   const etcd = readEtcdBackend(dir);
@@ -255,7 +258,8 @@ async function startOf(
       snapshotIndex: log.snapshot?.index ?? 0,
       peerUrls: options.peerUrls,
     });
-    // Write the new history ID first, so that a crash cannot leave the changed log with the old ID.
+    // A forced cluster gets a new history ID, which sets it apart from the old cluster. Write that ID first, so that a
+    // crash cannot leave the changed log with the old ID.
     await writeHistoryRecord(options.dir, forcedHistory(newHistoryId(), new Date().toISOString()));
     await storage.save(lone.hardState, lone.added, true);
     log = { ...log, entries: lone.entries, hardState: lone.hardState };
@@ -265,7 +269,10 @@ async function startOf(
   return { start, isBootstrap: start.bootstrap !== undefined };
 }
 
-/** An earlier start may have created the WAL and then stopped; in that case this start bootstraps. */
+/**
+ * Returns the initial members, if the WAL has the member and cluster IDs that the flags give. The WAL need not be new:
+ * an earlier start may have created it and then stopped before bootstrapping.
+ */
 function bootstrapOf(storage: DurableStorage, first: FirstStart | undefined): readonly Peer[] | undefined {
   const owner = ownerOf(storage);
   return first?.id === owner.id && first.clusterId === owner.clusterId ? first.bootstrap : undefined;

@@ -35,7 +35,7 @@ export type OpenServicesDeps = Omit<OpenInspectorDeps, "find" | "audit" | "certi
     readonly passwords: Passwords;
     readonly audit?: AuditLog | undefined;
     readonly tracer: Tracer | undefined;
-    /** Backs /debug/events. Only present at log level debug. */
+    /** The recent log lines that /debug/events shows. They are kept only at log level debug. */
     readonly recentLines: RecentLogs | undefined;
   };
 
@@ -44,7 +44,7 @@ export type OpenedServices = {
   readonly inspector: MemberInspector;
   readonly health: HealthDeps;
   readonly traces: Traces | undefined;
-  /** Stops following the file of the audit policy. */
+  /** Stops polling the audit policy file for changes. */
   readonly stopPolicy: (() => void) | undefined;
 };
 

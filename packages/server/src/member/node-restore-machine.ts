@@ -1,6 +1,7 @@
 /**
- * Opens the state machine on a backend, in slices. Its index comes from the backend's own checkpoint, from one that was
- * received with a snapshot, or from all rows. A checkpoint that cannot be used only makes this slower.
+ * Opens the state machine on a backend, yielding regularly to the event loop. The key index is loaded from a checkpoint
+ * (a saved index), either local or received with a snapshot. Without a usable checkpoint it is rebuilt from all rows,
+ * which is slower.
  */
 import { existsSync } from "node:fs";
 import { messageOf } from "@quorate/base";
@@ -41,7 +42,8 @@ async function fromOwnCheckpoint(source: Source): Promise<Machine | undefined> {
 }
 
 /**
- * Uses a received checkpoint. It is moved next to the backend only after verification, because a start would trust it.
+ * Opens the state machine with a key index that came with a snapshot. The file is moved next to the backend only after
+ * it is verified, because later starts trust the file that they find there.
  */
 function fromReceived(source: Source, path: string): Promise<Machine | undefined> {
   return useCheckpoint(source, path, async (indexes) => {
@@ -53,7 +55,9 @@ function fromReceived(source: Source, path: string): Promise<Machine | undefined
   });
 }
 
-/** Returns undefined if the index must be rebuilt. An unusable checkpoint is removed. */
+/**
+ * Loads a saved key index and passes it to `use`. Returns undefined if the file is missing, or unusable and removed.
+ */
 async function useCheckpoint<T>(
   { backend, options: { logger } }: Source,
   path: string,
@@ -73,7 +77,7 @@ async function useCheckpoint<T>(
   }
 }
 
-/** Adds the rows that `indexes` lack. */
+/** Indexes the rows that are newer than `indexes`, or all rows if it is undefined, and returns the state machine. */
 function* replay({ backend, pages, options }: Source, indexes: Indexes | undefined): Generator<void, Machine, void> {
   const from = indexes && encodeRevision({ main: indexes.revision + 1, sub: 0 });
   const restore = new MachineRestore(backend, options, pages.scan("key", from), indexes);

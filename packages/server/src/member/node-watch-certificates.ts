@@ -16,7 +16,7 @@ export type CertificateDeps = {
 
 const CHECK_MS = 60_000;
 
-/** Checks the certificates now, and then with the member's tick until it stops. Without TLS it does nothing. */
+/** Warns about expiring certificates, now and then every `CHECK_MS`. Without TLS it does nothing. */
 export function watchCertificates(
   member: MemberServer,
   config: Config,

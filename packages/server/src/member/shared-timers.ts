@@ -8,7 +8,7 @@ import type { Cancel, Timers } from "@quorate/base";
 
 type Timer = { readonly wake: () => void; readonly ms: number; readonly repeats: boolean; dueMs: number };
 
-/** A delay of fewer ticks uses a real timer, because firing up to a tick early would be too inexact. */
+/** A delay below this many raft ticks uses a real timer, because firing up to a tick early would be too inexact. */
 const MIN_TICKS = 4;
 
 export class SharedTimers implements Pick<Timers, "after" | "every"> {

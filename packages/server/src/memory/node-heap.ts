@@ -9,7 +9,7 @@ import { knownV8 } from "../node-v8.ts";
 
 /** Allocating this much external memory makes V8 start an incremental collection. The pages are never touched. */
 const PRESSURE_BYTES = 256 * 1024 * 1024;
-/** How long --optimize-for-size stays set. The collection begins well within this time, and then keeps its mode. */
+/** How long --optimize-for-size stays set. The garbage collection starts within this time, and needs it only then. */
 const SHRINK_MS = 1_000;
 
 export type Heap = { readonly setPace: (pace: Pace) => void; readonly collect: (shrinks: boolean) => void };

@@ -14,7 +14,10 @@ import { cgroupLimitBytes, oldSpaceLimitBytes } from "./memory-limits.ts";
 const LEASE_BYTES = 200;
 /** The heap bytes used per byte of the key index, because each page of the index has an object on the heap. */
 const HEAP_PER_INDEX_BYTE = 0.04;
-/** Until a deletion is committed, each tombstone is in the overlay, in the change log and in a dirty page of LMDB. */
+/**
+ * Until a deletion is committed, each tombstone is in memory three times: in the backend's view of uncommitted rows, in
+ * its list of changes to commit, and in a dirty page of LMDB.
+ */
 const TOMBSTONE_COPIES = 3;
 const TOMBSTONE_OVERHEAD_BYTES = 36;
 /** A watch event takes about 600 bytes, and the events of one revision may take 40% of the memory: 600 / 0.4. */
@@ -92,7 +95,7 @@ export function processLimitBytes(configuredBytes: number): number {
   return configuredBytes > 0 ? configuredBytes : Math.min(totalmem(), cgroupLimitBytes(readText));
 }
 
-/** V8 gives `gc` to contexts that are created while the flag is set. */
+/** Obtains `gc` without a command-line flag. V8 exposes it in contexts that are created while --expose-gc is set. */
 function obtainGc(): () => void {
   setFlagsFromString("--expose-gc");
   const gc = runInNewContext("gc") as () => void;

@@ -1,4 +1,6 @@
-/** Connects the memory tuner to this process. It affects all of the process, so embedded members do not use it. */
+/**
+ * Lets `MemoryTuner` adjust V8's heap and malloc. That affects the whole process, so embedded members do not use it.
+ */
 import { getHeapStatistics } from "node:v8";
 import { MemoryTuner, TUNER_TICK_MS } from "@quorate/control";
 import { allowThreadsToCollect } from "@quorate/storage";

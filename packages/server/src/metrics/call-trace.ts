@@ -9,7 +9,7 @@ const MAX_CALLS = 100;
 const SLOW_MS = 50;
 
 export type CallTraceDeps = {
-  /** Must be the clock of the wrapped observer. */
+  /** Must be the same clock as that of the observer passed to `over`, whose start times are subtracted from it. */
   readonly nowMs: () => number;
   readonly wallMs: () => number;
   readonly methods: () => readonly MethodName[];
@@ -25,7 +25,7 @@ type Counts = { active: number; ended: number; failed: number; longestMs: number
 
 export class CallTrace {
   readonly #deps: CallTraceDeps;
-  /** By method number. */
+  /** The call counts of each method, by the method's index in `methods()`. */
   readonly #counts = new Map<number, Counts>();
   readonly #last: EndedCall[] = [];
   readonly #slow: EndedCall[] = [];
@@ -85,7 +85,7 @@ export class CallTrace {
     return counts;
   }
 
-  /** Newest first. */
+  /** Formats one line per call, newest first. */
   #lines(calls: readonly EndedCall[]): string[] {
     return calls.toReversed().map(({ method, code, tookMs, endedMs }) => {
       const status = Object.entries(StatusCode).find(([, value]) => value === code)?.[0] ?? String(code);

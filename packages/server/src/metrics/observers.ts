@@ -18,7 +18,7 @@ import {
 
 const MS = 1_000;
 
-/** The leader policy's meter; undefined while the storage is being opened. */
+/** Returns the meter of disk latency by which a slow leader decides to step down, or undefined during start-up. */
 type Meter = () => LeaderPolicy["meter"] | undefined;
 
 export function logObserver({ disk }: Metrics, slow: SlowLog, meter: Meter): LogObserver {
@@ -158,7 +158,11 @@ class ApplyTimes {
     this.#total++;
   }
 
-  /** @param entries how many entries were finished. It is 0 after a slice of a long entry, whose time carries over. */
+  /**
+   * Divides a batch's time among its entries.
+   * @param entries how many entries were finished. If it is 0, because a long entry is still being applied, the time is
+   * added to the next batch.
+   */
   endBatch(entries: number, seconds: number): void {
     this.#seconds += seconds;
     if (entries === 0) return;

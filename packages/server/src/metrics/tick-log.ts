@@ -5,7 +5,7 @@ import { RETRY_READ_INDEX_MS } from "@quorate/member";
 import { type AlarmMember, AlarmType } from "@quorate/proto";
 import { RateLimiter, type StructuredLogger } from "@quorate/telemetry";
 
-/** Rate-limited, so that logging does not add to an overload. */
+/** Each kind of warning is logged at most this often per `WINDOW_MS`, so that logging does not add to an overload. */
 const MAX_LINES = 1;
 const WINDOW_MS = 1_000;
 

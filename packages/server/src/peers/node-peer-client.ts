@@ -29,15 +29,18 @@ const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 const SHARE_OF_PEERS = 1 / 8;
 const MAX_RUNNING = 256;
 const MAX_WAITING = 16_384;
-/** After this many renewal batches in one period, a long-lived stream is worth its TLS handshake, and is opened. */
+/**
+ * Once a peer has accepted this many batches of lease renewals within `STREAM_PERIOD_MS`, further batches use one
+ * long-lived request, which is then worth its TLS handshake.
+ */
 const BATCHES_BEFORE_STREAM = 20;
 /**
- * A stream is closed at the end of each period. The peer thus checks its headers regularly, and a stream that fails is
- * retried only once per period.
+ * A stream of lease renewals is closed at this interval. The peer therefore checks the request's headers regularly, and
+ * a stream that fails is retried only once per interval.
  */
 const STREAM_PERIOD_MS = 30_000;
 
-/** The batches that one peer URL has accepted in the current period. */
+/** How many batches of lease renewals a peer URL has accepted in this `STREAM_PERIOD_MS`, and the stream to it. */
 type BatchPeriod = { accepted: number; stream: RequestStream | undefined };
 
 export type PeerRequest = {
@@ -67,7 +70,10 @@ export class PeerClient {
   /** Shared by all outgoing peer connections, so that each cause of failure is logged once. */
   readonly dialer: Dialer;
   readonly distances: PeerDistances;
-  /** Returns the history header that every request carries. It is unset until the data directory has been read. */
+  /**
+   * Returns the header with this member's history ID, by which peers detect data from before a restore. Every request
+   * carries it. It is unset until the data directory has been read.
+   */
   historyHeader: (() => string) | undefined;
   readonly #limit = new ConcurrencyLimit(
     Math.min(Math.ceil(descriptorBudget().shares.peers * SHARE_OF_PEERS), MAX_RUNNING),
@@ -113,7 +119,7 @@ export class PeerClient {
     this.ask({ method: "GET", ...request }).then(done, () => done(undefined));
   };
 
-  /** Resolves to undefined unless that member responds at one of its URLs. */
+  /** Sends a request to a specific member. Resolves to undefined unless that member responds at one of its URLs. */
   askPeer(peer: Addressee, request: AddressedRequest): Promise<PeerReply | undefined> {
     return new Promise((done) => requestPeer(this.get, peer, request, done));
   }
@@ -124,7 +130,9 @@ export class PeerClient {
     this.dialer.close();
   }
 
-  /** Sends a renewal batch over the stream if that is ready, and otherwise as a separate request, so it never waits. */
+  /**
+   * Sends a batch of lease renewals over the long-lived stream to the peer if that is idle, or else as a new request.
+   */
   async #askBatch(request: PeerRequest): Promise<PeerReply | undefined> {
     const { url, body = EMPTY_BYTES } = request;
     const stream = this.#periods.get(url)?.stream;

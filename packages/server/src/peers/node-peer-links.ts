@@ -20,7 +20,7 @@ import type { OpenedMember } from "../member/node-open-member.ts";
 import { peerObserver, timedStore } from "../metrics/observers.ts";
 import type { PeerClient } from "./node-peer-client.ts";
 
-/** The backend image that is sent with a snapshot, and an index checkpoint that is not newer. `close` closes both. */
+/** The backend data for a snapshot, and a saved key index that is not newer than that data. `close` closes both. */
 export type PeerImage = PinnedImage & { readonly checkpoint: FileHandle | undefined };
 
 export type PeerLinksOptions = {
@@ -37,7 +37,7 @@ export type PeerLinksDeps = {
   readonly metrics: Metrics;
   readonly timers: Pick<Timers, "every">;
   readonly logger: StructuredLogger;
-  /** Set if the member started with a blank log. */
+  /** Set if the member started with an empty log. It screens raft messages, in case the member has lost its disk. */
   readonly gate: BlankLogGate | undefined;
   /** Called when a peer reports that this member was removed. */
   readonly onRemoved: () => void;
@@ -95,9 +95,9 @@ export class PeerLinks implements Peers<PeerImage> {
   sendSnapshot(message: Message, image: PeerImage, guard?: TransferGuard): void {
     const abort = new AbortController();
     let sentChunks = 0;
-    // This number changes as long as the receiver is alive. Sent chunks are not enough, because socket buffers hide
-    // slow progress, and a member under repair has no raft streams. But each answered probe changes the round-trip
-    // time.
+    // `guard` detects a dead receiver by this number no longer changing. Counting sent chunks is not enough, because
+    // socket buffers hide slow progress, and a member under repair has no raft streams to show that it is alive. So add
+    // the round-trip time, which changes with each answered probe.
     const progress = (): number => sentChunks + (this.transport.stats(message.to)?.roundTripMs ?? 0);
     const check = (): void => {
       if (!abort.signal.aborted) this.#abortIf(guard?.(progress()), message.to, abort);
@@ -150,7 +150,7 @@ export class PeerLinks implements Peers<PeerImage> {
     abort.abort();
   }
 
-  /** Tells the host of a snapshot when its data begins to arrive. */
+  /** Wraps `store` so that the member learns a snapshot's index as soon as its data begins to arrive. */
   #announced(store: SnapshotStore): SnapshotStore {
     return {
       openSink: (index) => {
@@ -192,7 +192,7 @@ export class PeerLinks implements Peers<PeerImage> {
   }
 }
 
-/** Accepts an image with or without an index checkpoint. */
+/** Returns a store for received snapshots, which may come with or without a saved key index. */
 function indexedStore(dir: DataDir, nativeFormat: string, logger: StructuredLogger): SnapshotStore {
   const plain = snapshotStore(dir, nativeFormat);
   const onDropped = (error: unknown): void =>
@@ -204,7 +204,9 @@ function indexedStore(dir: DataDir, nativeFormat: string, logger: StructuredLogg
   };
 }
 
-/** Accepts only an image, from which the receiver rebuilds the index. */
+/**
+ * Returns a store for received snapshots that have only the backend's data. The key index is rebuilt from that data.
+ */
 export function snapshotStore({ snap }: DataDir, nativeFormat: string): SnapshotStore {
   const native: SnapshotStore = { openSink: (index) => openNativeSink(snap, index, freeBytes) };
   return { ...snapDbSink(snap), forFormat: (format) => (format === nativeFormat ? native : undefined) };

@@ -6,10 +6,10 @@
 import { printable, quote } from "@quorate/flags";
 import type { OnFields } from "@quorate/grpc";
 
-/** Includes the forms that the JSON gateway accepts. */
+/** The headers whose values are hidden, including the `grpc-metadata-` forms that the JSON gateway accepts. */
 const SECRET = /^(?:(?:grpc-metadata-)?(?:token|authorization)|cookie)$/;
 
-/** Returns undefined unless the environment enables it. */
+/** Returns a function that prints header fields, or undefined unless GODEBUG has http2debug=2. */
 export function headerPrinter(
   env: NodeJS.ProcessEnv,
   write: (text: string) => void = (text) => void process.stderr.write(text),

@@ -60,7 +60,7 @@ import { headerPrinter } from "./node-header-printer.ts";
 /** The protocols of a client port, as etcd logs them. */
 type Traffic = "grpc+http" | "grpc" | "http";
 
-/** Why clients are sent to other members. */
+/** Why the member refuses gRPC clients for now: its disk is nearly full, or it lags behind the cluster. */
 type Suspension = "disk" | "behind";
 
 export type PortsDeps = {
@@ -85,11 +85,11 @@ type HttpEndpoints = { readonly handler: Handler; readonly streams: StreamedPath
 
 /** Bytes of a gRPC message beyond the largest request (etcd: grpcOverheadBytes). */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
-/** A member that lags still forwards renewals, so a client that renews leases keeps its connection. */
+/** A lagging member disconnects its clients, except those that renew leases. They may still call these methods. */
 const LEASE_PATHS = ["/etcdserverpb.Lease/LeaseGrant", "/etcdserverpb.Lease/LeaseKeepAlive"];
 /**
- * etcd's client never retries these reads, so a lagging member must not fail them. They wait if their connection is
- * kept open for renewals, and are otherwise redirected to another member.
+ * etcd's client never retries these reads, so a lagging member must not fail them. Such a member disconnects its
+ * clients unless they renew leases. The reads wait on a connection that stays open, and otherwise go to another member.
  */
 const UNRETRIED_PATHS = ["/etcdserverpb.KV/RangeStream"];
 
@@ -106,7 +106,7 @@ export class Ports {
   readonly #httpServers: HttpServer[] = [];
   readonly #peerServers: HttpServer[] = [];
   readonly #suspensions = new Set<Suspension>();
-  /** Shared by all https client ports. */
+  /** The TLS handshake options, which all https client ports share. */
   readonly #handshake: ReturnType<typeof clientHandshakeOf>;
   readonly #onRefused: RejectionLog;
   /** The client listeners, with the port numbers that were actually bound. */
@@ -145,7 +145,8 @@ export class Ports {
     for (const urls of byAddress(options.listenClientHttpUrls)) {
       this.#recordClientPort(urls, await this.#listenHandlers(urls, endpoints), "http");
     }
-    // As in etcd, metrics and peer ports refuse a certificate that names another host. Client ports accept it.
+    // As in etcd, metrics and peer ports refuse a client certificate that does not match the caller's address. Client
+    // ports do not check that.
     const metrics = { handler: metricsHandlers(health), streams: undefined };
     for (const url of uniqueUrls(options.listenMetricsUrls)) {
       const port = await this.#listenHandlers([url], metrics, checkPeerNames);
@@ -300,7 +301,7 @@ export class Ports {
     };
   }
 
-  /** URLs that differ only in their scheme share one port. */
+  /** Opens one gRPC port for URLs that differ only in their scheme, and returns its number. */
   async #listenClients(urls: AddressUrls, optionsOf: (isSecure: boolean) => GrpcServerOptions): Promise<number> {
     const plain = urls.every(({ secure }) => secure) ? undefined : new GrpcServer(optionsOf(false));
     const secure = urls.some(({ secure: isSecure }) => isSecure)

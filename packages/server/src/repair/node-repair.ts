@@ -108,8 +108,9 @@ class RepairRun {
   }
 
   /**
-   * Builds the error of a failed repair. A repair of damage is cancelled, because the next start detects lasting damage
-   * again. A repair of a divergence stays pending, because the next start might not detect it.
+   * Builds the error for a failed repair. If the backend was damaged, the repair is cancelled, because the next start
+   * detects lasting damage again. If its data differed from the peers' data, the repair stays pending, because the next
+   * start might not detect that.
    */
   async #giveUp({ cause, reason }: PendingRepair, why: string): Promise<StartError> {
     if (cause === "damage") await this.#deps.journal.cancel();
@@ -118,7 +119,7 @@ class RepairRun {
     return new StartError("BadData", `${reason}; the automatic repair failed: ${why}${advice}`);
   }
 
-  /** Resolves to undefined if it is aborted. */
+  /** Replaces the backend with a snapshot from a healthy member. Resolves to undefined if `signal` aborts first. */
   async #repair(storage: DurableStorage, identity: Identity, pending: PendingRepair): Promise<RepairEnd | undefined> {
     const { journal, logger, signal } = this.#deps;
     const { name, initialCluster, electionTimeoutMs: electionMs } = this.#config;

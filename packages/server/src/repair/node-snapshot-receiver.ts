@@ -31,7 +31,10 @@ export class SnapshotReceiver {
     this.#logger = logger;
   }
 
-  /** Opens a temporary empty backend to learn this machine's native format, because the damaged backend is unusable. */
+  /**
+   * Creates a receiver. It must know this machine's LMDB page format, and the damaged backend cannot be trusted for
+   * that, so it briefly opens an empty backend.
+   */
   static async open(identity: Identity, dir: DataDir, logger: Logger): Promise<SnapshotReceiver> {
     const file = join(dirname(dir.snap), "backend", "probe", "db.lmdb");
     await discardBackend(file);

@@ -25,7 +25,8 @@ export type RestoringDeps = JoiningDeps & { readonly backups: BackupPort };
 type Options = Config & { readonly restore: RestoreConfig };
 
 /**
- * Decides whether an initial member without data restores, bootstraps or joins. After `restored`, it has a WAL.
+ * Decides whether an initial member without data restores, bootstraps or joins. If the result is "restored", the data
+ * directory is complete.
  * @throws StartError
  */
 export async function restoreOrJoin(
@@ -57,7 +58,7 @@ class Restoring {
   readonly #staging: Staging;
   readonly #ending = new AbortController();
   readonly #call: BackupCall;
-  /** The latest listing or restore. It never rejects. */
+  /** Resolves when the latest backup listing or restore has ended. It never rejects. */
   #work: Promise<void> = Promise.resolve();
   #hasFoundNoBackup = false;
 

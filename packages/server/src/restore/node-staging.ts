@@ -49,7 +49,7 @@ export class Staging {
     }
   }
 
-  /** Stages the `member` directory of `root`, a restored data directory in a work folder. */
+  /** Moves `member` out of the restored data directory `root`, to where it waits until all members agree to use it. */
   async stage(root: string, { planId, memberId, clusterId }: Staged): Promise<void> {
     const name = `staged-${planId}-${idToHex(memberId)}-${idToHex(clusterId)}`;
     assert(STAGED.test(name), "a plan's id is hexadecimal");
@@ -65,7 +65,7 @@ export class Staging {
     await rm(discarded, REMOVAL);
   }
 
-  /** Makes the staged directory the member's data. The data directory must have no WAL, backend or snapshots. */
+  /** Renames the restored copy to `member`. The data directory must have no WAL, backend or snapshots. */
   async install(): Promise<void> {
     const name = this.#stagedName;
     assert(name !== undefined, "a directory is staged");
@@ -75,7 +75,9 @@ export class Staging {
     await this.finishInstall();
   }
 
-  /** Completes an install that a crash has interrupted, and does nothing otherwise. */
+  /**
+   * Runs the last steps of `install`: moves the WAL to --wal-dir and cleans up. A start repeats it in case of a crash.
+   */
   async finishInstall(): Promise<void> {
     if (!existsSync(this.#folder)) return;
     const disk = createNodeDisk();
@@ -104,8 +106,8 @@ export class Staging {
   }
 
   /**
-   * Removes the records and empty folders that an interrupted first start left in `member`. If other files remain, such
-   * as a damaged backend, the directory is renamed instead.
+   * Removes the JSON marker files and empty folders that an interrupted first start left in `member`. If other files
+   * remain, such as a damaged backend, the directory is renamed instead.
    */
   async #clear(member: string): Promise<void> {
     removeHistoryRecord(this.#dir);

@@ -83,7 +83,7 @@ export class FollowedFile<Rule> {
   }
 }
 
-/** Resolves to undefined for a pipe or a terminal, which would block or look empty the second time. */
+/** Reads the file. Resolves to undefined for a pipe or a terminal, which would block or look empty when read again. */
 async function readAgain(file: string): Promise<Buffer | undefined> {
   const stats = await stat(file);
   return stats.isFIFO() || stats.isCharacterDevice() ? undefined : readFile(file);

@@ -7,7 +7,9 @@ import type { RuleSet } from "./rule-set.ts";
 import { warningsOf } from "./warnings.ts";
 
 const POLL_MS = 1_000;
-/** Users and keys change too, so the warnings of an unchanged file are computed again after this many polls. */
+/**
+ * Warnings depend on the cluster's users and keys, so even an unchanged file is checked again after this many polls.
+ */
 const POLLS_PER_CHECK = 60;
 
 export type MonitorDeps = Pick<FollowOptions<unknown>, "logger"> & {
@@ -46,7 +48,7 @@ export class RuleMonitor<Rule> {
   async #poll(): Promise<void> {
     const { source, member } = this.#options;
     const isDue = ++this.#polls % POLLS_PER_CHECK === 0 || source.loaded !== this.#checked;
-    // A member that has just started or joined may not have the cluster's users yet.
+    // Check only while serving: a member that has just started or joined may not have the cluster's users yet.
     if (isDue && member.serving.state === "serving") this.#logNewWarnings();
     await this.#file.poll();
   }

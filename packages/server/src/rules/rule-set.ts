@@ -1,8 +1,9 @@
-/** What the limits and the audit policy have in common: a file of rules, with notes from which warnings are made. */
+/** The types that the limits file and the audit policy file share. */
 import type { FileNode } from "../config/file/tree.ts";
 
 /**
- * A `warning` note is always reported. A `user` or `prefix` note is first checked against the cluster's users or keys.
+ * A possible warning about a line of a rule file. The kind `warning` is always reported. A `user` or `prefix` is
+ * reported only if it looks mistaken, given the cluster's users or keys.
  */
 export type RuleNote = { readonly kind: "warning" | "user" | "prefix"; readonly line: number; readonly text: string };
 
@@ -10,11 +11,13 @@ export type RuleSet<Rule> = { readonly rules: readonly Rule[]; readonly notes: r
 
 export type RuleSource<Rule> = {
   readonly file: string;
-  /** The last valid content. A reload replaces it, so the restart for a repair does not depend on the file. */
+  /**
+   * The file's last valid rules. A server that reopens after a repair uses these, in case the file is invalid by then.
+   */
   loaded: RuleSet<Rule>;
 };
 
-/** Converts the tree with the functions of rule-tree.ts. The root is undefined if the file has only comments. */
+/** Converts a parsed YAML file to rules. `root` is undefined if the file has only comments. */
 export type RuleReader<Rule> = (root: FileNode | undefined) => RuleSet<Rule>;
 
 export type RuleFormat<Rule> = {
@@ -23,7 +26,7 @@ export type RuleFormat<Rule> = {
   readonly read: RuleReader<Rule>;
   /** Whether a change weakens the rules, so that applying it from a half-written file would do harm. */
   readonly mayWeaken: (before: readonly Rule[], after: readonly Rule[]) => boolean;
-  /** Returns the fields of the log line for a load. */
+  /** Returns the fields that are logged when the rules are loaded. */
   readonly describe: (rules: readonly Rule[]) => Readonly<Record<string, number>>;
 };
 

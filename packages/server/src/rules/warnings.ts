@@ -1,4 +1,4 @@
-/** Turns the notes of a rule file into warnings, by comparing its users and prefixes with those of the cluster. */
+/** Produces the warnings for a rule file, partly by comparing its users and prefixes with those of the cluster. */
 import { keyFromText, prefixRange } from "@quorate/api";
 import { quote } from "@quorate/flags";
 import type { Machine } from "@quorate/machine";
@@ -37,7 +37,7 @@ function userProblem(name: string, { auth, takesCommonNames }: ClusterFacts): st
   return auth.role(name) === undefined ? "does not exist" : "does not exist; that is the name of a role";
 }
 
-/** A prefix without keys is normal for a new team, so it gets a warning only if a similar one has keys. */
+/** Returns a warning if a prefix looks mistyped. Having no keys is suspicious only if a similar prefix has keys. */
 function prefixProblem(prefix: string, { store }: ClusterFacts): string | undefined {
   if (prefix === "" || prefix === "/") return undefined;
   const count = (text: string): number => store.index.countNow(prefixRange(keyFromText(text)), store.currentRev) ?? 0;

@@ -1,4 +1,4 @@
-/** Gives each call a span, from when its handler receives it until its observer sees it end. */
+/** Gives each gRPC call a tracing span, from the start of its handler until the call ends. */
 
 import type { CallObserver, CallTracing } from "@quorate/fronts";
 import { type ServerCall, StatusCode } from "@quorate/grpc";
@@ -41,9 +41,7 @@ export class TracedCalls implements CallObserver, CallTracing {
     return this.#last;
   }
 
-  /**
-   * Runs a handler in a span. The span belongs to the call that started last, since `started` directly precedes this.
-   */
+  /** Runs a call's handler in a new span. `started` was called just before, so `#last` identifies the call. */
   handle(path: string, call: ServerCall, work: () => void): void {
     const span = this.#tracer.call(path.slice(1), parseTraceparent(call.metadata.get("traceparent")));
     const open = this.#open.get(this.#last);

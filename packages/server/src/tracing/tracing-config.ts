@@ -53,7 +53,10 @@ function readTracing(input: BuildInput): TracingConfig {
   };
 }
 
-/** A certificate turns TLS on. An unreadable file throws, so that the headers are never sent in plain text instead. */
+/**
+ * Returns the TLS options for the collector, if a certificate is set. An unreadable file throws, because falling back
+ * to plain text would expose the credentials in the headers.
+ */
 function tlsOf(input: BuildInput): Pick<ExporterOptions["collector"], "tls"> {
   const [ca, cert, key] = ["CERTIFICATE", "CLIENT_CERTIFICATE", "CLIENT_KEY"].map((suffix) => {
     const path = textOf(input, exporterVariable(input, suffix));

@@ -58,7 +58,7 @@ const KEYS: readonly { readonly spec: FlagSpec; readonly path: string }[] = FLAG
 
 const KNOWN: ReadonlySet<string> = new Set(KEYS.map(({ path }) => path));
 
-/** Every proper prefix of a known path. */
+/** The paths of the sections that contain known keys: "a" and "a/b" for the key "a/b/c". */
 const SECTIONS: ReadonlySet<string> = new Set(
   [...KNOWN].flatMap((path) => {
     const parts = path.split("/");
@@ -66,7 +66,7 @@ const SECTIONS: ReadonlySet<string> = new Set(
   }),
 );
 
-/** Flattens known sections. Sorted so that `name` overrides `NAME`, as in etcd. */
+/** Flattens known sections into a list of entries. The keys are sorted, so that `name` overrides `NAME` as in etcd. */
 function entriesOf(section: FileNode & { readonly kind: "section" }, prefix: string): Entry[] {
   return [...section.entries]
     .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -88,7 +88,7 @@ function isUnset(node: FileNode): boolean {
 /** Sets one value, or returns the error. Some empty values mean the default in a file, unlike on the command line. */
 function setValue(values: FlagValues, spec: FlagSpec, node: FileNode): FileError | undefined {
   const text = textOf(spec, node);
-  // The usual message would reveal the value.
+  // The usual message for a wrong type quotes the value, which here is a credential.
   if ("problem" in text && isCredentialFlag(spec.name))
     return { place: node.place, problem: "must be a string in quotes" };
   if ("problem" in text) return text;
@@ -140,7 +140,7 @@ function joined(items: readonly FileNode[]): Text {
   return { value: texts.join(",") };
 }
 
-/** Like etcd, rejects numbers and words such as `on`: the intended string cannot be recovered from them. */
+/** Returns a string value. Like etcd, it rejects unquoted numbers and words such as `on`, which YAML converts. */
 function plainText(node: FileNode, wanted: string): Text {
   if (node.kind !== "value") return wrongType(wanted, node);
   if (typeof node.value === "string") return { value: node.value };

@@ -13,8 +13,8 @@ const TEXT_TAG = "tag:yaml.org,2002:str";
 const BYTE_ESCAPE = /(?<!\\)(?:\\\\)*\\x[89a-f]/i;
 
 /**
- * Rule files need not follow etcd's parser. Their dialect skips empty documents, and lets a map's own keys override
- * merged keys.
+ * "etcd" imitates etcd's parser, for the configuration file. "rules" is for the limits and the audit policy: it skips
+ * empty documents, and lets a map's own keys override merged keys.
  */
 type Dialect = "etcd" | "rules";
 
@@ -119,7 +119,7 @@ class TreeReader {
       const key = this.#yaml.isScalar(keyNode) ? String(keyNode.value) : "";
       const found: FileNode = value === null ? { kind: "value", place, text: "", value: null } : this.read(value);
       if (key === MERGE_KEY) {
-        // In etcd a merge overrides earlier keys, and is overridden by later ones.
+        // In etcd's parser, keys that `<<` merges in override the keys above them, and are overridden by those below.
         for (const [name, merged] of mergedEntries(found)) {
           if (this.#source.dialect === "etcd" || !written.has(name)) entries.set(name, merged);
         }

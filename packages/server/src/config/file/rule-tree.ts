@@ -58,7 +58,7 @@ export function itemsOf(node: FileNode | undefined, what: string): readonly File
   return node.items.filter((item) => !isNull(item));
 }
 
-/** A condition is one value or a list. An empty list could mean everything or nothing, so it is refused. */
+/** Returns a rule condition's value or list of values. An empty list could mean all or nothing, so it is refused. */
 export function valuesOf(node: FileNode | undefined, what: string): readonly FileNode[] {
   if (node?.kind !== "list") return node === undefined ? [] : [node];
   if (node.items.length === 0) throw new RuleError(node, `${what} is an empty list; remove it, or the whole rule`);
