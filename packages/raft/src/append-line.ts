@@ -1,8 +1,8 @@
 /**
  * Orders the log writes of a raft node with asynchronous storage writes. Appends go to the log at once and in order,
- * and each is reported only after it and all earlier ones are durable. The server, the simulator and
- * `quorate/replicate` all write through this class. This class is responsible for the order of the writes, and the log
- * for making them durable.
+ * and `onAppended` is called for an append only after it and all earlier appends are durable. The server, the simulator
+ * and `quorate/replicate` all write through this class. This class is responsible for the order of the writes, and the
+ * log for making them durable.
  */
 import { assert, RingQueue } from "@quorate/base";
 import type { Entry, HardState, Message, Snapshot } from "@quorate/proto";
@@ -40,7 +40,7 @@ export type DurableLog = {
   readonly saveSnapshot: (snapshot: Snapshot, done: () => void) => void;
 };
 
-/** A queued callback. `then` runs once this slot and all earlier slots are done. */
+/** A position in the queue of pending writes. `then` runs once `isDone` is set here and in all earlier positions. */
 type Slot = { isDone: boolean; readonly then: () => void };
 
 export class AppendLine {
@@ -83,7 +83,10 @@ export class AppendLine {
     if (responses.length > 0) this.whenDurable(() => this.#onAppended(append));
   }
 
-  /** Saves a snapshot from the leader, then the HardState, then the entries. Later appends are held until then. */
+  /**
+   * Saves a snapshot from the leader, then the HardState, then the entries. Later appends wait until all three are
+   * saved.
+   */
   #saveReceived(append: Append, snapshot: Snapshot): void {
     const { hardState, entries } = append;
     this.#isSavingSnapshot = true;

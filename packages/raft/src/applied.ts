@@ -25,9 +25,9 @@ export function appliedSnapshot(r: Raft, snapshot: Snapshot): void {
 }
 
 /**
- * Proposes the empty change that leaves the joint configuration. The proposal has no payload, so the limit on
- * uncommitted size never drops it. A leadership transfer can drop it. In that case this leader proposes it again after
- * applying the next entry, or the next leader proposes it.
+ * Proposes the empty configuration change that leaves the joint configuration. The proposal has no payload, so the
+ * limit on uncommitted size never drops it. A leadership transfer can drop it. In that case this leader proposes it
+ * again after applying the next entry, or the next leader proposes it.
  */
 function leaveJointAutomatically(r: Raft): void {
   const entry = newEntry({ type: EntryType.EntryConfChangeV2 });

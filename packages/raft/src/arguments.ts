@@ -36,7 +36,10 @@ function checkSingle(change: Pick<ConfChangeSingle, "type" | "nodeId">): void {
     throw new TypeError(`type of a change must be a ConfChangeType, not ${describeGiven(change.type)}`);
 }
 
-/** Describes a field of the wrong type, or returns undefined. It runs for every message, so it must stay cheap. */
+/**
+ * Returns an error text if a field of the message has the wrong type, and otherwise undefined. It runs for every
+ * message, so it must stay cheap.
+ */
 export function messageFieldProblem(m: Message): string | undefined {
   if (typeof m !== "object" || m === null) return `${describeGiven(m)} is no message`;
   if (typeof m.from !== "bigint") return `from must be a bigint, not ${describeGiven(m.from)}`;

@@ -66,8 +66,9 @@ export function confChangeOfEntry(entry: Entry): ConfChangeAny | undefined {
 }
 
 /**
- * Classifies a V2 change. With the automatic transition, an empty change leaves the joint configuration and a single
- * change is simple. Everything else enters a joint configuration. etcd's EnterJoint and LeaveJoint.
+ * Returns whether a V2 change enters a joint configuration, leaves it, or needs none ("simple"). With the automatic
+ * transition, an empty list of changes leaves it, and a single change is simple. Everything else enters a joint
+ * configuration. This corresponds to etcd's EnterJoint and LeaveJoint.
  */
 export function confChangeIntent(change: ConfChangeV2): "leave" | "simple" | "enterAutoLeave" | "enterExplicit" {
   const { ConfChangeTransitionAuto, ConfChangeTransitionJointExplicit } = ConfChangeTransition;

@@ -33,7 +33,10 @@ export type Config = {
   /** Ticks between a leader's heartbeats. */
   readonly heartbeatTick: number;
   readonly storage: Storage;
-  /** The last index applied before this start. With 0, raft returns all committed entries after the snapshot again. */
+  /**
+   * The last index that the application applied before it restarted. With 0, raft delivers all committed entries after
+   * the snapshot again.
+   */
   readonly applied?: Index;
   /**
    * Lets raft continue during disk writes. Storage work is then sent as messages to local threads, which respond with
@@ -60,13 +63,13 @@ export type Config = {
   /** Limit on unacknowledged payload bytes to one peer: 0 for no limit, otherwise at least `maxSizePerMsg`. */
   readonly maxInflightBytes?: number;
   /**
-   * A leader steps down if no quorum responded within an election timeout (thesis 6.2). Also enables the leader lease:
-   * a member in recent contact with a leader ignores vote requests (thesis 4.2.3).
+   * If true, a leader steps down if no quorum responded within an election timeout (thesis 6.2). Also enables the
+   * leader lease: a member in recent contact with a leader ignores vote requests (thesis 4.2.3).
    */
   readonly checkQuorum?: boolean;
   /**
-   * A member first checks that it could win an election, and only then increments its term. So a member that returns
-   * from a partition does not disrupt a healthy leader (thesis 9.6).
+   * If true, a member first checks that it could win an election, and only then increments its term. So a member that
+   * returns from a partition does not disrupt a healthy leader (thesis 9.6).
    */
   readonly preVote?: boolean;
   /** How reads are confirmed. Default: `safe`. `leaseBased` needs `checkQuorum`, and its reads can be stale. */
@@ -95,15 +98,18 @@ export type Config = {
    * as in etcd.
    */
   readonly maxProbeBytes?: number;
-  /** Followers drop proposals instead of forwarding them. */
+  /** If true, followers drop proposals instead of forwarding them. */
   readonly disableProposalForwarding?: boolean;
-  /** The leader appends configuration changes without validating them. Set this if the application validates them. */
+  /**
+   * If true, the leader appends configuration changes without validating them. Set this if the application validates
+   * them.
+   */
   readonly disableConfChangeValidation?: boolean;
-  /** A leader steps down when its own removal or demotion is applied. */
+  /** If true, a leader steps down when its own removal or demotion is applied. */
   readonly stepDownOnRemoval?: boolean;
   /** Receives raft's events, in the schema of the TLA+ trace specification of etcd-io/raft. */
   readonly traceLogger?: TraceLogger;
-  /** Trace points on the write path. */
+  /** Receives an event at each step that a write takes through raft. The walkthrough guide lists the steps. */
   readonly trace?: TracePoints;
 };
 
@@ -131,7 +137,7 @@ export function resolveConfig(config: Config): ResolvedConfig {
     asyncStorageWrites: config.asyncStorageWrites ?? false,
     unsafeEarlyVoteRequests: config.unsafeEarlyVoteRequests ?? false,
     maxSizePerMsg,
-    // With a budget of 0 the log would never return an entry; with 1 it returns one entry at a time.
+    // Fall back to 1 byte, which lets the log return one entry at a time. With 0 it would never return an entry.
     maxCommittedSizePerReady: config.maxCommittedSizePerReady || maxSizePerMsg || 1,
     maxUncommittedEntriesSize: config.maxUncommittedEntriesSize || Number.POSITIVE_INFINITY,
     maxInflightMsgs: config.maxInflightMsgs,

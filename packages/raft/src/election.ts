@@ -7,10 +7,16 @@ import { becomeCandidate, becomePreCandidate } from "./roles.ts";
 import type { Tally } from "./tracker/tracker.ts";
 import { type CampaignType, type EntryId, type NodeId, StateType } from "./types.ts";
 
-/** Marks the vote requests of a leadership transfer, for which voters ignore the leader lease. */
+/**
+ * Marks the vote requests of a leadership transfer. Voters consider such a request even if they have recently heard
+ * from the current leader.
+ */
 const CAMPAIGN_TRANSFER_CONTEXT: Uint8Array = Uint8Array.from("CampaignTransfer", (c) => c.charCodeAt(0));
 
-/** Starts a campaign, unless this member is the leader, is not promotable, or has unapplied configuration changes. */
+/**
+ * Starts a campaign, unless this member is the leader, may not campaign (see `promotable`), or has unapplied
+ * configuration changes.
+ */
 export function hup(r: Raft, type: CampaignType): void {
   if (isLeader(r)) {
     r.logger.debug(`${x(r.id)} ignoring MsgHup because already leader`);
@@ -43,7 +49,7 @@ export function campaign(r: Raft, type: CampaignType): void {
   const commit = r.config.commitInVoteRequests ? r.log.committed : 0;
   for (const id of r.tracker.config.voters.ids()) {
     if (id === r.id) {
-      // The candidate's own vote goes through the outbox too, so that it counts only once it is durable.
+      // The candidate sends its own vote to itself as a message, so that the vote counts only once it is durable.
       send(r, newMessage({ type: responseTo(request), to: id, term }));
       continue;
     }
@@ -109,8 +115,8 @@ export function rejectVote(r: Raft, m: Message): void {
 }
 
 /**
- * True if a vote request must be ignored because of the leader lease: with check-quorum, a member that had contact with
- * a leader within the election timeout does not help to replace it (thesis 4.2.3).
+ * Returns true if a vote request must be ignored because of the leader lease: with check-quorum, a member that had
+ * contact with a leader within the election timeout does not help to replace it (thesis 4.2.3).
  */
 export function inLease(r: Raft, m: Message): boolean {
   if (isTransferCampaign(m)) return false;
@@ -146,7 +152,10 @@ function describeVoteRequest(r: Raft, m: Message, last: EntryId): VoteLine {
     `${preposition} ${x(m.from)} [logterm: ${m.logTerm}, index: ${m.index}] at term ${r.term}`;
 }
 
-/** A member must not campaign with an outdated configuration: a committed change may even have removed it. */
+/**
+ * Returns true if a committed configuration change is not applied yet. This member must not campaign then, because its
+ * configuration is outdated, and the change may even remove it.
+ */
 function hasUnappliedConfChanges(r: Raft): boolean {
   const { applied, committed } = r.log;
   if (applied >= committed) return false;

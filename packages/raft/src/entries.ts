@@ -29,12 +29,15 @@ export function limitSize(entries: Entry[], maxSize: number): Entry[] {
   return end === entries.length ? entries : entries.slice(0, end);
 }
 
-/** Copies as many of the entries in [from, to) as fit in `maxSize` encoded bytes, but at least one. */
+/** Copies the longest prefix of `entries[from, to)` that fits in `maxSize` encoded bytes, but at least one entry. */
 export function sliceLimited(entries: readonly Entry[], from: number, to: number, maxSize: number): Entry[] {
   return entries.slice(from, limitedEnd(entries, { from, to, maxSize }));
 }
 
-/** The end of the longest prefix of [from, to) whose encoded size is within `maxSize`, but at least one entry. */
+/**
+ * Returns the end position of the longest prefix of `entries[from, to)` that fits in `maxSize` encoded bytes. The first
+ * entry is included even if it is larger.
+ */
 function limitedEnd(
   entries: readonly Entry[],
   { from, to, maxSize }: { readonly from: number; readonly to: number; readonly maxSize: number },

@@ -35,7 +35,7 @@ function removes(entry: Entry, id: NodeId): boolean {
   return changes.length === 1 && changes[0]!.type === ConfChangeType.ConfChangeRemoveNode && changes[0]!.nodeId === id;
 }
 
-/** Returns the last unapplied configuration change if it removes the other voter. */
+/** In a cluster of two voters, returns the last unapplied configuration change if it removes the other voter. */
 function pendingRemoval(r: Raft): Entry | undefined {
   const { log } = r;
   const other = otherVoter(r);
@@ -49,8 +49,8 @@ function pendingRemoval(r: Raft): Entry | undefined {
 }
 
 /**
- * A leader must not append its own removal (rule 1). If `entries` remove this member, returns the other voter, which
- * must become leader first. Otherwise returns NONE.
+ * With only two voters, a leader must not append its own removal (rule 1 above). If `entries` remove this member,
+ * returns the other voter, which must become leader first. Otherwise returns NONE.
  */
 export function requiredLeader(r: Raft, entries: readonly Entry[]): NodeId {
   const other = otherVoter(r);
@@ -58,8 +58,9 @@ export function requiredLeader(r: Raft, entries: readonly Entry[]): NodeId {
 }
 
 /**
- * Keeps an uncommitted removal of the other voter from being applied until its commit is synced (rule 2). A leader
- * calls this when it is elected, and after it appends a configuration change.
+ * With only two voters, the removal of the other voter must not be applied until a commit index that covers it is on
+ * disk (rule 2 above). If the log has such a removal and it is uncommitted, this sets `applyLimit` just before it. A
+ * leader calls this when it is elected, and after it appends a configuration change.
  */
 export function guardPendingRemoval(r: Raft): void {
   const removal = pendingRemoval(r);
@@ -71,8 +72,8 @@ export function isGuardingRemoval(r: Raft): boolean {
 }
 
 /**
- * Builds the response that reports the current commit index as synced. The response carries no term, because it stays
- * valid when the term changes.
+ * Builds the storage response that tells raft that the current commit index is on disk. The response carries no term,
+ * because it stays valid when the term changes.
  */
 export function commitSyncedResponse({ id, log }: Raft): Message {
   return newMessage({
@@ -89,7 +90,7 @@ export function commitSynced({ log }: Raft, { commit }: Message): void {
 
 /**
  * Returns true if the candidate is being removed and has the same last entry as this member. This member then withholds
- * its vote (rule 3), because it can win the election itself.
+ * its vote (rule 3 above), because it can win the election itself.
  */
 export function isLeavingCandidate(r: Raft, { from, index, logTerm }: Message): boolean {
   const last = r.log.lastEntryId();

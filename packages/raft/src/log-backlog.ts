@@ -4,7 +4,7 @@
  */
 import type { Append } from "./append-line.ts";
 
-/** Above this many appends in flight, it is faster to wait and write fewer, larger ones. */
+/** Once this many log writes are in flight, it is faster to wait and combine further entries into larger writes. */
 const MAX_APPENDS = 64;
 /**
  * The disk counts as stuck after this many election timeouts without progress. A shorter delay is tolerated, because
@@ -21,7 +21,10 @@ export class LogBacklog {
     this.#maxIdleTicks = STUCK_AFTER_TIMEOUTS * electionTicks;
   }
 
-  /** Call this for each append that goes to the log. It is counted only if `AppendLine` will report its completion. */
+  /**
+   * Call this for each write to the log. A write of only the commit index is not counted, because `AppendLine` does not
+   * report its completion.
+   */
   add(append: Append): void {
     if (isReported(append)) this.#appends++;
   }
@@ -51,7 +54,9 @@ export class LogBacklog {
   }
 }
 
-/** True if `AppendLine` reports when this append completes. An append with only a commit index is not reported. */
+/**
+ * Returns true if `AppendLine` reports when this append completes. An append with only a commit index is not reported.
+ */
 function isReported({ entries, mustSync, responses }: Append): boolean {
   return mustSync || entries.length > 0 || responses.length > 0;
 }

@@ -17,9 +17,12 @@ export class Unstable {
   /** entries[i] has index offset + i. */
   entries: Entry[] = [];
   offset: Index;
-  /** The snapshot was returned in a Ready and is being written. */
+  /** True if the snapshot was returned in a Ready and is being written. */
   snapshotInProgress = false;
-  /** Invariant: offset <= offsetInProgress <= offset + entries.length. */
+  /**
+   * Entries before this index are already being written. Invariant: offset <= offsetInProgress <= offset +
+   * entries.length.
+   */
   offsetInProgress: Index;
   readonly #logger: Logger;
 
@@ -129,7 +132,9 @@ export class Unstable {
     }
   }
 
-  /** Returns the entries in [lo, hi) that fit in `maxSize`, but at least one. The whole range must be unstable. */
+  /**
+   * Returns the entries in [lo, hi) that fit in `maxSize`, but at least one. The whole range must be in `this.entries`.
+   */
   slice(lo: Index, hi: Index, maxSize: number = Number.POSITIVE_INFINITY): Entry[] {
     assert(lo <= hi, "invalid unstable.slice");
     assert(lo >= this.offset, "unstable.slice below offset");

@@ -21,13 +21,16 @@ export class RaftLog {
   applying: Index;
   /** Highest index that the application applied. */
   applied: Index;
-  /** Entries after this index must not be applied yet, even if they are committed. See last-voter.ts. */
+  /**
+   * Entries after this index must not be applied yet, even if they are committed. The limit is set only while one of
+   * two voters is being removed (see last-voter.ts).
+   */
   applyLimit: Index = Number.POSITIVE_INFINITY;
   readonly #logger: Logger;
   /** Limit on the encoded size of the entries that are being applied. */
   readonly #maxApplyingEntriesSize: number;
   #applyingEntriesSize = 0;
-  /** While this is true, the application gets no more committed entries. It must first apply those that it has. */
+  /** While this is true, raft delivers no more committed entries, until the application has applied earlier entries. */
   applyingEntriesPaused = false;
 
   constructor(storage: Storage, logger: Logger, maxApplyingEntriesSize: number = Number.POSITIVE_INFINITY) {
@@ -94,8 +97,9 @@ export class RaftLog {
   }
 
   /**
-   * True if a log that ends with `other` is at least as up to date as this one: a higher last term wins, and with equal
-   * terms the longer log. Voting only for such logs ensures that a leader has all committed entries (thesis 3.6.1).
+   * Returns true if a log that ends with `other` is at least as up to date as this one: a higher last term wins, and
+   * with equal terms the longer log. Voting only for such logs ensures that a leader has all committed entries (thesis
+   * 3.6.1).
    */
   isUpToDate(other: EntryId): boolean {
     const last = this.lastEntryId();
@@ -105,7 +109,7 @@ export class RaftLog {
   /**
    * The follower's consistency check (thesis 3.5): if the log contains `slice.prev`, appends the leader's entries in
    * place of any conflicting ones, and advances the commit index.
-   * @returns The last index of the slice, or undefined if the check fails.
+   * @returns The index of the last entry that the leader sent, or undefined if the check fails.
    */
   maybeAppend(slice: LogSlice, leaderCommit: Index): Index | undefined {
     if (!this.matchTerm(slice.prev)) return undefined;
@@ -124,7 +128,10 @@ export class RaftLog {
     return lastNew;
   }
 
-  /** Appends entries to the unstable part, replacing any from the first new index on, but never committed ones. */
+  /**
+   * Appends entries to the in-memory end of the log. Existing entries at or after the first new index are discarded,
+   * and must not be committed.
+   */
   append(entries: readonly Entry[]): Index {
     const first = entries[0];
     if (first !== undefined) {
@@ -135,7 +142,7 @@ export class RaftLog {
     return this.lastIndex();
   }
 
-  /** The index of the first entry that is new or conflicts with the log; 0 if the log already has them all. */
+  /** Returns the index of the first of `entries` that the log lacks or has with another term, or 0 if there is none. */
   findConflict(entries: readonly Entry[]): Index {
     for (const { term, index } of entries) {
       const held = this.termOrUndefined(index);
@@ -189,7 +196,7 @@ export class RaftLog {
   }
 
   /**
-   * Entries from `lo` on, at most `maxSize` encoded bytes.
+   * Returns the entries that start at index `lo`, limited to `maxSize` encoded bytes.
    * @throws RaftError `Compacted`.
    */
   entries(lo: Index, maxSize: number): Entry[] {
@@ -212,8 +219,8 @@ export class RaftLog {
     const size = maxSize === Number.POSITIVE_INFINITY ? 0 : entriesSize(stable);
     if (size >= maxSize) return stable;
     const rest = this.unstable.slice(offset, hi, maxSize - size);
-    // `unstable.slice` returns at least one entry, even if it exceeds the limit. The result already has stable entries,
-    // so leave such an entry out.
+    // `unstable.slice` returns at least one entry, even if it exceeds the limit. The result already has entries from
+    // the storage, so leave the oversized entry out.
     if (rest.length === 1 && size + entriesSize(rest) > maxSize) return stable;
     return stable.concat(rest);
   }
@@ -271,7 +278,10 @@ export class RaftLog {
 
   // ---- entries to apply ----
 
-  /** The next committed entries, within the size limit. `allowUnstable` includes those not yet durable locally. */
+  /**
+   * Returns the next committed entries to apply, within the size limit. With `allowUnstable`, they may include entries
+   * that are not on this member's disk yet.
+   */
   nextCommittedEntries(allowUnstable: boolean): Entry[] {
     if (!this.hasNextCommittedEntries(allowUnstable)) return [];
     const budget = this.#maxApplyingEntriesSize - this.#applyingEntriesSize;

@@ -46,7 +46,7 @@ export class MemoryStorage implements Storage {
     const offset = this.#offset();
     if (lo <= offset) throw compacted();
     if (hi > this.lastIndex() + 1) throw unavailable();
-    // Only the dummy entry is left.
+    // `#entries[0]` is only a placeholder for the last compacted entry, so a length of 1 means that the log is empty.
     if (this.#entries.length === 1) throw unavailable();
     return sliceLimited(this.#entries, lo - offset, hi - offset, maxSize);
   }
@@ -112,7 +112,10 @@ export class MemoryStorage implements Storage {
     this.#entries = kept;
   }
 
-  /** Appends entries, replacing existing ones from the first new index on. Compacted indexes are skipped. */
+  /**
+   * Appends entries, and discards existing entries at or after the first new index. New entries whose indexes are
+   * already compacted are skipped.
+   */
   append(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;

@@ -38,17 +38,17 @@ const NEED_TERM: ReadonlySet<MessageType> = new Set<MessageType>([
   MessageType.MsgPreVoteResp,
 ]);
 
-/** True for messages that never cross the network. etcd's IsLocalMsg. */
+/** Returns true for messages that never cross the network. etcd's IsLocalMsg. */
 export function isLocalMessage(type: MessageType): boolean {
   return LOCAL.has(type);
 }
 
-/** True for responses. etcd's IsResponseMsg. */
+/** Returns true for responses. etcd's IsResponseMsg. */
 export function isResponseMessage(type: MessageType): boolean {
   return RESPONSES.has(type);
 }
 
-/** True for the address of a storage thread. etcd's IsLocalMsgTarget. */
+/** Returns true for the address of a storage thread. etcd's IsLocalMsgTarget. */
 export function isLocalMessageTarget(id: NodeId): boolean {
   return id === LOCAL_APPEND_THREAD || id === LOCAL_APPLY_THREAD;
 }
@@ -59,7 +59,8 @@ export function isLocalMessageTarget(id: NodeId): boolean {
  */
 export function checkMessage(m: Message, self: NodeId): void {
   const name = messageTypeName(m.type);
-  // A peer must not use a storage thread's id. Our response would go to that thread, and be mistaken for storage work.
+  // A peer must not use an id that is reserved for this member's storage threads. Our response would go to that thread,
+  // and be mistaken for storage work.
   if (isLocalMessageTarget(m.from) && !isLocalMessage(m.type)) throw invalidMessage(`${name} from a storage thread`);
   if (m.term > MAX_TERM_OR_INDEX) throw invalidMessage(`${name} of term ${m.term} is out of range`);
   if (Math.max(m.index, m.commit, m.rejectHint) > MAX_TERM_OR_INDEX)

@@ -67,8 +67,8 @@ function loadState(r: Raft, { term, vote, commit }: HardState): void {
 }
 
 /**
- * Restores the applied index. In the storage, that index must be between the snapshot and the commit index, and the
- * ConfState must be the configuration at that index.
+ * Restores the applied index. It must be between the stored snapshot's index and the commit index, and the stored
+ * ConfState must be the configuration at the applied index.
  */
 function loadApplied(r: Raft, applied: Index): void {
   const { committed, applied: first } = r.log;

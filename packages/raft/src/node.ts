@@ -47,7 +47,7 @@ export type ProposalDone = (error: RaftError | undefined) => void;
 
 /** The callbacks that the application provides to a Node. */
 export type NodeDeps = {
-  /** Calls `turn` once, soon, and never from within this call. */
+  /** Must call `turn` once, soon, but not synchronously. `turn` processes the node's queued input. */
   readonly schedule: (turn: () => void) => void;
   /** Receives each Ready, like etcd's Ready channel. `advance` may be called from within it or later. */
   readonly onReady: (ready: Ready) => void;
@@ -81,7 +81,9 @@ export class Node {
   #lead: NodeId = NONE;
   #scheduled = false;
   #stopped = false;
-  /** The application has a Ready and has not called `advance` yet. Always false with async storage writes. */
+  /**
+   * True while the application has a Ready and has not called `advance` yet. Always false with async storage writes.
+   */
   #advancePending = false;
   readonly #turn = (): void => {
     this.#scheduled = false;
@@ -106,7 +108,7 @@ export class Node {
     this.#wake();
   }
 
-  /** Proposes a payload (steps 5 and 6 of the write path). It waits in the queue while no leader is known. */
+  /** Proposes a payload (steps 5 and 6 of the write path). The proposal stays queued while no leader is known. */
   propose(data: Uint8Array, done?: ProposalDone): Proposal {
     if (this.#config.trace?.active) this.#config.trace.emit("Node.propose", this.#config.id, {});
     checkBytes("data", data);
@@ -207,8 +209,8 @@ export class Node {
   }
 
   /**
-   * Runs one turn: steps all queued input, then passes a Ready to the application (steps 7 and 16 of the write path).
-   * Every method that queues input schedules a turn, so the application need not call this.
+   * Passes all queued ticks, messages and proposals to raft, and then gives the application a Ready (steps 7 and 16 of
+   * the write path). Every method that queues input schedules this call, so the application need not make it.
    */
   run(): void {
     if (this.#stopped) return;
@@ -222,7 +224,7 @@ export class Node {
     this.#advancePending = !this.#config.asyncStorageWrites;
     if (this.#config.trace?.active) this.#traceReady(ready);
     this.#deps.onReady(ready);
-    // Raft may have work left, such as more entries to apply. Only new input schedules a turn, so schedule one here.
+    // Raft may have work left, such as more entries to apply. Schedule another run, or it would wait for new input.
     if (!this.#advancePending && this.#raw.hasReady()) this.#wake();
   }
 
@@ -258,8 +260,8 @@ export class Node {
   }
 
   /**
-   * Steps queued proposals as one message, so that each follower gets one MsgApp. If the batch is dropped, for example
-   * by the limit on uncommitted size, each proposal is retried alone.
+   * Passes queued proposals to raft as one message, so that each follower gets one MsgApp. If the batch is dropped, for
+   * example by the limit on uncommitted size, each proposal is retried alone.
    */
   #stepProposals(): void {
     const batch: Proposal[] = [];

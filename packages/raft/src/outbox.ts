@@ -8,7 +8,7 @@ import type { Raft } from "./raft.ts";
 import { traceSend } from "./state-trace.ts";
 import { NONE } from "./types.ts";
 
-/** Fills in the sender and term of `m` and queues it. The outbox takes ownership of `m`. */
+/** Fills in the sender and term of `m`, and queues it for the next Ready. The caller must not use `m` afterwards. */
 export function send(r: Raft, m: Message): void {
   if (m.from === NONE) m.from = r.id;
   if (carriesOwnTerm(m.type)) {
@@ -45,8 +45,8 @@ function carriesOwnTerm(type: MessageType): boolean {
 }
 
 /**
- * True for messages that must wait until this member's state is durable. An acknowledgement or a vote that a crash
- * could undo would break safety. Rejections need not wait, but do, so that responses to a peer stay in order.
+ * Returns true for messages that must wait until this member's state is durable. An acknowledgement or a vote that a
+ * crash could undo would break safety. Rejections need not wait, but do, so that responses to a peer stay in order.
  *
  * Divergence: with async storage writes a vote request waits too, because it depends on the candidate's own vote and
  * log. etcd sends the request while they are still being written, and if a crash loses them, the candidate can become

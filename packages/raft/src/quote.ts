@@ -41,7 +41,10 @@ function quoteRune(rune: number): string {
   return rune < 0x10000 ? `\\u${hex(rune, 4)}` : `\\U${hex(rune, 8)}`;
 }
 
-/** Decodes the code point at `at`; undefined for invalid UTF-8, including overlong forms and surrogates (RFC 3629). */
+/**
+ * Decodes the code point at the given offset. Returns undefined for invalid UTF-8, including overlong forms and
+ * surrogates (RFC 3629).
+ */
 function decodeRune(bytes: Uint8Array, at: number): number | undefined {
   const first = bytes[at]!;
   if (first < 0x80) return first;

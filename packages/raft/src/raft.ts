@@ -45,7 +45,10 @@ export type Raft = {
   electionElapsed: number;
   /** Ticks since the last heartbeat; leaders only. */
   heartbeatElapsed: number;
-  /** Chosen anew from [electionTick, 2 * electionTick) at every reset, which makes split votes unlikely. */
+  /**
+   * The election timeout in ticks. It is drawn again from [electionTick, 2 * electionTick) whenever the member becomes
+   * follower, candidate or leader, which makes split votes unlikely.
+   */
   randomizedElectionTimeout: number;
 
   /**
@@ -78,13 +81,15 @@ export function hardState(r: Raft): HardState {
   return newHardState({ term: r.term, vote: r.vote, commit: r.log.committed });
 }
 
-/** True if this member may campaign: it is a voter and has no pending snapshot. */
+/** Returns true if this member may campaign: it is a voter and has no pending snapshot. */
 export function promotable(r: Raft): boolean {
   const self = r.tracker.progress.get(r.id);
   return self !== undefined && !self.isLearner && !r.log.hasNextOrInProgressSnapshot();
 }
 
-/** True once the leader has committed an entry of its term. Only then is its commit index current (thesis 6.4). */
+/**
+ * Returns true once the leader has committed an entry of its term. Only then is its commit index current (thesis 6.4).
+ */
 export function committedEntryInCurrentTerm(r: Raft): boolean {
   return r.log.termOrUndefined(r.log.committed) === r.term;
 }

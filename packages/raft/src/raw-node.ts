@@ -54,7 +54,10 @@ export class RawNode {
   readonly #raft: Raft;
   readonly #asyncStorageWrites: boolean;
   #prev: PreviousState;
-  /** The storage responses that `advance` will step. Unused with async storage writes. */
+  /**
+   * The messages that tell raft that the last Ready was saved and applied. `advance` passes them to raft. They are not
+   * used with async storage writes.
+   */
   #stepsOnAdvance: Message[] = [];
 
   /**
@@ -75,7 +78,7 @@ export class RawNode {
     for (const { id } of peers) checkId("id of a peer", id);
     const r = this.#raft;
     if (r.log.storage.lastIndex() !== 0) throw new RaftError("Bootstrap", "can't bootstrap a nonempty Storage");
-    // Makes the first Ready include the HardState.
+    // A Ready includes the HardState only if it differs from `#prev`, so clear it there for the first Ready.
     this.#prev = { ...this.#prev, hardState: newHardState() };
     becomeFollower(r, 1, NONE);
     const changes = peers.map(({ id, context }) =>
@@ -278,9 +281,9 @@ export class RawNode {
   }
 
   /**
-   * With synchronous writes, `advance` steps the responses that the storage threads would otherwise send. This prepares
-   * them in the same order: this member's votes and acknowledgements to itself, then the append response, then the
-   * apply response.
+   * Prepares the messages that `advance` will pass to raft when storage writes are synchronous. They are the responses
+   * that the storage threads would otherwise send, in the same order: this member's votes and acknowledgements to
+   * itself, then the append response, then the apply response.
    */
   #planAdvance(ready: Ready): void {
     if (this.#stepsOnAdvance.length !== 0) fail("two accepted Ready structs without call to Advance");
@@ -293,7 +296,9 @@ export class RawNode {
     this.#stepsOnAdvance = steps;
   }
 
-  /** A member's message to itself can be stale by the time it is stepped, so a rejection is not an error. */
+  /**
+   * Passes raft a message that this member sent to itself. The message may be stale by now, so a rejection is ignored.
+   */
   #stepOwn(m: Message): void {
     try {
       step(this.#raft, m);
@@ -309,8 +314,8 @@ export class RawNode {
     if (m.type === MessageType.MsgStorageApplyResp && last !== undefined && last.index > Math.max(applied, applying)) {
       throw new RaftError("InvalidMessage", `raft: invalid message: applied index ${last.index} was not handed out`);
     }
-    // Skip the check for a response from an older term, which `step` ignores anyway. Its entry may have been replaced
-    // and then appended again, and would look as if no Ready had contained it.
+    // Raft rejects a response for an entry that no Ready has contained, unless the response is from an older term. The
+    // entry of such a response may have been replaced and appended again since, and `step` ignores it anyway.
     const isCurrent = m.term === 0 || m.term >= this.#raft.term;
     const isUnwritten = m.index >= unstable.offsetInProgress && unstable.maybeTerm(m.index) === m.logTerm;
     if (m.type === MessageType.MsgStorageAppendResp && isCurrent && isUnwritten) {

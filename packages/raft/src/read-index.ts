@@ -15,9 +15,9 @@ import { type Index, NONE } from "./types.ts";
  * @throws RaftError `TooManyReads`.
  */
 export function handleReadIndex(r: Raft, m: Message): void {
-  // Until it commits an entry of its own term, a leader does not know how far earlier leaders committed.
-  // Divergence: etcd skips this wait if there is only one voter. But that voter's commit index can also be below an
-  // acknowledged write. A crash can lose the index, which is not synced, or another member may have been the leader.
+  // Until it commits an entry of its own term, a leader does not know how far earlier leaders committed, so the read
+  // must wait. Divergence: etcd skips this wait if there is only one voter. But a single voter's commit index can also
+  // be too low, if a crash lost the unsynced index or if another member was the leader before.
   if (!committedEntryInCurrentTerm(r)) {
     if (r.pendingReadIndexMessages.length >= MAX_PENDING_READS) throw tooManyReads();
     r.pendingReadIndexMessages.push(m);
@@ -62,15 +62,15 @@ function confirm(r: Raft, m: Message): void {
     return;
   }
   r.readOnly.add(m, r.log.committed);
-  // The leader counts itself; the followers acknowledge in their heartbeat responses.
+  // A quorum must confirm the read. The leader confirms it now, and the followers in their heartbeat responses.
   r.readOnly.receiveAck(r.id, r.readOnly.heartbeatContext());
   bcastHeartbeat(r);
 }
 
 /**
- * True if no other member can be leader. Divergence: etcd does not check that the single voter is this member. The
- * check is needed because a removed or demoted leader keeps leading, and cannot know whether the remaining voter has
- * elected itself.
+ * Returns true if no other member can be leader. Divergence: etcd does not check that the single voter is this member.
+ * The check is needed because a removed or demoted leader keeps leading, and cannot know whether the remaining voter
+ * has elected itself.
  */
 function isOnlyVoter(r: Raft): boolean {
   return r.tracker.isSingleton() && r.tracker.config.voters.has(r.id);

@@ -31,7 +31,9 @@ export class ReadOnly {
     this.#unconfirmed.push({ request, index: commit });
   }
 
-  /** The context for the next heartbeat; undefined if no read is pending. */
+  /**
+   * Returns the next heartbeat's context, which is the newest read's sequence number, or undefined if no read waits.
+   */
   heartbeatContext(): Uint8Array | undefined {
     if (this.#unconfirmed.length === 0) return undefined;
     const context = new Uint8Array(CONTEXT_BYTES);
@@ -43,7 +45,10 @@ export class ReadOnly {
     return context;
   }
 
-  /** Records the context that a peer echoed. A context that this leader cannot have sent is ignored. */
+  /**
+   * Records the heartbeat context that a peer echoed, which is the sequence number of a read. A number that this leader
+   * cannot have sent is ignored.
+   */
   receiveAck(from: NodeId, context: Uint8Array | undefined): void {
     if (context?.length !== CONTEXT_BYTES) return;
     let number = 0;

@@ -63,7 +63,7 @@ export function buildReady(r: Raft, prev: PreviousState, asyncStorageWrites: boo
   return ready;
 }
 
-/** True if `buildReady` would return a non-empty Ready. */
+/** Returns true if `buildReady` would return a non-empty Ready. */
 export function hasReady(r: Raft, prev: PreviousState, asyncStorageWrites: boolean): boolean {
   return (
     r.messages.length > 0 ||
@@ -80,7 +80,10 @@ export function hasReady(r: Raft, prev: PreviousState, asyncStorageWrites: boole
   );
 }
 
-/** Entries, term and vote must be synced (thesis 3.8). The commit index need not be: raft can recover it. */
+/**
+ * Returns true if a write must be synced, because it has entries, a new term or a new vote (thesis 3.8). A new commit
+ * index needs no sync, because raft can recover it.
+ */
 export function mustSync(state: HardState, previous: HardState, entryCount: number): boolean {
   return entryCount !== 0 || state.vote !== previous.vote || state.term !== previous.term;
 }
@@ -141,9 +144,9 @@ function storageAppend(r: Raft, work: AppendWork): Message {
 }
 
 /**
- * Builds a Ready's messages while one of two voters is being removed (rule 2 in last-voter.ts). Messages to peers
- * become responses of the append, so that they are sent only once it is durable. A MsgSnap need not wait, because a
- * snapshot covers only entries that are already applied.
+ * Builds a Ready's messages while one of two voters is being removed (rule 2 in last-voter.ts). Messages to peers go
+ * into the `responses` of the MsgStorageAppend, so that they are sent only once that write is durable. A MsgSnap need
+ * not wait, because a snapshot covers only entries that are already applied.
  */
 function sentAfterAppend(r: Raft, work: AppendWork): Message[] {
   const append = storageAppend(r, work);

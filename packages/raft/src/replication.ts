@@ -37,8 +37,9 @@ export function appendEntry(r: Raft, entries: readonly Entry[]): boolean {
 }
 
 /**
- * Adds the entries to the uncommitted size, or returns false if they would exceed its limit. Empty entries always fit.
- * If nothing is uncommitted, any size fits, because otherwise an entry above the limit could never be proposed.
+ * Adds the entries' payload bytes to `r.uncommittedSize`, or returns false if that would exceed the configured limit.
+ * Empty entries always fit. If nothing is uncommitted, any size fits, because otherwise an entry above the limit could
+ * never be proposed.
  */
 function increaseUncommittedSize(r: Raft, entries: readonly Entry[]): boolean {
   const size = payloadsSize(entries);
@@ -75,8 +76,9 @@ export function sendAppend(r: Raft, peer: Progress): void {
 }
 
 /**
- * Sends one append to `peer`, unless the peer is paused. If the entries that the peer needs are compacted, sends a
- * snapshot instead. An append without entries is sent only if `sendIfEmpty` is set. Returns whether a message was sent.
+ * Sends one append to `peer`, unless flow control has paused appends to it. If the entries that the peer needs are
+ * compacted, sends a snapshot instead. An append without entries is sent only if `sendIfEmpty` is set. Returns whether
+ * a message was sent.
  */
 export function maybeSendAppend(r: Raft, peer: Progress, sendIfEmpty: boolean): boolean {
   if (peer.isPaused()) return false;
@@ -157,7 +159,7 @@ function availableSnapshot(r: Raft, to: NodeId): ReturnType<Raft["log"]["snapsho
   }
 }
 
-/** Sends every peer a heartbeat, with the context that confirms the pending reads. */
+/** Sends every peer a heartbeat. If reads are pending, it has a context that the peers echo to confirm those reads. */
 export function bcastHeartbeat(r: Raft): void {
   const context = r.readOnly.heartbeatContext();
   for (const peer of r.tracker.peers) if (peer.id !== r.id) sendHeartbeat(r, peer, context);
@@ -227,7 +229,7 @@ function rejectAppend(r: Raft, m: Message): void {
   );
 }
 
-/** Follower: advances the commit index, and echoes the context unchanged. */
+/** Handles a heartbeat on a follower. The response echoes the context, which the leader uses to confirm reads. */
 export function handleHeartbeat(r: Raft, m: Message): void {
   r.log.commitTo(m.commit);
   send(r, newMessage({ type: MessageType.MsgHeartbeatResp, to: m.from, context: m.context }));

@@ -53,7 +53,7 @@ export function becomeCandidate(r: Raft): void {
   traceState(r, "BecomeCandidate");
 }
 
-/** Changes neither the term nor the vote, so that a lost pre-vote has no effect. */
+/** Becomes a pre-candidate. The term and the vote stay unchanged, so that losing the pre-vote has no effect. */
 export function becomePreCandidate(r: Raft): void {
   assert(r.state !== StateType.Leader, "invalid transition [leader -> pre-candidate]");
   r.tracker.resetVotes();
@@ -70,7 +70,7 @@ export function becomeLeader(r: Raft): void {
   r.state = StateType.Leader;
   const self = r.tracker.progress.get(r.id);
   assert(self !== undefined, "a leader is part of its own configuration");
-  // The leader never probes itself, and always counts as active.
+  // The leader has a progress record for itself too. Its own log always matches, and it always counts as active.
   self.becomeReplicate();
   self.recentActive = true;
   // The log may contain an unapplied configuration change, so a new one must wait until the whole log is applied.

@@ -64,7 +64,10 @@ export function restore(r: Raft, snapshot: Snapshot): boolean {
   return true;
 }
 
-/** Warns only once: the leader resends the same snapshot until its application creates a newer one. */
+/**
+ * Warns that a received snapshot does not list this member. It warns only once, because the leader resends the same
+ * snapshot until its application creates a newer snapshot.
+ */
 function warnNotInConfState(r: Raft, confState: ConfState): void {
   if (r.warned.has("refusedSnapshot")) return;
   r.warned.add("refusedSnapshot");
@@ -74,7 +77,7 @@ function warnNotInConfState(r: Raft, confState: ConfState): void {
   );
 }
 
-/** `learnersNext` needs no check, because its members are also outgoing voters. */
+/** Returns true if `id` is a voter or a learner. Ids in `learnersNext` are covered, as they are in `votersOutgoing`. */
 function isMember(confState: ConfState, id: NodeId): boolean {
   return confState.voters.includes(id) || confState.learners.includes(id) || confState.votersOutgoing.includes(id);
 }

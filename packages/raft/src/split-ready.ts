@@ -8,8 +8,8 @@ import type { Ready } from "./ready.ts";
 import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD } from "./types.ts";
 
 /**
- * The work of one Ready. All three parts can start at once, because any message that must wait for the append or the
- * apply is in the `responses` of that part.
+ * The work of one Ready. All three parts can start at once. A message that must wait is not in `messages`, but in
+ * `append.responses` or `apply.responses`.
  */
 export type ReadyParts = {
   /** The write to the log. Pass it to `AppendLine.add`. */
@@ -37,9 +37,9 @@ function appendOf({ hardState, snapshot, mustSync }: Ready, { entries, responses
 }
 
 /**
- * Filters the responses of an append that has no new entries, term or vote. Raft adds a MsgStorageAppendResp to every
- * append while any entries are unstable, but here an earlier append already carries the same response. Without the
- * duplicate, a write of only the commit index has no responses, so its completion need not be reported.
+ * Returns false for a response that can be dropped from a write without new entries, term or vote. Raft adds a
+ * MsgStorageAppendResp to every write while any entries are not yet durable, but the write that had those entries
+ * already carries it. Without the duplicate, nobody needs to wait for a write of only the commit index.
  */
 function isNeeded(response: Message): boolean {
   return response.type !== MessageType.MsgStorageAppendResp;

@@ -6,20 +6,20 @@ import type { TraceEvent, TraceMessage, TraceProposal } from "./trace-event.ts";
 import type { TrackerConfig } from "./tracker/tracker.ts";
 import { stateTypeName } from "./types.ts";
 
-/** Reports an event without a message. */
+/** Sends the trace logger an event that involves no raft message, such as a change of role. */
 export function traceState(r: Raft, name: string, prop?: TraceProposal): void {
   const sink = r.config.traceLogger;
   if (sink === undefined) return;
   sink.traceEvent(prop === undefined ? stateEvent(r, name) : { ...stateEvent(r, name), prop });
 }
 
-/** One Replicate event for each normal entry about to be appended by the leader. */
+/** Traces a Replicate event for each normal entry that the leader is about to append. */
 export function traceReplicate(r: Raft, entries: readonly Entry[]): void {
   if (r.config.traceLogger === undefined) return;
   for (const entry of entries) if (entry.type === EntryType.EntryNormal) traceState(r, "Replicate");
 }
 
-/** The leader accepted a configuration change. */
+/** Traces that the leader accepted a configuration change. */
 export function traceChangeConf(r: Raft, change: ConfChangeAny): void {
   if (r.config.traceLogger === undefined) return;
   const actions: Record<number, string> = {
@@ -34,19 +34,19 @@ export function traceChangeConf(r: Raft, change: ConfChangeAny): void {
   traceState(r, "ChangeConf", { cc: { changes } });
 }
 
-/** A configuration is about to take effect; the event's `conf` is still the old one. */
+/** Traces that a configuration is about to take effect. The event's `conf` field still has the old configuration. */
 export function traceApplyConfChange(r: Raft, next: TrackerConfig): void {
   if (r.config.traceLogger === undefined) return;
   const newconf = next.voters.incoming.ids().map(String);
   traceState(r, "ApplyConfChange", { cc: newconf.length === 0 ? {} : { newconf } });
 }
 
-/** A message was put into an outbox. */
+/** Traces that a message was queued for sending. */
 export function traceSend(r: Raft, m: Message): void {
   if (r.config.traceLogger !== undefined) traceMessage(r, "Send", m);
 }
 
-/** A message arrived, before any check. */
+/** Traces that a message has arrived, before its term is checked. */
 export function traceReceive(r: Raft, m: Message): void {
   if (r.config.traceLogger !== undefined) traceMessage(r, "Receive", m);
 }

@@ -45,7 +45,7 @@ function handleVoteResponse(r: Raft, m: Message): void {
   const what = isPreCandidate ? "MsgPreVoteResp" : "MsgVoteResp";
   r.logger.info(`${x(r.id)} has received ${granted} ${what} votes and ${rejected} vote rejections`);
   if (result === VoteResult.VoteLost) {
-    // Keep our own term: a pre-vote response may carry a future one.
+    // The election is lost. Become a follower in our own term, because a pre-vote response may carry a future term.
     becomeFollower(r, r.term, NONE);
   } else if (result === VoteResult.VoteWon) {
     if (isPreCandidate) {

@@ -38,7 +38,7 @@ export function stepFollower(r: Raft, m: Message): void {
       r.logger.info(
         `${x(r.id)} [term ${r.term}] received MsgTimeoutNow from ${x(m.from)} and starts an election to get leadership.`,
       );
-      // A transfer skips the pre-vote, because the current leader asked for this election.
+      // A leadership transfer skips the pre-vote, because the current leader asked for this election.
       hup(r, "transfer");
       return;
     case MessageType.MsgReadIndex:
@@ -85,7 +85,10 @@ function forward(r: Raft, m: Message): void {
   send(r, m);
 }
 
-/** Forgets the leader, so that this member can vote for another before the leader lease expires. */
+/**
+ * Forgets the leader, so that this member can vote at once. With `checkQuorum`, a follower otherwise ignores vote
+ * requests for an election timeout after it last heard from its leader.
+ */
 function forgetLeader(r: Raft): void {
   if (r.config.readOnlyOption === "leaseBased") {
     r.logger.error("ignoring MsgForgetLeader due to ReadOnlyLeaseBased");

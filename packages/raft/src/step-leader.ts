@@ -56,7 +56,7 @@ function stepLeaderFromPeer(r: Raft, m: Message): void {
       handleSnapStatus(r, peer, m);
       return;
     case MessageType.MsgUnreachable:
-      // A pipelined append was probably lost, so later ones would be rejected. Go back to probing.
+      // An append in flight was probably lost, so the peer would reject later appends. Send one at a time again.
       if (peer.state === ProgressState.Replicate) peer.becomeProbe();
       r.logger.debug(`${x(r.id)} failed to send message to ${x(m.from)} because it is unreachable [${peer}]`);
       return;
@@ -67,7 +67,10 @@ function stepLeaderFromPeer(r: Raft, m: Message): void {
   }
 }
 
-/** Steps down unless a quorum responded within the last election timeout, and starts a new round (thesis 6.2). */
+/**
+ * Steps down unless a quorum responded within the last election timeout (thesis 6.2). It then marks all peers as
+ * inactive, so that they must respond again before the next check.
+ */
 function checkQuorumActive(r: Raft): void {
   if (!r.tracker.quorumActive()) {
     r.logger.warn(`${x(r.id)} stepped down to follower since quorum is not active`);
@@ -95,7 +98,8 @@ function handlePropose(r: Raft, m: Message): void {
   const { pendingConfIndex } = r;
   const entries = m.entries.map((entry, i) => admitConfChange(r, entry, r.log.lastIndex() + i + 1));
   if (!appendEntry(r, entries)) {
-    // Restore the index, so that a dropped configuration change does not block the next change or its own retry.
+    // Restore `pendingConfIndex`, so that a dropped configuration change does not block the next change or its own
+    // retry.
     r.pendingConfIndex = pendingConfIndex;
     throw proposalDropped("too much is waiting to be applied (maxUncommittedEntriesSize)");
   }
@@ -124,7 +128,8 @@ function handleAppendRejected(r: Raft, peer: Progress, m: Message): void {
 function handleAppendAccepted(r: Raft, peer: Progress, m: Message): void {
   const last = r.log.lastIndex();
   if (m.index > last) throw invalidMessage(`MsgAppResp acknowledges index ${m.index} beyond the last index ${last}`);
-  // A repeated acknowledgement matters only while probing: it shows that the logs match, so replication can start.
+  // Ignore an acknowledgement that does not advance `match`, unless the peer is in the Probe state. There it shows that
+  // the logs match, so the peer can enter the Replicate state.
   const isProgress = peer.maybeUpdate(m.index) || (peer.match === m.index && peer.state === ProgressState.Probe);
   if (!isProgress) return;
   updateProgressState(r, peer, m.index);
@@ -136,7 +141,7 @@ function handleAppendAccepted(r: Raft, peer: Progress, m: Message): void {
     sendAppend(r, peer);
   }
   if (peer.id === r.id) return;
-  // The acknowledgement may have freed several slots of the in-flight window.
+  // The acknowledgement may cover several appends in flight, so send as many new appends as flow control allows.
   while (maybeSendAppend(r, peer, false));
   if (peer.id === r.leadTransferee && peer.match === r.log.lastIndex()) {
     r.logger.info(`${x(r.id)} sent MsgTimeoutNow to ${x(peer.id)} after received MsgAppResp`);
@@ -150,8 +155,8 @@ function updateProgressState(r: Raft, peer: Progress, index: Index): void {
   } else if (peer.state === ProgressState.Replicate) {
     peer.inflights.freeLE(index);
   } else if (peer.match + 1 >= r.log.firstIndex()) {
-    // The peer's log now reaches the start of ours, so appends can resume. It does not matter whether the peer restored
-    // the pending snapshot or a different snapshot.
+    // The peer was waiting for a snapshot, but its log now reaches the start of ours, so appends can resume. It does
+    // not matter whether the peer restored the pending snapshot or a different snapshot.
     r.logger.debug(
       `${x(r.id)} recovered from needing snapshot, resumed sending replication messages to ${x(peer.id)} [${peer}]`,
     );
@@ -202,7 +207,7 @@ function handleTransferLeader(r: Raft, peer: Progress): void {
     return;
   }
   r.logger.info(`${x(r.id)} [term ${r.term}] starts to transfer leadership to ${x(target)}`);
-  // A transfer has one election timeout to finish (tick.ts).
+  // Restart the timer, because tick.ts aborts a transfer that has not finished within one election timeout.
   r.electionElapsed = 0;
   r.leadTransferee = target;
   if (peer.match === r.log.lastIndex()) {

@@ -19,7 +19,7 @@ import { stepLeader } from "./step-leader.ts";
 import { NONE, StateType } from "./types.ts";
 
 /**
- * Processes one message synchronously. Its effects are left in the log and the outboxes, for the next Ready.
+ * Processes one message synchronously. Any resulting entries and outgoing messages appear in the next Ready.
  * @throws RaftError if the message is rejected. A higher term in it may still have made this member a follower.
  */
 export function step(r: Raft, m: Message): void {
@@ -65,7 +65,7 @@ function stepByRole(r: Raft, m: Message): void {
 
 /**
  * Compares the message's term with ours, and becomes follower if it is higher (thesis 3.3). Returns false if the
- * message needs no further handling: it is stale, or a vote request during the leader lease.
+ * message needs no further handling: it is stale, or it requests a vote while this member still hears from a leader.
  */
 function checkTerm(r: Raft, m: Message): boolean {
   // Local messages and forwarded requests have term 0.
@@ -85,14 +85,15 @@ function checkTerm(r: Raft, m: Message): boolean {
 }
 
 /**
- * True if the message's higher term must not raise ours. A pre-vote request and a granted pre-vote carry the term of an
- * election that has not started. A rejected pre-vote carries the sender's actual term, so it does raise ours.
+ * Returns true if the message's higher term must not raise ours. A pre-vote request and a granted pre-vote carry the
+ * term of an election that has not started. A rejected pre-vote carries the sender's actual term, so it does raise
+ * ours.
  */
 function keepsTerm(m: Message): boolean {
   return m.type === MessageType.MsgPreVote || (m.type === MessageType.MsgPreVoteResp && !m.reject);
 }
 
-/** True for the message types that only a leader sends. */
+/** Returns true for the message types that only a leader sends. */
 function isFromLeader(m: Message): boolean {
   return m.type === MessageType.MsgApp || m.type === MessageType.MsgHeartbeat || m.type === MessageType.MsgSnap;
 }
@@ -101,13 +102,14 @@ function handleLowerTerm(r: Raft, m: Message): void {
   const { checkQuorum, preVote } = r.config;
   if ((checkQuorum || preVote) && (m.type === MessageType.MsgApp || m.type === MessageType.MsgHeartbeat)) {
     // The sender is a leader with a lower term, so this member cannot follow it. Nor can this member depose it by
-    // campaigning, because the leader lease or pre-vote prevents that. Respond with our higher term, which makes the
-    // leader step down, so that this member can rejoin after the next election (thesis 4.2.3).
+    // campaigning, because check-quorum or pre-vote prevents that. Respond with our higher term, which makes the leader
+    // step down, so that this member can rejoin after the next election (thesis 4.2.3).
     send(r, newMessage({ type: MessageType.MsgAppResp, to: m.from }));
   } else if (m.type === MessageType.MsgPreVote) {
     rejectVote(r, m);
   } else if (m.type === MessageType.MsgStorageAppendResp) {
-    // Entries written in an older term may have been overwritten since. A snapshot is committed, so it is still valid.
+    // This write began in an older term, so its entries may have been overwritten since, and are not marked as durable.
+    // Its snapshot is still accepted, because a snapshot holds only committed state.
     if (m.index !== 0) {
       r.logger.info(
         `${x(r.id)} [term: ${r.term}] ignored entry appends from a ${messageTypeName(m.type)} message with lower term [term: ${m.term}]`,
@@ -121,14 +123,14 @@ function handleLowerTerm(r: Raft, m: Message): void {
   }
 }
 
-/** The append thread made entries, a snapshot or a commit index durable. */
+/** Handles the storage's report that entries, a snapshot or a commit index are now durable. */
 function handleStorageAppendResp(r: Raft, m: Message): void {
   if (m.index !== 0) r.log.stableTo({ term: m.logTerm, index: m.index });
   commitSynced(r, m);
   if (m.snapshot !== undefined) appliedSnapshot(r, m.snapshot);
 }
 
-/** The apply thread applied entries. */
+/** Handles the application's report that it has applied entries. */
 function handleStorageApplyResp(r: Raft, m: Message): void {
   const last = m.entries[m.entries.length - 1];
   if (last === undefined) return;

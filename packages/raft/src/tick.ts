@@ -34,7 +34,10 @@ function warnIfNoVoters(r: Raft): void {
   );
 }
 
-/** Leader: sends heartbeats. Once per election timeout it checks the quorum and aborts an unfinished transfer. */
+/**
+ * Leader: sends heartbeats. Once per election timeout it checks the quorum and aborts an unfinished leadership
+ * transfer.
+ */
 function tickHeartbeat(r: Raft): void {
   r.heartbeatElapsed++;
   r.electionElapsed++;

@@ -29,7 +29,7 @@ export function stateTypeName(state: StateType): string {
   return STATE_NAMES[state];
 }
 
-/** The kind of a campaign. In a transfer, voters ignore the leader lease. */
+/** The kind of a campaign. In a leadership transfer, members vote even if they recently heard from the old leader. */
 export type CampaignType = "preElection" | "election" | "transfer";
 
 /**

@@ -36,7 +36,7 @@ export class Changer {
     this.#lastIndex = lastIndex;
   }
 
-  /** Enters joint consensus: the current voters become the outgoing half, the changed ones the incoming half. */
+  /** Enters joint consensus. The current voters become `outgoing`, and the voters after `changes` become `incoming`. */
   enterJoint(autoLeave: boolean, changes: readonly ConfChangeSingle[]): Change {
     const draft = this.#draft();
     if (draft.outgoing.size > 0) throw refused("config is already joint");
@@ -47,7 +47,7 @@ export class Changer {
     return finish(draft);
   }
 
-  /** Leaves joint consensus: drops the outgoing half, and turns `learnersNext` into learners. */
+  /** Leaves joint consensus. It drops the old set of voters, and turns the demoted voters into learners. */
   leaveJoint(): Change {
     const draft = this.#draft();
     if (draft.outgoing.size === 0) throw refused("can't leave a non-joint config");
@@ -112,8 +112,8 @@ export class Changer {
   }
 
   /**
-   * Adds a learner, or demotes a voter. No member may be both a voter and a learner, so an outgoing voter is kept in
-   * `learnersNext` until the joint configuration ends.
+   * Adds a learner, or demotes a voter. No member may be both a voter and a learner, so a member that still votes in
+   * the old half of a joint configuration is kept in `learnersNext` until the joint configuration ends.
    */
   #makeLearner(draft: Draft, id: NodeId): void {
     const progress = draft.progress.get(id);
@@ -165,7 +165,7 @@ function remove(draft: Draft, id: NodeId): void {
   draft.incoming.delete(id);
   draft.learners.delete(id);
   draft.learnersNext.delete(id);
-  // An outgoing voter keeps its progress: it counts towards quorums until the joint configuration is left.
+  // In a joint configuration, a removed voter still counts towards the old quorum, so keep its progress record.
   if (!draft.outgoing.has(id)) draft.progress.delete(id);
 }
 

@@ -54,7 +54,7 @@ function toChanges(confState: ConfState): { outgoing: ConfChangeSingle[]; incomi
   };
 }
 
-/** True if both describe the same configuration, ignoring the order of ids. etcd's ConfState.Equivalent. */
+/** Returns true if `a` and `b` have the same configuration, in any order of ids. etcd's ConfState.Equivalent. */
 export function equivalentConfStates(a: ConfState, b: ConfState): boolean {
   return (
     sameIds(a.voters, b.voters) &&

@@ -19,12 +19,12 @@ export class JointConfig {
       outgoing.size === 0 ? incoming.ids() : [...new Set([...incoming.ids(), ...outgoing.ids()])].sort(compareIds);
   }
 
-  /** True during joint consensus. */
+  /** Returns true during joint consensus. */
   isJoint(): boolean {
     return this.outgoing.size > 0;
   }
 
-  /** Voters of either half, ascending. */
+  /** Returns the ids of all incoming and outgoing voters, in ascending order. */
   ids(): readonly NodeId[] {
     return this.#ids;
   }
@@ -39,7 +39,7 @@ export class JointConfig {
     return this.outgoing.size === 0 ? incoming : Math.min(incoming, this.outgoing.committedIndex(acked));
   }
 
-  /** The vote is won if both halves are won, and lost as soon as either is lost. */
+  /** A vote is won if both the incoming and the outgoing majority grant it, and lost once either cannot grant it. */
   voteResult(votes: (id: NodeId) => boolean | undefined): VoteResult {
     const incoming = this.incoming.voteResult(votes);
     const outgoing = this.outgoing.voteResult(votes);
@@ -53,7 +53,7 @@ export class JointConfig {
     return this.isJoint() ? `${this.incoming}&&${this.outgoing}` : `${this.incoming}`;
   }
 
-  /** The chart of `MajorityConfig.describe`, for the voters of both halves. */
+  /** Returns a text chart of the indexes that the incoming and outgoing voters have acknowledged. */
   describe(acked: AckedIndexer): string {
     return new MajorityConfig(this.#ids).describe(acked);
   }

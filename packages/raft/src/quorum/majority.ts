@@ -46,8 +46,8 @@ export class MajorityConfig {
   }
 
   /**
-   * The largest index that a majority has acknowledged. Infinity if there are no voters, so that the empty half of a
-   * joint configuration has no effect.
+   * Returns the largest index that a majority has acknowledged. Returns Infinity if there are no voters, because
+   * JointConfig takes the minimum over two sets of voters, and an empty set must not lower that minimum.
    */
   committedIndex(acked: AckedIndexer): Index {
     const n = this.#ids.length;

@@ -32,7 +32,7 @@ export class Inflights {
     return this.#count;
   }
 
-  /** True when nothing more may be sent until an acknowledgement frees the window. */
+  /** Returns true when nothing more may be sent until an acknowledgement frees the window. */
   full(): boolean {
     return this.#count === this.#maxMessages || (this.#maxBytes !== 0 && this.#bytes >= this.#maxBytes);
   }
@@ -48,7 +48,7 @@ export class Inflights {
     this.#bytes += bytes;
   }
 
-  /** Frees every message that ends at or below `to`. */
+  /** Stops counting as in flight every message whose last entry has an index of at most `to`. */
   freeLE(to: Index): void {
     while (this.#count > 0 && this.#indexes[this.#start]! <= to) {
       this.#bytes -= this.#sizes[this.#start]!;
@@ -58,7 +58,7 @@ export class Inflights {
     if (this.#count === 0) this.#start = 0;
   }
 
-  /** Frees everything. */
+  /** Forgets all messages in flight. */
   reset(): void {
     this.#start = 0;
     this.#count = 0;

@@ -45,7 +45,7 @@ export class Progress {
   state: ProgressState = ProgressState.Probe;
   /** Index of the snapshot being sent; 0 outside Snapshot state. */
   pendingSnapshot: Index = 0;
-  /** A message arrived from the peer since the last check-quorum round. */
+  /** True if the peer has responded since the leader last checked that a quorum is active. */
   recentActive: boolean;
   /** Pauses appends until an acknowledgement or a heartbeat response arrives. Used in Probe and Replicate state. */
   msgAppFlowPaused = false;
@@ -53,7 +53,7 @@ export class Progress {
   isLearner: boolean;
   /**
    * The highest commit index sent to the peer, tracked to avoid empty appends that tell the peer nothing new. It is
-   * lowered when `next` goes back.
+   * lowered whenever `next` is lowered.
    */
   sentCommit: Index = 0;
 
@@ -113,7 +113,7 @@ export class Progress {
     if (entries > 0) this.msgAppFlowPaused = true;
   }
 
-  /** True if sending the commit index `index` could advance the peer's commit index. */
+  /** Returns true if sending the commit index `index` could advance the peer's commit index. */
   canBumpCommit(index: Index): boolean {
     return index > this.sentCommit && this.sentCommit < this.next - 1;
   }
@@ -145,7 +145,7 @@ export class Progress {
     return true;
   }
 
-  /** True if no append may be sent now. */
+  /** Returns true if no append may be sent now. */
   isPaused(): boolean {
     switch (this.state) {
       case ProgressState.Probe:

@@ -17,7 +17,7 @@ import { Progress } from "./progress.ts";
  */
 export type TrackerConfig = {
   readonly voters: JointConfig;
-  /** Leave the joint configuration as soon as it is applied. */
+  /** If true, the leader proposes to leave the joint configuration as soon as it has applied that configuration. */
   readonly autoLeave: boolean;
   readonly learners: ReadonlySet<NodeId>;
   readonly learnersNext: ReadonlySet<NodeId>;
@@ -30,7 +30,7 @@ export const emptyConfig: TrackerConfig = {
   learnersNext: new Set(),
 };
 
-/** etcd's text: `voters=(1 2)&&(1) learners=(3) learners_next=(4) autoleave`. */
+/** Formats a configuration as etcd does: `voters=(1 2)&&(1) learners=(3) learners_next=(4) autoleave`. */
 export function describeConfig(config: TrackerConfig): string {
   let text = `voters=${config.voters}`;
   if (config.learners.size > 0) text += ` learners=(${hexIds(config.learners)})`;
@@ -52,7 +52,7 @@ export class ProgressTracker {
   #progress: ProgressMap = new Map();
   #sorted: readonly Progress[] = [];
   readonly #votes = new Map<NodeId, boolean>();
-  /** This closure is created only once, because `committed` needs it for every acknowledgement. */
+  /** Looks up a peer's match index. It is a field so that `committed` need not allocate a closure on every call. */
   readonly #matchOf = (id: NodeId): Index | undefined => this.#progress.get(id)?.match;
 
   constructor(limits: { readonly maxInflight: number; readonly maxInflightBytes: number }) {
@@ -107,7 +107,7 @@ export class ProgressTracker {
     this.install(this.#config, fresh);
   }
 
-  /** True if there is exactly one voter and no joint configuration. */
+  /** Returns true if there is exactly one voter and no joint configuration. */
   isSingleton(): boolean {
     return this.#config.voters.incoming.size === 1 && !this.#config.voters.isJoint();
   }
@@ -117,7 +117,7 @@ export class ProgressTracker {
     return this.#config.voters.committedIndex(this.#matchOf);
   }
 
-  /** True if a quorum of voters has responded since the last check-quorum round. */
+  /** Returns true if a quorum of voters has responded since the last check-quorum round. */
   quorumActive(): boolean {
     const active = (id: NodeId): boolean | undefined => {
       const peer = this.#progress.get(id);
