@@ -9,7 +9,7 @@
  */
 import { assert, CodedError, type Slab, viewOf } from "@quorate/base";
 
-/** One write, as proposed by the process `origin`. */
+/** One write. `origin` is the random id of the process that proposed it, and `sequence` numbers its writes. */
 export type Put = {
   readonly origin: Uint8Array;
   readonly sequence: number;
@@ -23,20 +23,20 @@ export type CommittedPut = Put & {
   readonly keyBytes: number;
 };
 
-/** All pairs, as read from a dump. */
+/** The decoded contents of a snapshot of the store: all key-value pairs, and their encoded size. */
 export type Dump = { readonly pairs: Map<string, Uint8Array>; readonly sizeBytes: number };
 
-/** A malformed proposal or dump. */
+/** The error for a proposal, or a snapshot of the store, that cannot be decoded. */
 export class KvCodecError extends CodedError<{ readonly code: "Malformed" }> {
   override readonly name = "KvCodecError";
 }
 
-/** Length of an origin. */
+/** The length of the random id that identifies the process which proposed a write. */
 export const ORIGIN_BYTES = 8;
 const PUT_HEADER_BYTES = ORIGIN_BYTES + 8;
 
 const utf8Encoder = new TextEncoder();
-/** Keeps a leading byte order mark. Dropping it would merge two keys, and make the computed dump size wrong. */
+/** Keeps a leading byte order mark. Dropping it would merge two keys, and make the computed snapshot size wrong. */
 const utf8Decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** Encodes a proposal as entry data, in memory allocated from `slab`. */
@@ -71,19 +71,19 @@ export function decodePut(data: Uint8Array): CommittedPut {
   };
 }
 
-/** The two length fields of a pair in a dump. */
+/** In a snapshot, each key-value pair has two length fields of four bytes each. */
 const PAIR_HEADER_BYTES = 8;
 const COUNT_BYTES = 4;
 
 /**
- * The size of a pair in a dump.
+ * Returns the bytes that a key-value pair takes in a snapshot of the store.
  * @param keyBytes Length of the key in UTF-8.
  */
 export function pairSize(keyBytes: number, valueBytes: number): number {
   return PAIR_HEADER_BYTES + keyBytes + valueBytes;
 }
 
-/** Writes a dump pair by pair into one array whose size is known from the start. */
+/** Encodes the key-value pairs for a snapshot one by one, into an array whose size is known from the start. */
 export class DumpWriter {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
@@ -91,7 +91,7 @@ export class DumpWriter {
 
   /**
    * @param init.sizeBytes The sum of `pairSize` over all pairs.
-   * @param init.headroom Bytes to reserve in front.
+   * @param init.headroom Bytes to reserve before the encoded pairs, for the caller's header.
    */
   constructor(init: { readonly count: number; readonly sizeBytes: number; readonly headroom: number }) {
     this.#bytes = new Uint8Array(init.headroom + COUNT_BYTES + init.sizeBytes);
@@ -118,7 +118,7 @@ export class DumpWriter {
 }
 
 /**
- * The pairs of a dump, and the sum of their `pairSize`. Values are copies.
+ * Decodes the key-value pairs of a snapshot, and sums their `pairSize`. The values are copied out of `data`.
  * @throws KvCodecError.
  */
 export function decodeDump(data: Uint8Array): Dump {

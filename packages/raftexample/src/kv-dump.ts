@@ -1,6 +1,7 @@
 /**
- * A point-in-time dump of the store, written in slices while commits continue. It is copy-on-write: before the store
- * changes a pair, it passes the old value to the dump, which writes that value instead of the live one.
+ * A dump is the encoding of all key-value pairs at one point in time, for a snapshot. It is written in batches while
+ * commits continue. It is copy-on-write: before the store changes a pair, it passes the old value to the dump, which
+ * writes that value instead of the live one.
  */
 import { assert } from "@quorate/base";
 import { DumpWriter } from "./kv-codec.ts";
@@ -13,12 +14,12 @@ export class StoreDump {
   #done = false;
 
   /**
-   * @param pairs The live pairs.
-   * @param sizeBytes Their current size in a dump.
+   * @param pairs The store's own map, which may change while the dump is written.
+   * @param sizeBytes The encoded size of the pairs that the map has now.
    * @param headroom Bytes to reserve in front of the dump.
    */
   constructor(pairs: ReadonlyMap<string, Uint8Array>, sizeBytes: number, headroom: number) {
-    // The iterator also visits pairs that are added later; `#original` marks those to be skipped.
+    // A Map iterator also visits keys that are added later. `advance` skips them, as they have no original value.
     this.#pairs = pairs[Symbol.iterator]();
     this.#writer = new DumpWriter({ count: pairs.size, sizeBytes, headroom });
   }

@@ -54,19 +54,19 @@ export class KvStore {
   readonly #options: KvStoreOptions;
   readonly #proposeC: Channel<ProposeRequest>;
   #pairs = new Map<string, Uint8Array>();
-  /** Consecutive proposals share large blocks, because log compaction frees them together. */
+  /** Memory for encoded proposals. Its blocks can be large, because log compaction frees neighbours together. */
   readonly #proposals = new Slab(PROPOSAL_BLOCK_BYTES);
-  /** Values have different lifetimes. Small blocks limit the memory that one long-lived value retains. */
+  /** Memory for stored values. Its blocks are small, because one long-lived value keeps its whole block in memory. */
   readonly #values = new Slab(VALUE_BLOCK_BYTES);
-  /** The size of the pairs in a dump. Invariant: the sum of their `pairSize`. */
+  /** The bytes that the key-value pairs would take in a snapshot. Invariant: it is the sum of their `pairSize`. */
   #sizeBytes = 0;
-  /** Dumps in progress. They must be notified of every change. */
+  /** Snapshots of the store that are still being encoded. They need a key's old value before each change. */
   readonly #dumps = new Set<StoreDump>();
   #sequence = 0;
   #leader = 0n;
   /** Sequence numbers of the writes that were submitted to a previous leader. */
   #orphans: readonly number[] = [];
-  /** Writes by sequence number, which is also the order of their deadlines. */
+  /** The pending writes by sequence number. The map's order is also the order of their deadlines. */
   readonly #waiting = new Map<number, Waiter>();
 
   constructor(options: KvStoreOptions, proposeC: Channel<ProposeRequest>, commitC: Channel<Commit>) {
@@ -84,7 +84,10 @@ export class KvStore {
     return this.#pairs.size;
   }
 
-  /** Proposes a write (step 2). Resolves once it is applied on this member, or rejects with a WriteError. */
+  /**
+   * Proposes a write (step 2 of the write path). Resolves once it is applied on this member, or rejects with a
+   * WriteError.
+   */
   propose(key: string, value: Uint8Array): Promise<void> {
     if (this.#waiting.size >= MAX_PENDING_WRITES)
       return Promise.reject(writeError("Busy", "too many writes are waiting"));
@@ -106,7 +109,7 @@ export class KvStore {
     });
   }
 
-  /** Applies committed entries (step 22), and completes the writes that this process proposed. */
+  /** Applies committed entries (step 22 of the write path), and completes the writes that this process proposed. */
   readCommits(commit: Commit): void {
     const { trace, memberId } = this.#options;
     for (const { term, index, data } of commit) {
@@ -137,7 +140,7 @@ export class KvStore {
     caughtUp().then(fail, () => undefined);
   }
 
-  /** Fails the writes whose deadline has passed. The host calls it a few times a second. */
+  /** Fails the writes whose deadline has passed. The member calls it a few times a second. */
   expire(): void {
     const now = this.#options.now();
     for (const [sequence, { deadline }] of this.#waiting) {
@@ -147,8 +150,8 @@ export class KvStore {
   }
 
   /**
-   * Starts a dump of the current pairs. Call `endDump` when it is finished or abandoned.
-   * @param headroom Bytes to reserve in front.
+   * Starts encoding the current pairs for a snapshot. Call `endDump` when the result is finished or abandoned.
+   * @param headroom Bytes to reserve before the encoded pairs, for the caller's header.
    */
   startDump(headroom: number): StoreDump {
     const dump = new StoreDump(this.#pairs, this.#sizeBytes, headroom);
@@ -160,7 +163,7 @@ export class KvStore {
     this.#dumps.delete(dump);
   }
 
-  /** Replaces the pairs with those of a snapshot. Dumps in progress continue on the old map, which is now frozen. */
+  /** Replaces all pairs with a snapshot's. Any `StoreDump` in progress keeps the old map, which no longer changes. */
   replace({ pairs, sizeBytes }: Dump): void {
     this.#dumps.clear();
     this.#pairs = pairs;

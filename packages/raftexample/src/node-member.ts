@@ -131,7 +131,7 @@ class RunningMember implements Member {
     const firstMembers = new Map(cluster.map((url, i) => [BigInt(i + 1), url]));
     const settings = { id, firstMembers, isJoining: join, tickMs: TICK_MS, timeoutMs, snapshotCount };
     this.raft = new RaftMember(
-      // The raft node saves one Ready at a time, and then calls `advance`.
+      // Storage writes are synchronous here: the example saves one Ready at a time, and then calls `advance`.
       { ...settings, asyncStorageWrites: false, origin, logger, trace },
       {
         host: nodeHost,

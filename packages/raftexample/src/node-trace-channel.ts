@@ -10,7 +10,7 @@ export const WRITE_PATH_CHANNEL = "quorate:write-path";
 /** What a subscriber receives. */
 export type TraceRecord = TraceFields & { readonly name: string; readonly member: bigint; readonly atMs: number };
 
-/** Trace points that publish on the channel. */
+/** Creates a tracer that publishes each step of a write on the diagnostics channel `WRITE_PATH_CHANNEL`. */
 export function createTracePoints(): TracePoints {
   const writePath = channel(WRITE_PATH_CHANNEL);
   return {

@@ -5,7 +5,7 @@ import { addressOf } from "@quorate/replicate";
 /** A validated command line. */
 export type Options = {
   readonly id: bigint;
-  /** Peer URLs; member i of a new cluster is the i-th, counted from 1. */
+  /** The peer URLs. The first URL belongs to the member with id 1, the second to id 2, and so on. */
   readonly cluster: readonly string[];
   /** Port of the HTTP API, on 127.0.0.1. */
   readonly port: number;

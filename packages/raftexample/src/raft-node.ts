@@ -144,7 +144,7 @@ export class RaftNode {
     else this.#deps.peers.sendSnapshot(withData);
   }
 
-  /** The disk failed, or an invariant broke: the member must stop. */
+  /** Stops handling Readys and reports a fatal error, such as a disk failure or a broken invariant. */
   #fail(error: unknown): void {
     if (this.#isStopped) return;
     this.#isStopped = true;

@@ -8,7 +8,7 @@ import { type Members, replaceMembers, snapshotHead, splitSnapshot } from "@quor
 import { decodeDump } from "./kv-codec.ts";
 import type { KvStore } from "./kv-store.ts";
 
-/** Pairs written to a dump before yielding to the event loop; they take a millisecond or two. */
+/** How many key-value pairs a snapshot encodes before it yields to the event loop. That takes a millisecond or two. */
 const PAIRS_PER_SLICE = 1_000;
 
 export class ReplicatedState {
@@ -23,7 +23,7 @@ export class ReplicatedState {
     this.#pause = pause;
   }
 
-  /** Encodes the state at the time of the call. It works in slices, so commits continue meanwhile. */
+  /** Encodes the state at the time of the call. It yields between batches of keys, so commits continue meanwhile. */
   async snapshot(): Promise<Uint8Array> {
     const head = snapshotHead(this.members);
     const dump = this.#store.startDump(head.length);

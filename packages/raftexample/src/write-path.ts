@@ -8,7 +8,7 @@ export type Side = "leader" | "follower";
 
 export type Step = {
   readonly number: number;
-  /** The trace point that reports it. */
+  /** The name of the trace event that is emitted at this step. */
   readonly point: string;
   readonly side: Side;
   readonly what: string;
@@ -52,8 +52,8 @@ export const WRITE_PATH: readonly Step[] = [
 ];
 
 /**
- * The steps in order of time; their numbers follow the code. The first Ready has nothing to publish, because steps 13,
- * 20 and 22 wait for a follower's response to step 28.
+ * The step numbers in the order in which the steps happen, which differs from their order in the code. Committing,
+ * publishing and applying (13, 20 and 22) come last, because they wait for a follower's response (28).
  */
 export const ORDER_OF_TIME: readonly number[] = [
   1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 14, 15, 16, 17, 18, 19, 23, 24, 21, 25, 26, 27, 28, 13, 20, 22,
