@@ -116,7 +116,7 @@ export class ByteQueue {
     return out;
   }
 
-  /** Advances within the first chunk. */
+  /** Consumes `count` bytes, which must all be in the first unread chunk. */
   #skip(count: number): void {
     this.#start += count;
     this.#length -= count;

@@ -34,7 +34,7 @@ export type Identity = {
 /** Headers of an incoming request, names in lower case. */
 export type RequestHeaders = Readonly<Record<string, string | string[] | undefined>>;
 
-/** The status and body of a refusal. */
+/** The HTTP status and body with which a peer's request is refused. */
 export type Refusal = { readonly status: number; readonly body: string };
 
 /**
@@ -64,7 +64,10 @@ export function checkRequest(identity: Identity, headers: RequestHeaders): Refus
   return undefined;
 }
 
-/** True if a peer of `version`, with the minimum cluster version `minCluster`, is compatible with `local`. */
+/**
+ * Returns true if this member, whose version is `local`, can talk to a peer with the given server version and minimum
+ * cluster version.
+ */
 export function isCompatible(local: string, version: string, minCluster: string): boolean {
   const peer = majorMinor(version);
   const peerMin = majorMinor(minCluster);

@@ -15,13 +15,14 @@ import type { Cancel } from "@quorate/base";
  */
 export const STALLED_READ_TIMEOUTS = 3;
 /**
- * The sender gives up once this many inquiries have reported that the receiver does not have the request. One report is
- * not enough, because the request or its response may still have been in transit.
+ * The sender of a stalled request asks the receiver whether it still has the request, and gives up after this many
+ * responses that it does not. One report is not enough, because the request or its response may still have been in
+ * transit.
  */
 const GONE_INQUIRIES = 2;
 /**
- * If the receiver does not support inquiries, the sender gives up once its socket has accepted no bytes for this many
- * inquiry intervals.
+ * Some receivers, such as etcd, cannot be asked whether they still have a request. The sender then gives up once its
+ * socket has accepted no bytes for this many check intervals.
  */
 const BLOCKED_INQUIRIES = 12;
 const MAX_BACKOFF_FACTOR = 16;
@@ -45,8 +46,9 @@ export class RequestWatchdog {
   readonly #after: (ms: number, wake: () => void) => Cancel;
   readonly #intervalMs: number;
   /**
-   * Multiplies the number of inquiries before the sender gives up. It doubles with each consecutive lost request,
-   * because the request may not really be lost: the receiver cannot see a request that a proxy is still buffering.
+   * Multiplies the number of times that the sender asks about a stalled request before it gives up. It doubles with
+   * each consecutive lost request, because the request may not really be lost: the receiver cannot see a request that a
+   * proxy is still buffering.
    */
   #backoffFactor = 1;
 
@@ -64,8 +66,9 @@ export class RequestWatchdog {
       const decide = (result: InquiryResult): void => {
         if (isOver) return;
         if (result === "open" || progress !== request.progress()) return wait(0);
-        // These results do not show that the request is lost. On a congested link an inquiry can time out while the
-        // request still advances, and once the whole body is sent, the receiver may just be busy.
+        // These results do not show that the request is lost, so keep waiting. On a congested link, asking the receiver
+        // can time out while the request still advances. And once the whole body is sent, the receiver may just be
+        // busy.
         if (result === "unreachable" || (result === "unsupported" && !request.isSending())) return wait(misses);
         const limit = this.#backoffFactor * (result === "gone" ? GONE_INQUIRIES : BLOCKED_INQUIRIES);
         if (misses + 1 < limit) return wait(misses + 1);
@@ -83,7 +86,7 @@ export class RequestWatchdog {
     };
   }
 
-  /** Call this when a long request gets its response. It resets the backoff. */
+  /** Call this when a watched request gets its response. It resets the backoff. */
   responded(): void {
     this.#backoffFactor = 1;
   }

@@ -22,7 +22,10 @@ export const MAX_MESSAGE_BYTES: number = 512 * 1024 * 1024;
 
 const MIN_PART_BYTES = 64;
 
-/** Encodes messages for one connection. Passing undefined as the message encodes a link heartbeat. */
+/**
+ * Encodes messages for one connection. Passing undefined as the message encodes a link heartbeat, which only keeps the
+ * connection alive.
+ */
 export type StreamEncoder = { readonly encode: (out: OutputBuffer, m: Message | undefined) => void };
 
 /**
@@ -38,13 +41,13 @@ const LINK_HEARTBEAT: Message = newMessage({ type: MessageType.MsgHeartbeat, exp
 
 /**
  * Returns how many bytes of a chunk count as progress on an unfinished message. The whole chunk counts if it completed
- * no message. A short chunk never counts, because it may hold only link heartbeats.
+ * no message. A short chunk never counts, because it may hold only keep-alive messages.
  */
 export function partialBytesOf(chunk: Uint8Array, completed: readonly Message[]): number {
   return completed.length === 0 && chunk.length >= MIN_PART_BYTES ? chunk.length : 0;
 }
 
-/** True for the message that only keeps a connection alive. */
+/** Returns true for the message that only keeps a connection alive. */
 export function isLinkHeartbeat(m: Message): boolean {
   return m.type === MessageType.MsgHeartbeat && m.from === 0n && m.to === 0n;
 }

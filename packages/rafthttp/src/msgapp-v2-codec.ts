@@ -81,7 +81,10 @@ function follow(position: Position, m: Message): void {
 }
 
 export type MsgAppV2DecoderOptions = {
-  /** The ids of the receiver (`local`) and the sender (`remote`). The short form of an append does not carry them. */
+  /**
+   * The ids of the receiver (`local`) and the sender (`remote`). The decoder needs them because an append that
+   * continues the previous append is sent without ids.
+   */
   readonly local: bigint;
   readonly remote: bigint;
   readonly limit?: number;
@@ -128,7 +131,7 @@ class MsgAppV2Decoder {
     return this.#stage === "app" || this.#stage === "entry" ? this.#length : 8;
   }
 
-  /** Consumes the bytes of the current stage. Returns a message if those bytes complete it. */
+  /** Consumes the next part of a frame, which `#stage` names. Returns the message if the frame is now complete. */
   #advance(): Message | undefined {
     const queue = this.#queue;
     switch (this.#stage) {

@@ -7,7 +7,7 @@ export type OnUnreachable = (url: string, why: string) => void;
 
 /** Error codes that reveal no cause: the peer closed the connection without a reason, or before we read its reason. */
 const UNCLEAR: ReadonlySet<string> = new Set(["ECONNRESET", "EPIPE"]);
-/** Failures without a cause are reported only after this many in a row, because each restart of a peer causes a few. */
+/** A connection reset is reported only after this many in a row, because each restart of a peer causes a few. */
 const MAX_UNCLEAR = 10;
 /** The error codes that a request can get when this member aborts it. */
 const OURS: ReadonlySet<string> = new Set(["ECONNRESET", "ABORT_ERR"]);
@@ -15,7 +15,7 @@ const OURS: ReadonlySet<string> = new Set(["ECONNRESET", "ABORT_ERR"]);
 export class DialCauses {
   readonly #onUnreachable: OnUnreachable;
   readonly #memory = new LogDeduplicator();
-  /** Consecutive failures without a reason, by peer. */
+  /** The number of consecutive connection resets and broken pipes, by peer URL. */
   readonly #unclear = new Map<string, number>();
 
   constructor(onUnreachable: OnUnreachable) {

@@ -53,7 +53,10 @@ export function handlePeerRequest(deps: HandlerDeps, request: IncomingMessage, r
   return true;
 }
 
-/** True if a probe is addressed to a different member. etcd's probes name no recipient, so they are always accepted. */
+/**
+ * Returns true if a probe is addressed to a different member. etcd's probes name no recipient, so they are always
+ * accepted.
+ */
 function isForOther({ identity }: HandlerDeps, { headers }: IncomingMessage): boolean {
   return (idFromHex(one(headers, Header.RaftTo) ?? "") ?? identity.id) !== identity.id;
 }
@@ -196,7 +199,7 @@ async function handleSnapshot(deps: HandlerDeps, request: IncomingMessage, respo
         if (bytes.length === 0) continue;
         if (deps.snapshots === undefined)
           throw new RafthttpError("Refused", "this member takes no backend with a snapshot");
-        // Check the recipient now. Otherwise the message would be refused only after the whole backend was stored.
+        // Check the recipient now. Otherwise the message would be refused only after the whole database was stored.
         if (body.message?.to !== deps.identity.id) throw new RafthttpError("Refused", "it is for another member");
         sink ??= await deps.snapshots.openSink(body.message?.snapshot?.metadata.index ?? 0);
         countPart(deps, request, bytes);
@@ -224,7 +227,7 @@ async function handleSnapshot(deps: HandlerDeps, request: IncomingMessage, respo
   return true;
 }
 
-/** Splits the body of a snapshot request into the MsgSnap and the backend bytes that follow it. */
+/** Splits the body of a snapshot request into the MsgSnap and the database bytes that follow it. */
 class SnapshotBody {
   message: Message | undefined;
   readonly #limit: number;
@@ -236,7 +239,7 @@ class SnapshotBody {
   }
 
   /**
-   * Takes the next chunk of the body, and returns the part of it that belongs to the backend.
+   * Takes the next chunk of the body, and returns the part of it that belongs to the database after the MsgSnap.
    * @throws RafthttpError if the message is invalid or not a MsgSnap.
    */
   push(chunk: Uint8Array): readonly Uint8Array[] {

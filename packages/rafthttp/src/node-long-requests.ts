@@ -1,7 +1,7 @@
 /**
- * Lets a sender ask whether the receiver still has a long request, and lets the receiver respond. `lost-requests.ts`
- * explains the need for this inquiry. A long request carries a random ID in a header. A GET of /quorate/requests/<ID>
- * gets 204 while the receiver has that request, and 410 otherwise.
+ * Lets a sender ask whether the receiver still has a long-running request, such as a snapshot, and lets the receiver
+ * respond. `lost-requests.ts` explains the need for this inquiry. A long request carries a random ID in a header. A GET
+ * of /quorate/requests/<ID> gets 204 while the receiver has that request, and 410 otherwise.
  */
 import { randomUUID } from "node:crypto";
 import type { ClientRequest, RequestListener } from "node:http";
@@ -12,7 +12,10 @@ const ID_HEADER = "x-quorate-request";
 const INQUIRY_PATH = "/quorate/requests/";
 const INQUIRY_TIMEOUT_MS = 10_000;
 
-/** Wraps a server's request listener, so that the server also responds to inquiries about long requests. */
+/**
+ * Wraps a server's request listener, so that a peer can ask whether the server is still handling a long-running request
+ * of that peer, such as a snapshot.
+ */
 export function withInquiries(listener: RequestListener): RequestListener {
   /** The IDs of the long requests in progress. Each connection has at most one, so the set is bounded. */
   const open = new Set<string>();
@@ -33,7 +36,7 @@ export function withInquiries(listener: RequestListener): RequestListener {
   };
 }
 
-/** Aborts long requests whose connections have died silently. */
+/** Aborts long-running requests, such as snapshots, whose connections have died silently. */
 export class LongRequests {
   readonly #dialer: Dialer;
   readonly #lost: RequestWatchdog;

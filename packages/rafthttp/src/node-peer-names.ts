@@ -11,7 +11,7 @@ const SYSTEM: NameLookup = {
 
 /** Returns the reason for refusing a client whose address does not match its certificate, or undefined to accept it. */
 export async function checkPeerNames(socket: TLSSocket): Promise<string | undefined> {
-  // A Unix socket: the client is on this machine.
+  // Only a Unix socket has no remote address. Its client is on this machine, so there is no address to check.
   if (socket.remoteAddress === undefined) return undefined;
   const names = parseSubjectAltName(socket.getPeerX509Certificate()?.subjectAltName);
   return refusePeerAddress(names, socket.remoteAddress, SYSTEM).catch(messageOf);

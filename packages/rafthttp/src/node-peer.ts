@@ -74,7 +74,10 @@ export class Peer {
     this.#prober = withStreams ? this.#createProber() : undefined;
   }
 
-  /** Sends on the best available channel. Never blocks: if the queue is full, drops the message and notifies raft. */
+  /**
+   * Sends a message on a stream, or else by POST. It never blocks: if the queue is full, it drops the message and
+   * notifies raft.
+   */
   send(m: Message): void {
     if (this.#paused || this.#closed) return;
     const channel = pickChannel(m, {
@@ -91,7 +94,7 @@ export class Peer {
     this.#deps.logger.debug(`dropped a message to ${this.#name} because the ${channel} queue is full`);
   }
 
-  /** Sends a snapshot with its backend, and reports the result to raft. */
+  /** Sends a MsgSnap followed by the database, and reports the result to raft. */
   sendSnapshot(m: Message, backend: SnapshotBackend): void {
     const { identity, dialer, raft, logger, observer } = this.#deps;
     if (this.#paused || this.#closed) {
@@ -146,7 +149,7 @@ export class Peer {
   }
 
   /**
-   * Processes a message that did not come on a stream, synchronously.
+   * Passes raft a message that came by POST, without queueing it.
    * @throws if the message is refused.
    */
   process(m: Message): void {

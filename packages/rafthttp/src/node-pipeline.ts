@@ -44,7 +44,7 @@ export class Pipeline {
     this.#queue = new RingQueue(deps.limits.pipelineQueue);
   }
 
-  /** Queues a message; false if the queue is full. */
+  /** Queues a message. Returns false if the queue is full. */
   send(m: Message): boolean {
     if (this.#closed || !this.#queue.push(m)) return false;
     this.#startWorker();

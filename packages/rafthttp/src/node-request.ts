@@ -12,8 +12,8 @@ import type { TlsOptions } from "./tls-options.ts";
 /** Once this many bytes of an error body are collected, the rest is discarded. */
 const MAX_ERROR_BODY_BYTES = 1024;
 /**
- * The time allowed for a TLS handshake, in dial timeouts. It is longer than the time allowed for connecting, because
- * the host is known to be up by then, and a handshake takes several round trips.
+ * The time allowed for a TLS handshake, as a multiple of the dial timeout. It is longer than the time allowed for
+ * connecting, because the host is known to be up by then, and a handshake takes several round trips.
  */
 const HANDSHAKE_DIAL_TIMEOUTS = 3;
 
@@ -59,7 +59,7 @@ export function createDialer(
   return {
     open: (url, options, own) => {
       const isSecure = /^(https|unixs):/.test(url);
-      // The system's CAs are read only if a URL is https.
+      // Set up TLS on first use, so that the system's CAs are not read unless a peer URL needs them.
       if (isSecure) secure ??= new SecureDials(tls ?? {});
       const request =
         isSecure && secure !== undefined
@@ -112,7 +112,7 @@ function discardIdleIfSilent(request: http.ClientRequest, agent: http.Agent, ms:
   });
 }
 
-/** A peer's address: the path of a Unix socket, or a host. */
+/** Converts a peer URL to request options: the path of a Unix socket, or a host and a port. */
 function placeOf(url: string): http.RequestOptions {
   const parsed = parseMemberUrl(url);
   // Fall back to a lenient parser. MemberUpdate stores URLs without validating them, and other programs that use this

@@ -24,11 +24,11 @@ export const SNAPSHOT_PATH = "/raft/snapshot";
 const ANSWER_WITHIN_MS = 5 * 60_000;
 const OFFER_WITHIN_MS = 10_000;
 
-/** A backend that can be sent in other formats as well as in etcd's format. */
+/** A snapshot's database that can be sent in other formats as well as in etcd's format. */
 type SnapshotOffer = {
   /** The format to offer to the peer as an alternative to etcd's format, or undefined for none. */
   readonly format: string | undefined;
-  /** Returns the backend's bytes, in `format` if `isAccepted` is true, and otherwise in etcd's format. */
+  /** Returns the database's bytes. They are in `format` if the peer has accepted it, and otherwise in etcd's format. */
   readonly open: (isAccepted: boolean) => Promise<AsyncIterable<Uint8Array>>;
   /** A format that is offered before `format`. If the peer accepts it, `preferred.open` is called instead of `open`. */
   readonly preferred?: { readonly format: string; readonly open: () => Promise<AsyncIterable<Uint8Array>> } | undefined;
@@ -128,5 +128,5 @@ async function* counted(chunks: AsyncIterable<Uint8Array>, stats: PeerStats): As
   }
 }
 
-/** The backend of a snapshot whose data is all in the message. */
+/** An empty stream of database bytes, for a snapshot whose data is all in the MsgSnap. */
 export async function* noBackend(): AsyncGenerator<Uint8Array> {}

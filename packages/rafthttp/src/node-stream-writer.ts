@@ -25,7 +25,7 @@ export type StreamWriterDeps = {
   readonly onDetached: () => void;
 };
 
-/** Once a blocked stream has more queued messages than this, an empty append right after an empty append is dropped. */
+/** If the socket is blocked and more messages than this are queued, repeated MsgApps without entries are dropped. */
 const MAX_QUEUED_REPEATS = 256;
 
 export class StreamWriter {
@@ -41,7 +41,7 @@ export class StreamWriter {
    * shows that it is alive, which restarts the write timeout.
    */
   #blockedAt: number | undefined;
-  /** The total bytes received from the peer, as of the last link heartbeat. */
+  /** The total bytes received from the peer when the heartbeat timer last fired. An increase shows that it is alive. */
   #receivedBytes = 0;
   #endsInEmptyAppend = false;
 
@@ -71,9 +71,10 @@ export class StreamWriter {
     this.#deps.onAttached();
   }
 
-  /** Queues a message; false if there is no connection or the queue is full. */
+  /** Queues a message. Returns false if there is no connection or the queue is full. */
   send(m: Message): boolean {
-    // Raft sends a lagging peer an empty append after each heartbeat. On a slow link they would fill the queue.
+    // Raft sends a lagging peer an empty append after each heartbeat. On a slow link those appends would fill the
+    // queue, so drop the repeats.
     const isEmptyAppend = m.type === MessageType.MsgApp && m.entries.length === 0;
     const isBacklogged = this.#blockedAt !== undefined && this.#queue.length > MAX_QUEUED_REPEATS;
     if (isEmptyAppend && this.#endsInEmptyAppend && isBacklogged) return true;
@@ -90,7 +91,7 @@ export class StreamWriter {
   #wake(): void {
     if (this.#scheduled || this.#blockedAt !== undefined) return;
     this.#scheduled = true;
-    // Cheaper than `queueMicrotask`, which makes an async resource.
+    // A resolved promise is cheaper than `queueMicrotask`, for which Node creates an AsyncResource.
     void Promise.resolve().then(() => {
       this.#scheduled = false;
       this.#run();
@@ -143,7 +144,7 @@ export class StreamWriter {
   }
 
   /**
-   * Sends a link heartbeat, or closes a connection that has been blocked for too long.
+   * Sends a keep-alive message, or closes a connection that has been blocked for too long.
    *
    * A blocked socket does not reveal whether it is slow or dead, so any bytes received from the peer restart the write
    * timeout. If the peer is alive but this connection is dead, the peer's reader times out and dials again.

@@ -25,7 +25,7 @@ export class Transport {
   readonly #limits: Limits;
   readonly #dialer: Dialer;
   readonly #peers = new Map<bigint, Peer>();
-  /** Senders that are not known as members. They are reached through the pipeline. */
+  /** Senders that are not known as members yet. They have no streams, so each message to them is sent by POST. */
   readonly #remotes = new Map<bigint, Peer>();
   readonly #activeWaiters = new Map<bigint, (() => void)[]>();
   readonly #handlerDeps: HandlerDeps;
@@ -78,7 +78,7 @@ export class Transport {
     }
   }
 
-  /** Sends MsgSnap with its backend on a separate connection, and reports the result to raft. */
+  /** Sends a MsgSnap and the database on a separate connection, and reports the result to raft. */
   sendSnapshot(m: Message, backend: SnapshotBackend = noBackend()): void {
     const peer = this.#peers.get(m.to) ?? this.#remotes.get(m.to);
     if (peer !== undefined) return peer.sendSnapshot(m, backend);

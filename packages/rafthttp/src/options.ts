@@ -17,26 +17,26 @@ export type Raft = {
   readonly reportSnapshot: (id: bigint, status: "finish" | "failure") => void;
 };
 
-/** Stores the backend bytes that follow the MsgSnap in a snapshot request. */
+/** Stores the database bytes that follow the MsgSnap in a snapshot request. */
 export type SnapshotSink = {
   readonly write: (chunk: Uint8Array) => Promise<void>;
-  /** Makes the file durable under its name. */
+  /** Makes the received database durable under its final file name. */
   readonly commit: () => Promise<void>;
   readonly abort: () => Promise<void>;
 };
 
-/** Opens a sink for the backend that belongs to the snapshot at `index`. */
+/** Stores received snapshots. `openSink` starts storing the database of the snapshot at the raft index `index`. */
 export type SnapshotStore = {
   readonly openSink: (index: number) => Promise<SnapshotSink>;
-  /** The store for a format other than etcd's; undefined if this member does not accept it. */
+  /** Returns the store for snapshots in a format other than etcd's, or undefined if this member does not accept it. */
   readonly forFormat?: (format: string) => SnapshotStore | undefined;
 };
 
 /** Every bound and interval of the transport, with etcd's values as defaults. */
 export type Limits = {
-  /** Messages queued for one stream. */
+  /** Limit on the messages queued for one stream. */
   readonly streamQueue: number;
-  /** Messages received from one peer and not yet processed; proposals have a queue of their own. */
+  /** Limit on the messages received from one peer and not yet processed; proposals have a queue of their own. */
   readonly receiveQueue: number;
   readonly pipelineQueue: number;
   readonly pipelineWorkers: number;
@@ -51,7 +51,7 @@ export type Limits = {
   readonly redialMs: number;
   readonly dialTimeoutMs: number;
   readonly probeMs: number;
-  /** Largest message on a stream or in the pipeline. */
+  /** Limit on the size of a message, whether it arrives on a stream or by POST. */
   readonly maxMessageBytes: number;
   /** Limit on the size of the MsgSnap at the start of a snapshot request. The default is the same as in etcd 3.6. */
   readonly maxSnapshotMessageBytes: number;
@@ -96,7 +96,7 @@ export type TransportDeps = {
   /** Dials peers. If you pass a dialer, you must close it. By default the transport creates and closes its own. */
   readonly dialer?: Dialer;
   readonly raft: Raft;
-  /** Stores received backends. Without a store, a snapshot that comes with a backend is refused. */
+  /** Stores the databases that arrive with snapshots. If it is not set, a snapshot with a database is refused. */
   readonly snapshots?: SnapshotStore;
   readonly logger: Logger;
   readonly trace?: TracePoints;

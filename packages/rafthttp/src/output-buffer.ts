@@ -11,7 +11,7 @@ const SHARED_BYTES = 8 * 1024;
 const MAX_KEPT_BYTES = 1024 * 1024;
 const TWO_32 = 2 ** 32;
 
-/** True if a value is long enough that it should be added with `share` rather than `copy`. */
+/** Returns true if a value is long enough that it should be added with `share` rather than `copy`. */
 export function isShared(value: Uint8Array): boolean {
   return value.length >= SHARED_BYTES;
 }
@@ -22,7 +22,10 @@ export class OutputBuffer {
   /** The whole allocation, kept so that `reclaim` can reuse it. `#bytes` is the part that was not handed out yet. */
   #whole: Uint8Array;
   #length = 0;
-  /** The output that precedes the contents of `#bytes`, in order: finished parts of the buffer, and shared values. */
+  /**
+   * The output that precedes the contents of `#bytes`, in order: finished parts of the buffer, and values added by
+   * reference.
+   */
   #pieces: Uint8Array[] = [];
   #piecesBytes = 0;
 
@@ -35,7 +38,7 @@ export class OutputBuffer {
     this.#whole = this.#bytes;
   }
 
-  /** Returns the total length of all pieces. */
+  /** The total length of the output, including the values that were added by reference. */
   get length(): number {
     return this.#piecesBytes + this.#length;
   }
@@ -75,14 +78,17 @@ export class OutputBuffer {
     this.#bytes.set(value, at);
   }
 
-  /** Appends a value without a copy. It must not change until it is sent, and the caller must use `pieces`. */
+  /**
+   * Appends a value without a copy. It must not change until it is sent, and the caller must read the output with
+   * `pieces`.
+   */
   share(value: Uint8Array): void {
     this.#cut();
     this.#pieces.push(value);
     this.#piecesBytes += value.length;
   }
 
-  /** Removes and returns all output, including shared values, as a list of arrays. */
+  /** Removes and returns all output, including values added by reference, as a list of arrays. */
   pieces(): readonly Uint8Array[] {
     this.#cut();
     const pieces = this.#pieces;

@@ -26,8 +26,8 @@ export async function refusePeerAddress(
 }
 
 /**
- * True if the address `remote` belongs to one of `hosts`. All lookups run in parallel and the first match wins, so that
- * a name whose lookup hangs does not delay the result.
+ * Returns true if the address `remote` belongs to one of `hosts`. All lookups run in parallel and the first match wins,
+ * so that a name whose lookup hangs does not delay the result.
  */
 function isAmong(remote: string, hosts: readonly string[], lookup: NameLookup): Promise<boolean> {
   const forward = hosts
@@ -44,7 +44,7 @@ function isAmong(remote: string, hosts: readonly string[], lookup: NameLookup): 
   });
 }
 
-/** A wildcard matches any name with the same suffix. */
+/** Returns true if a host name matches a name in a certificate. "*.example.com" matches any name with that suffix. */
 function covers(pattern: string, name: string): boolean {
   const [wanted, found] = [pattern.toLowerCase(), name.replace(/\.$/, "").toLowerCase()];
   return wanted.startsWith("*.") ? found.endsWith(wanted.slice(1)) : found === wanted;

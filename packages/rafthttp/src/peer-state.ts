@@ -64,14 +64,14 @@ export class PeerStatus {
     this.#now = now;
   }
 
-  /** Returns true if the state changed. */
+  /** Marks the peer as active. Returns true if it was inactive before. */
   activate(): boolean {
     const hasChanged = this.#since === undefined;
     this.#since ??= this.#now();
     return hasChanged;
   }
 
-  /** Returns true if the state changed. */
+  /** Marks the peer as inactive. Returns true if it was active before. */
   deactivate(): boolean {
     const hasChanged = this.#since !== undefined;
     this.#since = undefined;
@@ -88,8 +88,9 @@ export class PeerStatus {
 export type Channel = "msgapp" | "message" | "pipeline";
 
 /**
- * Chooses the channel for a message. A snapshot always uses the pipeline. An append uses the msgapp stream if that is
- * connected. Everything else uses the message stream, or the pipeline while that stream is down.
+ * Chooses the channel for a message. A snapshot always uses the pipeline (one POST per message). An append uses the
+ * msgapp stream if that is connected. Everything else uses the message stream, or the pipeline while that stream is
+ * down.
  */
 export function pickChannel(m: Message, isWorking: { readonly msgapp: boolean; readonly message: boolean }): Channel {
   if (m.type === MessageType.MsgSnap) return "pipeline";
