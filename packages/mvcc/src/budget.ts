@@ -1,10 +1,13 @@
 /**
- * Long operations run in slices, so that they do not block the event loop. A budget says how much work one slice may
- * do. Work is counted rather than timed, because this code has no clock. One unit is about a tenth of a microsecond. A
- * slice can exceed its budget by the cost of the last item that it started.
+ * Long operations run in short parts, called slices, so that they do not block the event loop. A budget says how much
+ * work one slice may do. Work is counted rather than timed, because this code has no clock. One unit is about a tenth
+ * of a microsecond. A slice can exceed its budget by the cost of the last item that it started.
  */
 
-/** The units of work left in this turn. The scheduler creates the budget, and each operation subtracts its cost. */
+/**
+ * The work that may still be done before yielding to the event loop. The scheduler creates the budget, and each
+ * operation subtracts its cost.
+ */
 export type Budget = {
   left: number;
   /** If set, range requests add the number of keys that they visit to `rowsScanned`. */
@@ -29,7 +32,7 @@ export function rowUnits(row: Uint8Array): number {
   return ROW_UNITS + (row.length >>> UNIT_BYTES_LOG2);
 }
 
-/** The cost of building a row from the index and adding it to a response. */
+/** The cost of building a keys-only KeyValue from the index, without a backend read, and adding it to a response. */
 export function builtRowUnits(byteLength: number): number {
   return BUILT_ROW_UNITS + (byteLength >>> UNIT_BYTES_LOG2);
 }

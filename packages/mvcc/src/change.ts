@@ -8,11 +8,11 @@ export type Change = {
   readonly tombstone: boolean;
   /** The encoded KeyValue. For a tombstone it has only the key. */
   readonly row: Uint8Array;
-  /** The revision of the key's previous row, if the writer knew it: `prev_kv` then needs no index lookup. */
+  /** The key's previous revision, if the transaction knew it. It saves an index lookup for a watch with `prev_kv`. */
   readonly replaced?: Revision | undefined;
 };
 
-/** Decides which changes a large transaction leaves out of the list that it reports. */
+/** Decides which changes a large transaction does not report to the watchers, to save memory. */
 export interface ChangeFilter {
   omits(key: string): boolean;
 }

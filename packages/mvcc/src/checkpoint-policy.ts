@@ -1,21 +1,20 @@
 /**
- * Decides when a store should write its next checkpoint of the index. The cost of a checkpoint grows with the size of
- * the index, so a checkpoint is due when the changes since the previous checkpoint reach a fixed share of that size.
- * That keeps the cost per write constant as the store grows.
+ * Decides when a store should write its next checkpoint, a copy of the key index on disk that speeds up a restart. The
+ * cost of a checkpoint grows with the size of the index, so a checkpoint is due when the changes since the previous
+ * checkpoint reach a fixed share of that size. That keeps the cost per write constant as the store grows.
  */
 import type { Store } from "./store.ts";
 
-/** Replaying a row takes about as long as reading this many bytes. */
+/** At startup, adding one backend row to the index takes about as long as reading this many bytes. */
 const ROW_COST_BYTES = 1024;
 /**
- * An idle member writes a checkpoint once the cost of replaying the newer rows reaches this share of the index's size.
- * A busy member waits until the cost is `BUSY_FACTOR` times as high.
+ * A restart loads the saved index (the checkpoint), and replays the rows written since. An idle member saves a new
+ * checkpoint once the cost of that replay, in bytes read, reaches this share of the index's size. A busy member waits
+ * until the cost is `BUSY_FACTOR` times as high.
  */
 const IDLE_SHARE = 1 / 4;
 const BUSY_FACTOR = 16;
-/**
- * If the index has shrunk by this factor, the checkpoint is replaced, so that a restart need not load the large one.
- */
+/** If the index has shrunk by this factor since it was saved, it is saved again, so that a restart loads less. */
 const SHRUNK_FACTOR = 2;
 
 type Position = {
@@ -31,9 +30,7 @@ export class CheckpointPolicy {
   #saved: Position;
   #revisionAtLastPoll = -1;
 
-  /**
-   * @param minReplayBytes No checkpoint is written to save less replay work than this.
-   */
+  /** @param minReplayBytes The least reading, in bytes, that a new checkpoint of the index should save at a restart. */
   constructor(store: Store, minReplayBytes: number) {
     const { revision, finishedCompactRev } = store.openedWith;
     this.#store = store;
@@ -42,7 +39,7 @@ export class CheckpointPolicy {
   }
 
   /**
-   * Returns true if a checkpoint should be written now. Call it at regular intervals.
+   * Returns true if a checkpoint of the index should be written now. Call it at regular intervals.
    * @param backendBytes The bytes that all rows occupy in the backend.
    */
   isDue(backendBytes: number): boolean {
@@ -65,8 +62,8 @@ export class CheckpointPolicy {
   }
 
   /**
-   * True if a new checkpoint should be written before a snapshot is sent. Otherwise the snapshot includes the existing
-   * checkpoint, if there is one.
+   * Returns true if a new checkpoint of the index should be written before a snapshot is sent. Otherwise the snapshot
+   * includes the existing checkpoint, if there is one.
    */
   isDueForSnapshot(backendBytes: number): boolean {
     return this.#isDueBeforeLoad(backendBytes, this.#idleLimit);
@@ -80,7 +77,7 @@ export class CheckpointPolicy {
     return this.#replayBytes(index.changes - saved.changes, backendBytes) >= maxReplayBytes;
   }
 
-  /** Call when a checkpoint begins. Returns a function to call once it is published. */
+  /** Call this before writing a checkpoint of the index. Call the returned function once the checkpoint is saved. */
   begin(): () => void {
     const { currentRev: revision, finishedCompactRev, index } = this.#store;
     const position = { revision, finishedCompactRev, changes: index.changes, indexBytes: this.#indexBytes };

@@ -1,6 +1,6 @@
 /**
- * Verifies a store that was opened from another member's checkpoint, before it is used. It visits every key and every
- * lease attachment in memory, but reads only a sample of the rows. `StoreScan` reads the remaining rows later.
+ * Verifies a key index that another member sent with a snapshot, before it is used. It visits every key and every lease
+ * attachment in memory, but reads only a sample of the rows. `StoreScan` reads the remaining rows later.
  */
 import { latin1FromBytes } from "@quorate/base";
 import { MvccError } from "./errors.ts";
@@ -17,7 +17,7 @@ const SLICE_KEYS = 1_024;
 type KnownLeases = { has(id: bigint): boolean };
 
 /**
- * Verifies the index, and yields after each slice of work. The store must not change until it has finished.
+ * Verifies the index, and yields regularly so that other work can run. The store must not change until it has finished.
  * @param rowCount the number of rows in the bucket `key`.
  * @throws MvccError `Corrupt` if the index must be rebuilt.
  */
@@ -27,7 +27,7 @@ export function* verifyReceivedIndex(store: Store, known: KnownLeases, rowCount:
   yield* visitAll(keys.pages, (leaf, slot) => {
     revisions += readCount(leaf.view, leaf.valueAt(slot));
   });
-  // An unfinished compaction may have removed rows that the index still lists.
+  // The index must have one revision per row. It may have more during a compaction, which removes the rows first.
   if (revisions < rowCount || (revisions > rowCount && !store.compacting))
     throw new MvccError("Corrupt", `it lists ${revisions} revisions, but the backend has ${rowCount}`);
   yield* visitAll(leases.byKey, (leaf, slot) => checkAttachment(store, known, keyAt(leaf, slot)));

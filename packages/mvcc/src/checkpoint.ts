@@ -1,6 +1,7 @@
 /**
- * Writes and reads a checkpoint of the indexes, so that a restart need not read every row. A checkpoint is only a
- * cache, so it is rejected if there is any doubt about it, and the indexes are then rebuilt from the rows.
+ * Writes and reads a checkpoint, which is a copy of the in-memory indexes on disk, so that a restart need not read
+ * every row. A checkpoint is only a cache, so it is rejected if there is any doubt about it, and the indexes are then
+ * rebuilt from the rows.
  *
  *     frame    u32 checksum | u32 payload length | u32 kind | payload        the CRC-32C continues from frame to frame
  *     frames   leaves of the key index ... | leaves of the lease attachments ... | summary (four f64)
@@ -22,7 +23,7 @@ import { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT, readCompaction } from ".
 import type { Store } from "./store.ts";
 import { TreeIndex } from "./tree-index.ts";
 
-/** Seeds the checksum, so a checkpoint of another version is rejected like a damaged one. */
+/** The version of the file format. It seeds the checksum, so a file of another version is rejected as damaged. */
 const VERSION = 1;
 const CHECKSUM_BYTES = 4;
 const HEADER_BYTES = 12;
@@ -40,9 +41,9 @@ type Summary = Readonly<Record<(typeof SUMMARY_FIELDS)[number], number>>;
 export type CheckpointSource = { readonly size: number; read(offset: number, length: number): Uint8Array };
 
 /**
- * Yields the frames of a checkpoint. The frames share a buffer, so use each frame before requesting the next. The store
- * may change between frames. Publish the checkpoint only after the backend has committed all changes made up to the
- * last frame.
+ * Serializes the indexes as a checkpoint file, and yields it in parts (frames). The frames share a buffer, so use each
+ * frame before requesting the next. The store may change between frames. Make the file available to a restart only
+ * after the backend has committed all changes made up to the last frame.
  */
 export function* writeCheckpoint(
   store: Store,
@@ -61,8 +62,8 @@ export function* writeCheckpoint(
 }
 
 /**
- * Loads a checkpoint in slices.
- * @throws MvccError `Corrupt` if it is damaged or does not fit the backend.
+ * Loads the indexes from a checkpoint file, and yields regularly so that other work can run.
+ * @throws MvccError `Corrupt` if the file is damaged or does not match the backend.
  */
 export function* readCheckpoint(source: CheckpointSource, backend: BackendReader): Generator<void, Indexes, void> {
   const pool = new PagePool();
@@ -87,7 +88,8 @@ function checkReplayable(summary: Summary, backend: BackendReader): void {
   const finished = readCompaction(backend, META_FINISHED_COMPACT);
   const compactRev = Math.max(finished, readCompaction(backend, META_SCHEDULED_COMPACT));
   if (compactRev > summary.revision) throw rejected("it is older than the last compaction");
-  // Check whether the backend has a row at `newestMain`. With a budget of 0, `step` returns true only if it has none.
+  // Check whether the backend lacks the newest revision of the saved index. With a budget of 0, `step` visits nothing,
+  // and returns true only if that revision has no rows.
   const lacksNewest = new RowWalk(backend, summary.newestMain, summary.newestMain).step(0, () => {});
   const isBehind = compactRev < summary.compactRev || finished < summary.finishedCompactRev;
   if (isBehind || (lacksNewest && summary.newestMain > Math.max(1, compactRev)))

@@ -1,9 +1,9 @@
 /**
- * Removes the rows that a compaction has made unreadable, in slices. Unless etcd's hash is needed, it reads only the
- * rows that it removes, to subtract them from the digest. Rows are deleted in revision order, which is their order in
- * the backend. So a commit rewrites few pages, and a tombstone is never removed before the put that it hides. Readers
- * cannot observe the progress, because reads of compacted revisions are already rejected. A compaction that is
- * interrupted by a restart starts again from the beginning.
+ * Removes the rows that a compaction has made unreadable, a few at a time. Unless etcd's HashKV is needed, it reads
+ * only the rows that it removes, to subtract them from the store's running checksum (digest.ts). Rows are deleted in
+ * revision order, which is their order in the backend. So a commit rewrites few pages, and a tombstone is never removed
+ * before the put that it hides. Readers cannot observe the progress, because reads of compacted revisions are already
+ * rejected. A compaction that is interrupted by a restart starts again from the beginning.
  *
  *     schedule(R) --> [all rows up to R: etcd's hash] --> index: list rows --> remove them --> index: drop revisions
  *                 --> finishedCompactRev = R --> next R, if one is scheduled
@@ -23,11 +23,14 @@ type Job = {
   /** The revision of the previously requested compaction, or -1 if there was none. */
   readonly before: number;
   /**
-   * Whether to compute etcd's hash. It is false after a skipped or interrupted compaction, because this member then has
-   * different rows from its peers, and its hash would wrongly indicate corruption.
+   * Whether to compute etcd's HashKV. It is false after a skipped or interrupted compaction, because this member then
+   * has different rows from its peers, and its hash would wrongly indicate corruption.
    */
   readonly isHashed: boolean;
-  /** The digest of the rows written before this compaction was requested. Undefined if it resumed after a restart. */
+  /**
+   * The checksum of the rows written (`StoreDigest.written`) when this compaction was requested. It is undefined if the
+   * compaction was resumed after a restart.
+   */
   readonly written: number | undefined;
 };
 
@@ -39,7 +42,7 @@ type Run = Job & {
 
 export class Compaction {
   readonly hashes: CompactionHashes = new CompactionHashes();
-  /** Whether compactions compute etcd's hash, which takes a read of every row. */
+  /** Whether compactions compute etcd's HashKV for the corruption check, which requires reading every row. */
   isHashing = true;
   /** The work done so far, in rows. */
   visits = 0;
@@ -117,8 +120,8 @@ export class Compaction {
   }
 
   /**
-   * Removes the listed rows from the backend, and returns true once none is left. A row may be missing, because a
-   * compaction that was interrupted by a restart has already removed it.
+   * Removes the obsolete rows found so far from the backend, and returns true once none is left. A row may be missing,
+   * because a compaction that was interrupted by a restart has already removed it.
    */
   #remove({ listed }: ObsoleteRows, budget: Budget, isOver?: () => boolean): boolean {
     while (listed.size > 0 && budget.left > 0) {

@@ -1,8 +1,8 @@
-/** A store's counters, for metrics only: plain numbers that the store writes and its host reads. */
+/** A store's counters, for metrics only: plain numbers that the store writes and the server reads. */
 
-/** Shared by all stores of a member, so they survive a snapshot install. */
+/** A member keeps one set of counters, so that they continue when a snapshot replaces its store. */
 export type StoreCounts = {
-  /** Range requests, those inside transactions too. */
+  /** The number of range requests, including those inside transactions. */
   rangeTotal: number;
   putTotal: number;
   /** Delete operations. Each counts once, however many keys it deletes. */
@@ -13,7 +13,7 @@ export type StoreCounts = {
   putSizeBytesTotal: number;
   /** Rows that compactions removed. */
   compactedKeysTotal: number;
-  /** If set, each slice of a compaction runs through this function, so that the server can time it. */
+  /** If set, each step of a compaction runs through this function, so that the server can time it. */
   timeCompaction?<T>(phase: "rows" | "index", slice: () => T): T;
 };
 

@@ -1,15 +1,15 @@
 /**
- * Deletes a range inside a write transaction, in slices: looks up some keys, deletes them, and continues in byte order.
- * There are no other writes meanwhile, and readers see nothing before the transaction ends.
+ * Deletes a range inside a write transaction, in batches: it looks up some keys, deletes them, and continues in byte
+ * order. There are no other writes meanwhile, and readers see nothing before the transaction ends.
  */
 import { type Budget, LOOK_UNITS, WRITE_UNITS } from "./budget.ts";
 import type { KeyRange } from "./key-range.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
-/** The index must not change during a walk, so keys are collected in batches of this size and then deleted. */
+/** The index must not change while it is iterated, so keys are collected in batches of this size and then deleted. */
 const MAX_FOUND = 256;
 
-/** Deletes one existing key. Returns its previous row if the request asked for previous values. */
+/** Deletes one existing key. Returns its previous KeyValue if the request asked for previous values. */
 export type DeleteKey = (key: string) => Uint8Array | undefined;
 
 export class Deletion {
@@ -35,12 +35,12 @@ export class Deletion {
     return this.#deleted;
   }
 
-  /** The previous rows of the deleted keys, in key order. Empty unless the request asked for them. */
+  /** The previous KeyValues of the deleted keys, in key order. Empty unless the request asked for them. */
   get prevRows(): readonly Uint8Array[] {
     return this.#prevRows;
   }
 
-  /** Continues until the budget is used up; true when all keys are deleted. */
+  /** Continues until the budget is used up. Returns true when all keys are deleted. */
   step(budget: Budget): boolean {
     if (this.#range.single) {
       if ((this.#index.get(this.#range.from)?.version ?? 0) > 0) this.#remove(this.#range.from, budget);

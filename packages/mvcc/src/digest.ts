@@ -11,13 +11,16 @@
  */
 import { crc32c, crc32cOfView, mixHash } from "@quorate/base";
 
-/** The digest of the rows that were written before a compaction was requested and that the compaction keeps. */
+/**
+ * A checksum that members compare to detect corruption. It covers the rows that were written before the compaction was
+ * requested, and that the compaction keeps.
+ */
 export type CompactionDigest = { readonly compactRevision: number; readonly digest: number };
 
 const MAX_REMEMBERED = 10;
 
 /**
- * Returns the hash that a row contributes to the digest.
+ * Returns the hash of one row. The store's digest is the sum of these hashes.
  * @param view An optional DataView that starts at the row's first byte. Passing it makes hashing faster.
  */
 export function rowDigest(main: number, sub: number, row: Uint8Array, view?: DataView): number {
@@ -37,7 +40,10 @@ export class StoreDigest {
   #written = 0;
   #removed = 0;
   #recount: Recount | undefined = undefined;
-  /** The digests of recent compactions, without `#opened`. That may not be known yet, so `list` adds it. */
+  /**
+   * The digests of recent compactions. They lack the rows that existed when the store was opened (`#opened`), which may
+   * not have been read yet. `list` adds that part.
+   */
   readonly #compactions: CompactionDigest[] = [];
 
   constructor(isEmpty: boolean) {
@@ -49,7 +55,10 @@ export class StoreDigest {
     return this.#written;
   }
 
-  /** The digests of the last compactions, oldest first. There are none until the first scan has ended. */
+  /**
+   * Returns the digests of recent compactions, oldest first. The list is empty until the background scan has read all
+   * rows that existed when the store was opened.
+   */
   list(): CompactionDigest[] {
     const opened = this.#opened;
     if (opened === undefined) return [];
@@ -82,14 +91,14 @@ export class StoreDigest {
   }
 
   /**
-   * Begins to compute the digest anew.
+   * Begins to recompute the digest from the rows in the backend.
    * @param lastRev the store's revision. No transaction may be open.
    */
   beginRecount(lastRev: number): void {
     this.#recount = { lastRev, sum: (this.#removed - this.#written) | 0, main: -1, sub: 0 };
   }
 
-  /** Takes the next row of the recount, in revision order. */
+  /** Adds a stored row to the digest that is being recomputed. Rows must be passed in revision order. */
   recount(main: number, sub: number, row: Uint8Array): void {
     const recount = this.#recount!;
     recount.sum = (recount.sum + rowDigest(main, sub, row)) | 0;
@@ -97,7 +106,10 @@ export class StoreDigest {
     recount.sub = sub;
   }
 
-  /** Finishes the recount and adopts its result. Returns false if the stored rows differ from the rows written. */
+  /**
+   * Finishes recomputing the digest, and adopts the result. Returns false if the result differs from the running
+   * digest, which means that the backend no longer has the rows that were written.
+   */
   endRecount(): boolean {
     const { sum } = this.#recount!;
     const isSame = (this.#opened ?? sum) === sum;

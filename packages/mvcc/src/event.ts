@@ -17,12 +17,12 @@ const TAG_PREV_KV = 0x1a;
 const TAG_MOD_REVISION = 0x18;
 const TYPE_BYTES = 2;
 
-/** Looks up the row that a change replaced, for watchers that ask for `prev_kv`. */
+/** Looks up the KeyValue that a change replaced, for watchers that ask for `prev_kv`. */
 export interface PreviousRows {
   previousRow(change: Change): Uint8Array | undefined;
 }
 
-/** One change as a watch event. It caches its encodings, and reads the key's previous row at most once. */
+/** One change as a watch event. It caches its encodings, and reads the key's previous KeyValue at most once. */
 export class WatchEvent {
   readonly change: Change;
   readonly #slab: Slab;
@@ -48,7 +48,7 @@ export class WatchEvent {
     return this.#withPrevious;
   }
 
-  /** The length of `encoded`, without encoding. */
+  /** Returns the size that the encoded event would have, without encoding it. */
   size(prevKv: boolean): number {
     return fieldBytes(eventBytes(this.change, this.#previousIf(prevKv)));
   }
@@ -72,7 +72,7 @@ export class WatchEvent {
   }
 }
 
-/** The events of one response, as whole revisions in order. Watchers that get the same events share one batch. */
+/** The events of one watch response, in revision order. Watchers that get the same events share one batch. */
 export class EventBatch {
   readonly events: readonly WatchEvent[];
   readonly #prevKv: boolean;

@@ -18,7 +18,7 @@ const BUCKET_NAME = Uint8Array.of(0x6b, 0x65, 0x79);
 
 export type HashResult = {
   readonly hash: number;
-  /** The compaction that the hash takes into account, -1 for none. */
+  /** The revision of the compaction whose removed rows the hash leaves out, or -1 for none. */
   readonly compactRevision: number;
   /** The revision that was hashed. */
   readonly revision: number;
@@ -34,11 +34,11 @@ export type HashScope = {
   readonly rev: number;
   /** The hash treats the store as compacted up to this revision, or as never compacted if this is -1. */
   readonly compactRev: number;
-  /** True if a compaction at `rev` computes the hash. Deletions at `rev` then count as rows that are kept. */
+  /** True if the hash is computed during a compaction at `rev`, which keeps the tombstones of that revision. */
   readonly forCompaction: boolean;
 };
 
-/** Compaction hashes that are remembered (etcd: 10). */
+/** How many hashes of recent compactions are kept. etcd also keeps 10. */
 const MAX_REMEMBERED = 10;
 
 /**
@@ -76,7 +76,7 @@ export class HashRun {
     state.holds++;
   }
 
-  /** Wraps a hash that is already known in a completed run. */
+  /** Returns a HashRun that is already complete, with the given result. */
   static known(state: StoreState, result: HashResult): HashRun {
     const run = new HashRun(state, { rev: result.revision, compactRev: result.compactRevision, forCompaction: false });
     run.#result = result;
@@ -84,7 +84,7 @@ export class HashRun {
     return run;
   }
 
-  /** Looks at up to `budget` rows; true when the hash is complete. */
+  /** Looks at up to `budget` rows. Returns true when the hash is complete. */
   step(budget: number): boolean {
     assert(budget > 0, "a slice does something");
     if (this.#result !== undefined) return true;
@@ -95,19 +95,21 @@ export class HashRun {
     return true;
   }
 
-  /** The hash. The run must be complete. */
+  /** Returns the hash. Call this only after `step` has returned true. */
   result(): HashResult {
     assert(this.#result !== undefined, "the run is complete");
     return this.#result;
   }
 
-  /** Runs to the end at once: for tests and small stores. */
+  /** Computes the whole hash without pausing. It is meant for tests and small stores. */
   finish(): HashResult {
     while (!this.step(Number.MAX_SAFE_INTEGER));
     return this.result();
   }
 
-  /** Abandons the run, so that compaction can continue. A completed run is closed already. */
+  /**
+   * Abandons the hash, so that compaction need not wait for it any longer. It does nothing once the hash is complete.
+   */
   close(): void {
     if (!this.#open) return;
     this.#open = false;
@@ -115,17 +117,19 @@ export class HashRun {
   }
 }
 
-/** Computes the hash in slices. Its owner keeps rows from being removed meanwhile. */
+/** Computes the hash a few rows at a time. The caller must keep compaction from removing rows meanwhile. */
 export class RowHasher {
   readonly #index: TreeIndex;
   readonly #rows: RowWalk;
   readonly #scope: HashScope;
   #hash: number = crc32c(BUCKET_NAME);
-  /** Whether a reader at `rev` sees any key at all. */
+  /** True once a key has been found that exists at the hashed revision. */
   #anySeen = false;
-  /** Whether the compaction keeps a deletion at `rev`. */
+  /** True if a key was deleted at exactly the hashed revision, so that the compaction keeps its tombstone. */
   #keepsDeletion = false;
-  /** Where the search for a visible key continues; undefined once it is over. */
+  /**
+   * The key at which `#prepare` continues to look for a key that exists at the hashed revision. Undefined once done.
+   */
   #keyCursor: string | undefined = "";
 
   constructor({ backend, index }: StoreState, scope: HashScope) {
@@ -143,8 +147,9 @@ export class RowHasher {
   }
 
   /**
-   * Before any row is hashed, searches the index for a key that exists at `rev`. Returns true if that search was
-   * already finished, and false if this call has spent its budget on the search.
+   * Before any row is hashed, searches the index for a key that exists at the hashed revision, because etcd hashes
+   * different rows if there is none. Returns true if that search was already finished, and false if this call has spent
+   * its budget on the search.
    */
   #prepare(budget: number): boolean {
     if (this.#keyCursor === undefined) return true;

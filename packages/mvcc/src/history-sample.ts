@@ -3,7 +3,7 @@ import { mainOf } from "./revision.ts";
 import { RowWalk, revisionsOfRow } from "./row-walk.ts";
 import type { Store } from "./store.ts";
 
-/** Both sizes cover the rows that were written since the last compaction. */
+/** The estimated bytes written since the last compaction, split into old revisions and the keys' current values. */
 export type HistoryEstimate = { readonly obsoleteBytes: number; readonly currentBytes: number };
 
 const SAMPLES = 256;

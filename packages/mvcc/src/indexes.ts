@@ -1,4 +1,4 @@
-/** The in-memory indexes with which a store is opened: empty, or loaded from a checkpoint. */
+/** The in-memory indexes with which a store is opened: empty, or loaded from a copy on disk (a checkpoint). */
 import { LeaseIndex } from "./lease-index.ts";
 import { PagePool } from "./pages/page-pool.ts";
 import { TreeIndex } from "./tree-index.ts";
@@ -6,9 +6,12 @@ import { TreeIndex } from "./tree-index.ts";
 export type Indexes = {
   readonly keys: TreeIndex;
   readonly leases: LeaseIndex;
-  /** The indexes cover all rows up to this revision, and possibly some later rows. It is -1 without a checkpoint. */
+  /**
+   * The indexes cover all rows up to this revision, and possibly some later rows. It is -1 if they were not loaded from
+   * disk.
+   */
   readonly revision: number;
-  /** The indexes no longer list any revision that a compaction up to this revision has removed. */
+  /** The last compaction that had finished when the indexes were saved. They have no revisions that it removed. */
   readonly finishedCompactRev: number;
 };
 

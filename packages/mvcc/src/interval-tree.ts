@@ -10,7 +10,7 @@ type Node<V> = {
   readonly to: string;
   readonly value: V;
   readonly priority: number;
-  /** The highest `to` of this node and all below it. */
+  /** The highest interval end (`to`) in this node's subtree. */
   maxTo: string;
   left: Node<V> | undefined;
   right: Node<V> | undefined;

@@ -70,14 +70,14 @@ export class KeyIndex {
     return (readField(this.#view, this.#list, markField(at)) & 1) === 1;
   }
 
-  /** Position of exactly this change, or -1. */
+  /** Returns the position of the revision (`main`, `sub`) among the key's revisions, or -1 if the key lacks it. */
   indexOf(main: number, sub: number): number {
     for (let at = this.#newestAt(main); at >= 0 && this.mainAt(at) === main; at--)
       if (this.subAt(at) === sub) return at;
     return -1;
   }
 
-  /** True if all of the key's revisions are older than (`main`, `sub`). */
+  /** Returns true if all of the key's revisions are older than (`main`, `sub`). */
   precedes(main: number, sub: number): boolean {
     return main > this.modMain || (main === this.modMain && sub > this.modSub);
   }
@@ -88,7 +88,7 @@ export class KeyIndex {
     return at >= 0 && !this.tombstoneAt(at) ? at : -1;
   }
 
-  /** True if the key was deleted at exactly revision `rev`, and not put again in that revision. */
+  /** Returns true if the key was deleted at exactly revision `rev`, and not put again in that revision. */
   deletedAt(rev: number): boolean {
     const at = this.#newestAt(rev);
     return at >= 0 && this.tombstoneAt(at) && this.mainAt(at) === rev;

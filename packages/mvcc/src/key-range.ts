@@ -9,12 +9,12 @@
  */
 import { latin1FromBytes } from "@quorate/base";
 
-/** from <= key < to, as latin1 strings. */
+/** The keys with `from <= key < to`. Keys are latin1 strings, with one character per byte. */
 export type KeyRange = {
   readonly from: string;
   /** The exclusive end of the interval, or `OPEN_END` if the interval has no upper bound. */
   readonly to: string;
-  /** The interval holds the key `from` and no other. */
+  /** True if the request named a single key, which is in `from`. */
   readonly single: boolean;
 };
 
@@ -37,7 +37,7 @@ export function singleKeyRange(key: string): KeyRange {
   return { from: key, to: `${key}\0`, single: true };
 }
 
-/** True if no key can be in the interval. */
+/** Returns true if no key can be in the interval. */
 export function isEmptyRange(range: KeyRange): boolean {
   return range.from >= range.to;
 }

@@ -3,7 +3,7 @@ import { latin1FromBytes } from "@quorate/base";
 
 /** Keys are latin1 strings, which sort as their bytes do. */
 export interface LeaseAttachments {
-  /** If this object only forwards its calls, this is the object that receives them. */
+  /** Set by a wrapper, such as the lessor, to the lease index in which it records the attachments. */
   readonly attachments?: LeaseAttachments;
   /** Attaches `key` to `lease`, replacing the key's previous lease. A lease of 0n detaches the key. */
   setLease(key: string, lease: bigint): void;

@@ -1,5 +1,5 @@
 /**
- * Records which keys are attached to which leases, in two page trees outside the JavaScript heap. `byKey` maps a key to
+ * Records which keys are attached to which leases, in two B+ trees outside the JavaScript heap. `byKey` maps a key to
  * its lease id. `#byLease` holds each lease id followed by an attached key, so that a lease's keys are adjacent.
  */
 
@@ -18,7 +18,10 @@ const KEY = new KeyBuffer();
 const PAIR = new KeyBuffer();
 
 export class LeaseIndex implements LeaseAttachments {
-  /** This is public for checkpoints. They store only this tree, and `relink` rebuilds `#byLease` from it. */
+  /**
+   * Maps each key to its lease id. It is public so that checkpoint.ts can save it to disk. `#byLease` is not saved,
+   * because `relink` can rebuild it from this tree.
+   */
   readonly byKey: PageTree;
   readonly #byLease: PageTree;
 
@@ -38,7 +41,7 @@ export class LeaseIndex implements LeaseAttachments {
     return byKey.size > 0 && byKey.seek(bytes, start, end) ? leaseAt(byKey.leaf, byKey.slot) : 0n;
   }
 
-  /** Whether any key in `[from, to)` has a lease. */
+  /** Returns true if any key in `[from, to)` has a lease. */
   hasAnyIn(from: string, to: string): boolean {
     const first = this.byKey.walk(from, undefined, () => false);
     return first !== undefined && first < to;
@@ -66,7 +69,7 @@ export class LeaseIndex implements LeaseAttachments {
   }
 
   /**
-   * Rebuilds `#byLease` for up to `limit` keys, after `byKey` was loaded from a checkpoint. Returns the key at which to
+   * Rebuilds `#byLease` for up to `limit` keys, after `byKey` was loaded from disk. Returns the key at which to
    * continue, or undefined at the end.
    */
   relink(from: string, limit: number): string | undefined {

@@ -1,7 +1,7 @@
 /**
  * Does a compaction's work in the index. It first lists the rows to remove, and after their removal drops their
- * revisions from the index. Only a key with several revisions or a tombstone can have such rows. Leaves with such keys
- * are marked, so all other leaves can be skipped.
+ * revisions from the index. Only a key with several revisions or a tombstone can have such rows. The leaves of the
+ * index's B+ tree have `isMarked` set if they have such keys, so all other leaves can be skipped.
  *
  * In this file a budget is measured in rows, and each operation on the index costs a fraction of a row.
  */
@@ -15,12 +15,13 @@ import type { TreeIndex } from "./tree-index.ts";
 
 const COST = { leaf: 1 / 128, key: 1 / 256, history: 1 / 16, revision: 1 / 64 } as const;
 /**
- * Limit on the list of rows, which then takes 16 MiB. A larger compaction lists and removes its rows in several rounds.
+ * Limit on the obsolete rows that are collected before they are removed. That many take 16 MiB. A larger compaction
+ * works in several rounds.
  */
 const MAX_LISTED_ROWS = 1 << 20;
 
 export class ObsoleteRows {
-  /** The rows that are listed and not yet removed. Each key's rows are added oldest first. */
+  /** The revisions of the obsolete rows that were found and are not yet removed. A key's oldest row is added first. */
   readonly listed: RevisionHeap = new RevisionHeap();
   readonly #pages: PageTree;
   readonly #rev: number;
@@ -28,7 +29,7 @@ export class ObsoleteRows {
   /** The keys at which `list` and `drop` continue. Each is undefined once its pass over the index is finished. */
   #listFrom: string | undefined = "";
   #dropFrom: string | undefined = "";
-  /** How many revisions of the key `#listFrom` are listed already. */
+  /** If `list` stopped partway through a key's revisions, how many of those revisions it has added to `listed`. */
   #listedOfKey = 0;
 
   constructor(index: TreeIndex, rev: number, maxListed: number = MAX_LISTED_ROWS) {
@@ -62,7 +63,10 @@ export class ObsoleteRows {
     return this.#dropFrom === undefined;
   }
 
-  /** Lists the obsolete rows of one leaf, starting at slot `from`. Returns the slot at which to continue. */
+  /**
+   * Adds the obsolete rows of one B+ tree leaf to `listed`. `from` is the position in the leaf of the first key to
+   * examine. Returns the position at which to continue.
+   */
   #listLeaf(leaf: Page, from: number, budget: Budget): number {
     budget.left -= COST.leaf;
     if (!leaf.isMarked) return leaf.count;
@@ -76,7 +80,9 @@ export class ObsoleteRows {
     return leaf.count;
   }
 
-  /** Lists the obsolete revisions of one key. Returns false if the budget or the list's capacity ran out first. */
+  /**
+   * Adds one key's obsolete revisions to `listed`. Returns false if the budget or the list's capacity ran out first.
+   */
   #listKey(key: KeyIndex, budget: Budget): boolean {
     budget.left -= COST.history;
     const dropped = key.droppedBy(this.#rev);
@@ -89,7 +95,7 @@ export class ObsoleteRows {
     return end === dropped;
   }
 
-  /** Works on the next marked leaf, and returns the key at which to continue. */
+  /** Drops the obsolete revisions from the next index leaf that may have any. Returns the key at which to continue. */
   #dropInLeaf(from: string, budget: Budget): string | undefined {
     this.#pages.seekLatin1(from);
     let { leaf, slot } = this.#pages;

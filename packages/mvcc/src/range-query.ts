@@ -1,4 +1,4 @@
-/** The query, source and result of a range. */
+/** The types for a range request: its query, the state that it reads, and its result. */
 import type { RangeRequest } from "@quorate/proto";
 import type { RowReader } from "./row-reader.ts";
 import type { TreeIndex } from "./tree-index.ts";
@@ -7,14 +7,17 @@ import type { TreeIndex } from "./tree-index.ts";
 export type RangeQuery = Omit<RangeRequest, "serializable"> & {
   /** Skips counting the keys in the range. Set it if the caller already knows the count. */
   readonly uncounted?: boolean;
-  /** Ends the range once its rows total this many bytes, as if it had reached `limit`. Use it only in key order. */
+  /**
+   * Ends the range once its rows total this many bytes, as if it had reached `limit`. Use it only if the results are in
+   * key order.
+   */
   readonly maxBytes?: number;
 };
 
 export type RangeResult = {
   /** Encoded KeyValues, in the order of the response. */
   readonly rows: readonly Uint8Array[];
-  /** There are keys beyond the limit. */
+  /** True if the limit cut the result short. */
   readonly more: boolean;
   /** The number of keys in the interval at the revision read, regardless of the limit and the revision filters. */
   readonly count: number;

@@ -1,5 +1,5 @@
 /**
- * Executes one range request in slices. All slices read the same revision, so writes between them do not affect the
+ * Executes one range request in short steps. All steps read the same revision, so writes between them do not affect the
  * result. The caller uses `Store.hold` to keep compaction from removing that revision's rows.
  *
  *     walk the index --each living key--> filter --in key order--> read its row --> sink
@@ -17,10 +17,13 @@ import type { RangeQuery, ReadView } from "./range-query.ts";
 import { readRowHead } from "./row-head.ts";
 import { Selection } from "./selection.ts";
 
-/** Receives the rows of a response, in order. A plain array is a valid sink. */
+/** Receives the encoded KeyValues of a range response, in order. A plain array will do. */
 export type RowSink = {
   push(row: Uint8Array): unknown;
-  /** Returns a Writer for the next row, which saves allocating the row. If it returns undefined, `push` is used. */
+  /**
+   * Returns a Writer into which the next KeyValue is encoded directly, which saves an allocation. If it returns
+   * undefined, the KeyValue is passed to `push` instead.
+   */
   reserve?(length: number): Writer | undefined;
 };
 
@@ -35,17 +38,17 @@ export class RangeRun {
   readonly #range: KeyRange;
   #limit: number;
   readonly #isFiltered: boolean;
-  /** The walk needs at most this many keys that pass the filters. Any further keys are only counted. */
+  /** The request needs at most this many keys that pass the filters. Any further keys are only counted. */
   #wanted: number;
   /** Sorts the rows. It is undefined if the rows are returned in key order. */
   readonly #selection: Selection<Order> | undefined;
-  /** True if the index cannot supply the count, so that the walk must visit every key of the range to count it. */
+  /** True if the index cannot supply the count, so that every key of the range must be visited and counted. */
   #mustCount: boolean;
   #count = 0;
   #scanned = 0;
   #passed = 0;
   #givenBytes = 0;
-  /** The key that is looked at next; undefined when the walk is over. */
+  /** The key at which the next step continues, or undefined once no more keys need to be visited. */
   #cursor: string | undefined;
   #done = false;
 
@@ -72,12 +75,12 @@ export class RangeRun {
     this.#count = known ?? 0;
   }
 
-  /** There are keys beyond the limit. */
+  /** True if the limit cut the result short. */
   get more(): boolean {
     return this.#passed > this.#limit;
   }
 
-  /** The number of keys in the interval at the revision read. It is valid once the run is done. */
+  /** The number of keys in the interval at the revision read. It is valid once `step` has returned true. */
   get count(): number {
     return this.#count;
   }
@@ -88,7 +91,7 @@ export class RangeRun {
   }
 
   /**
-   * Continues until the budget is used up; true when all rows are in the sink.
+   * Continues until the budget is used up. Returns true once all results are delivered.
    * @throws MvccError `Corrupt`.
    */
   step(budget: Budget): boolean {
@@ -117,7 +120,7 @@ export class RangeRun {
     if (isPaused) this.#cursor = stoppedAt;
   }
 
-  /** Visits one key of the range. Returns false if the walk can stop. */
+  /** Visits one key of the range. Returns false if no further keys are needed. */
   #look(key: KeyIndex, budget: Budget): boolean {
     budget.left -= LOOK_UNITS;
     this.#scanned++;
@@ -142,8 +145,8 @@ export class RangeRun {
       if (this.#passed <= this.#limit) this.#giveChange(key, at, budget);
       return;
     }
-    // Build a keys-only row in advance only for the first `limit` candidates. Most later candidates are dropped by the
-    // sort, so it is cheaper to read the rows of the few that remain afterwards.
+    // A keys-only result can be built from the index now, which saves a backend read after the sort. Do that only for
+    // the first `limit` keys, because most later keys will not be among the sorted results.
     const length = this.#passed <= this.#limit ? this.#prepare(key, at, budget) : 0;
     const built = length === 0 ? undefined : this.#view.rows.valueless.take(key, length);
     this.#selection.add(this.#orderOf(key, at, budget), key.mainAt(at), key.subAt(at), built);
@@ -161,7 +164,10 @@ export class RangeRun {
     return false;
   }
 
-  /** Prepares a keys-only row from the index, and returns its length. Returns 0 if the row must be read instead. */
+  /**
+   * For a keys-only request, prepares to build the KeyValue from the index, and returns its encoded length. Returns 0
+   * if the KeyValue must be read from the backend instead.
+   */
   #prepare(key: KeyIndex, at: number, budget: Budget): number {
     if (!this.#query.keysOnly) return 0;
     const length = this.#view.rows.valueless.prepare(key, at);
@@ -217,8 +223,8 @@ export class RangeRun {
         // Copy the value, because a view would keep the row's whole buffer in memory during the sort.
         return decodeKeyValue(this.#rowAt(key.mainAt(at), key.subAt(at), budget)).value.slice();
       default:
-        // The walk visits keys in order, so their position sorts them by key. An unknown sort target is treated in the
-        // same way. The API rejects such a target, but a log entry may still contain it.
+        // Keys are visited in order, so sorting by the count of keys so far sorts by key. An unknown sort target is
+        // treated in the same way. The API rejects such a target, but a log entry may still contain it.
         return this.#passed;
     }
   }
@@ -234,7 +240,7 @@ export class RangeRun {
 }
 
 /**
- * The revision to read at.
+ * Returns the revision that a request reads. A `revision` of 0 or less means the current revision.
  * @throws MvccError `Compacted`, `FutureRev`.
  */
 export function readableRevision(view: ReadView, revision: number): number {
@@ -245,15 +251,17 @@ export function readableRevision(view: ReadView, revision: number): number {
 }
 
 /**
- * True if the limit may be applied in key order, before sorting. As in etcd, that includes the sort order NONE with any
- * sort target.
+ * Returns true if the limit may be applied in key order, before sorting. As in etcd, that includes the sort order NONE
+ * with any sort target.
  */
 function keepsKeyOrder(query: RangeQuery): boolean {
   if (query.sortOrder === SortOrder.NONE) return true;
   return query.sortOrder === SortOrder.ASCEND && query.sortTarget === SortTarget.KEY;
 }
 
-/** True if the rows are not returned in key order. With a target other than KEY, the order NONE means ascending. */
+/**
+ * Returns true if the rows are not returned in key order. With a target other than KEY, the order NONE means ascending.
+ */
 function needsSort(query: RangeQuery): boolean {
   return query.sortTarget !== SortTarget.KEY || query.sortOrder === SortOrder.DESCEND;
 }

@@ -1,7 +1,7 @@
 /**
- * Tracks the number and size of the keys that exist in an interval. The first count runs in slices, in key order, while
- * writes continue. A write to a key before the cursor adjusts the totals. A write to a later key is ignored, because
- * the cursor will still reach that key.
+ * Tracks the number and size of the keys that exist in an interval. The initial count proceeds in key order, a few keys
+ * at a time, while writes continue. A write to a key that is already counted adjusts the totals. A write to a later key
+ * is ignored, because the count will still reach that key.
  */
 import { decodeKeyValue } from "@quorate/proto";
 import { type Budget, LOOK_UNITS, rowUnits } from "./budget.ts";
@@ -15,7 +15,7 @@ export class RangeUsage {
   readonly range: KeyRange;
   /** If false, only keys are counted: `bytes` stays 0, and no row is read. */
   readonly countsBytes: boolean;
-  /** `keys` and `bytes` cover only the keys before the cursor, so they are lower bounds until `isComplete` is true. */
+  /** `keys` and `bytes` cover only the keys counted so far, so they are lower bounds until `isComplete` is true. */
   keys = 0;
   /** Counts the bytes of the keys and their current values. */
   bytes = 0;
@@ -35,7 +35,7 @@ export class RangeUsage {
   }
 
   /**
-   * Counts until the budget is used up; true when all keys are counted.
+   * Counts until the budget is used up. Returns true when all keys are counted.
    * @throws MvccError `Corrupt`.
    */
   step(budget: Budget): boolean {
@@ -53,8 +53,8 @@ export class RangeUsage {
   }
 
   /**
-   * Called before a key changes.
-   * @param valueBytes undefined for a deletion.
+   * Adjusts the totals for a write. Call this before the key changes.
+   * @param valueBytes The size of the new value, or undefined for a deletion.
    * @throws MvccError `Corrupt`.
    */
   changing(key: string, valueBytes: number | undefined): void {

@@ -9,9 +9,7 @@ export class ReadHolds {
   /** The number of reads in progress, by the compaction revision that was current when they began. */
   readonly #counts: Map<number, number> = new Map<number, number>();
 
-  /**
-   * @returns a function that releases the hold.
-   */
+  /** Registers a read, so that later compactions wait for it. Returns a function to call when the read has ended. */
   add(compactRev: number): () => void {
     this.#counts.set(compactRev, (this.#counts.get(compactRev) ?? 0) + 1);
     let isOpen = true;
@@ -24,7 +22,7 @@ export class ReadHolds {
     };
   }
 
-  /** True while a read that began before the compaction at `rev` is in progress. */
+  /** Returns true while a read that began before the compaction at `rev` is in progress. */
   isAnyBefore(rev: number): boolean {
     for (const compactRev of this.#counts.keys()) if (compactRev < rev) return true;
     return false;

@@ -1,6 +1,6 @@
 /**
- * Opens a store on a backend, by adding the rows to the index in revision order, in slices. With a checkpoint, only the
- * rows that are newer than the checkpoint are read.
+ * Opens a store on a backend, by adding the rows to the index in revision order, a batch at a time. If the index was
+ * loaded from disk (from a checkpoint), only the rows that are newer than the checkpoint are read.
  *
  * The store's revision is that of the newest row or of the last compaction, whichever is higher. A compaction may have
  * removed the newest rows, and their revisions must not be used again.
@@ -34,7 +34,7 @@ export class Restore {
   /**
    * @param scan Reads the rows of the `key` bucket after `indexes.revision`. Pass it if there is a faster way to read
    * them than through the backend.
-   * @param indexes The indexes that were loaded from a checkpoint, if there is one.
+   * @param indexes The indexes that were loaded from disk, if any.
    */
   constructor(
     backend: Backend,
@@ -52,7 +52,7 @@ export class Restore {
   }
 
   /**
-   * Reads up to `budget` rows; true when the store is ready.
+   * Reads up to `budget` rows. Returns true when the store is ready.
    * @throws MvccError `Corrupt`.
    */
   step(budget: number): boolean {
@@ -67,7 +67,7 @@ export class Restore {
     return this.#store;
   }
 
-  /** Runs to the end at once: for tests and small stores. */
+  /** Reads all rows without pausing, and returns the store. It is meant for tests and small stores. */
   finish(): Store {
     while (!this.step(Number.MAX_SAFE_INTEGER));
     return this.store();
@@ -76,8 +76,8 @@ export class Restore {
   #addRow(key: Uint8Array, row: Uint8Array): void {
     const head = readRowHead(row);
     this.#lastMain = mainOf(key);
-    // etcdutl's revision bump writes a put with an empty key and version 0. In the index, version 0 means a tombstone,
-    // so give every put at least version 1.
+    // `etcdutl snapshot restore --bump-revision` writes a put with an empty key and version 0. In the index, version 0
+    // means a tombstone, so give every put at least version 1.
     const version = isTombstone(key) ? 0 : Math.max(1, head.version);
     const { keyStart, keyEnd, created, lease } = head;
     this.#indexes.keys.restoreBytes(row, keyStart, keyEnd, this.#lastMain, subOf(key), created, version);
@@ -108,8 +108,8 @@ export class Restore {
       listener: undefined,
       usages: undefined,
     };
-    // The checkpoint may list revisions that a later compaction removed. The store repeats that compaction to drop
-    // them.
+    // An index loaded from disk may have revisions that a later compaction removed. Passing the older compaction
+    // revision makes the store repeat the later compaction, which drops them.
     this.#store = new Store(state, Math.min(finished, this.#indexes.finishedCompactRev));
   }
 }

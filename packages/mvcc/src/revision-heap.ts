@@ -2,7 +2,7 @@
 import type { RowPlace } from "./row.ts";
 
 export class RevisionHeap {
-  /** Each row has two cells: its main revision, and its mark, which is sub * 2, plus 1 for a tombstone. */
+  /** Each heap entry takes two numbers: the main revision, and then `sub * 2`, plus 1 for a tombstone. */
   #cells = new Float64Array(256);
   #size = 0;
 
@@ -33,7 +33,7 @@ export class RevisionHeap {
     return oldest;
   }
 
-  /** Sifts a row up from the free position `from` to its place in the heap, and stores it there. */
+  /** Sifts an entry up to its place in the heap, and stores it there. `from` is the vacant position where it starts. */
   #raise(from: number, main: number, mark: number): void {
     let hole = from;
     while (hole > 0 && !this.#isOlder((hole - 1) >>> 1, main, mark)) hole = this.#move((hole - 1) >>> 1, hole);

@@ -30,19 +30,19 @@ export function readField(view: DataView, list: number, field: number): number {
     : view.getUint32(list + offsetOf(field, false), true);
 }
 
-/** True if a compaction could remove revisions of this key, because it has several revisions or is deleted. */
+/** Returns true if a compaction could remove revisions of this key, because it has several revisions or is deleted. */
 export function hasHistory(leaf: Page, slot: number): boolean {
   return leaf.weightAt(slot) === 0 || readCount(leaf.view, leaf.valueAt(slot)) > 1;
 }
 
-/** Inserts an empty list at the tree's cursor. */
+/** Inserts the key of the tree's last `seek`, with an empty list of revisions. */
 export function insertList(tree: PageTree): void {
   tree.insert(listBytes(1, false));
   writeHeader(tree.leaf.view, tree.leaf.valueAt(tree.slot), 0, false);
 }
 
 /**
- * Adds a revision to the list at the tree's cursor.
+ * Adds a revision to the key of the tree's last `seek`.
  * @param version 0 for a tombstone.
  */
 export function appendRevision(tree: PageTree, main: number, sub: number, created: number, version: number): void {

@@ -17,7 +17,9 @@ const SEPARATOR = 0x5f;
 const TOMBSTONE = 0x74;
 const TWO_32 = 2 ** 32;
 
-/** Writes the 17 bytes of a revision at the start of `target`. If `target` has 18 bytes, adds the tombstone mark. */
+/**
+ * Writes the 17 bytes of a revision at the start of `target`. If `target` has 18 bytes, adds the "t" of a tombstone.
+ */
 export function writeRevision(target: Uint8Array, main: number, sub: number): void {
   writeUint64(target, 0, main);
   target[8] = SEPARATOR;
@@ -47,7 +49,7 @@ export function subOf(key: Uint8Array): number {
   return readUint64(key, 9);
 }
 
-/** True if a backend key, which is an encoded revision, marks a deletion. */
+/** Returns true if a backend key, which is an encoded revision, marks a deletion. */
 export function isTombstone(key: Uint8Array): boolean {
   return key.length === TOMBSTONE_BYTES && key[REVISION_BYTES] === TOMBSTONE;
 }

@@ -1,6 +1,6 @@
 /**
- * Compares the backend's rows with the indexes. A sample of the rows is checked before a checkpoint is used, and all
- * rows are checked later in the background. The backend verifies each row's checksum as it is read.
+ * Compares the backend's rows with the indexes. A sample of the rows is checked before an index loaded from disk is
+ * used, and all rows are checked later in the background. The backend verifies each row's checksum as it is read.
  */
 import type { BackendReader } from "@quorate/base";
 import { MvccError } from "./errors.ts";
@@ -44,7 +44,7 @@ export class RowCheck {
   }
 
   /**
-   * Checks rows that are spread over all revisions, before newer rows are replayed.
+   * Checks a sample of rows, spread over all revisions. It runs right after the indexes are loaded from disk.
    * @throws MvccError `Corrupt`.
    */
   sample(): void {
@@ -68,10 +68,10 @@ export class RowCheck {
     if (at < revisions.length - 1 || isTombstone(key)) return "equal";
     if (revisions.created !== created || revisions.version !== Math.max(1, version)) return "different";
     const attached = checksLease ? leases.leaseOfBytes(row, keyStart, keyEnd) : lease;
-    // If a row names a lease that does not exist, the index has no lease for its key.
+    // A key without a lease in the index is not an error, because its row may name a lease that does not exist.
     if (attached !== lease) return attached === 0n ? "compatible" : "different";
-    // A row without a version cannot be rebuilt from the index. That is harmless for the row of etcdutl's revision
-    // bump, because its key is empty and no range returns it.
+    // The index cannot reproduce a row whose version or create revision is 0, so that row is not "equal". The row that
+    // etcdutl's `--bump-revision` writes is exempt, because its key is empty and no range returns it.
     return (version > 0 && created > 0) || keyStart === keyEnd ? "equal" : "compatible";
   }
 }

@@ -1,11 +1,11 @@
-/** Reads the `key` bucket in revision order, in slices of bounded rows and bytes. The backend may change in between. */
+/** Reads the `key` bucket in revision order, in batches of limited size. The backend may change between batches. */
 import type { BackendReader, RowScan } from "@quorate/base";
 import type { KeyIndex } from "./key-index.ts";
 import { encodeRevision, mainOf } from "./revision.ts";
 import { readRowHead } from "./row-head.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
-/** Every 4 KiB of a row count as another row. */
+/** In a budget that is measured in rows, a row costs one extra unit for every 4 KiB of its size. */
 const ROW_BYTES_LOG2 = 12;
 
 /** Returns the cost of a row, for a budget that is measured in rows. A large row counts as several. */

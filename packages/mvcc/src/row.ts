@@ -9,12 +9,12 @@ import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
 import { type RowHead, readRowHead } from "./row-head.ts";
 
 /**
- * Rows and events are allocated from slabs of this size. A slab is soon freed as a whole, because rows are needed only
- * until they are committed, and events only until watchers have received them.
+ * Rows and events are allocated from shared blocks (slabs) of this size. A block is soon freed as a whole, because rows
+ * are needed only until they are committed, and events only until watchers have received them.
  */
 const SLAB_BYTES = 64 * 1024;
 
-/** Memory for rows and events, one per store. */
+/** Creates an allocator for encoded KeyValues and watch events. */
 export function newRowSlab(): Slab {
   return new Slab(SLAB_BYTES);
 }
@@ -39,7 +39,7 @@ export type RowStore = { readonly backend: Backend; readonly digest: StoreDigest
 /** The backend key of a row: its revision, and whether it is a tombstone. */
 export type RowPlace = { readonly main: number; readonly sub: number; readonly tombstone: boolean };
 
-/** Stores a change and returns its row. */
+/** Writes a put or a deletion to the backend, and returns the encoded KeyValue. */
 export function putRow(store: RowStore, { main, sub, tombstone }: RowPlace, kv: KeyValue): Uint8Array {
   const row = store.slab.allocate(sizeKeyValue(kv));
   writeKeyValue(new Writer(row), kv);
@@ -47,7 +47,7 @@ export function putRow(store: RowStore, { main, sub, tombstone }: RowPlace, kv: 
   return row;
 }
 
-/** Stores a change without returning its row, which saves the row's allocation. */
+/** Like `putRow`, for a change that no watcher needs. It returns nothing, so it can encode into a reused buffer. */
 export function putUnwatchedRow(store: RowStore, place: RowPlace, kv: KeyValue): void {
   const size = sizeKeyValue(kv);
   if (size > SCRATCH_BYTES) {
@@ -70,8 +70,8 @@ export type PutSpans = {
 };
 
 /**
- * Encodes the row of a put straight from the entry's bytes.
- * @param slab memory for a row that is kept. Without it, the result is valid only until the next row is encoded.
+ * Encodes the KeyValue of a put straight from the bytes of its log entry.
+ * @param slab Allocates the result. If undefined, the result is valid only until the next KeyValue is encoded.
  */
 export function encodePlainRow(
   bytes: Uint8Array,
@@ -93,7 +93,9 @@ export function encodePlainRow(
   return w.bytes === SCRATCH ? scratchOf(w.pos) : w.bytes;
 }
 
-/** Writes the fields that come before a row's value. Returns the position to which the caller must copy the key. */
+/**
+ * Writes the fields of a KeyValue that precede its value. Returns the position to which the caller must copy the key.
+ */
 export function writeRowHead(w: Writer, keyLength: number, created: number, main: number, version: number): number {
   w.number(10);
   w.number(keyLength);
@@ -169,7 +171,7 @@ export function removeRow({ backend, digest }: RowStore, { main, sub, tombstone 
   return row;
 }
 
-/** The key of a row. */
+/** Returns the `key` field of an encoded KeyValue, as a latin1 string. */
 export function rowKey(row: Uint8Array): string {
   // Fast path: every etcd release writes the key as the first field, and a short key has a one-byte length.
   if (row.length > 2 && row[0] === 10 && row[1]! < 0x80) return latin1FromBytes(row, 2, 2 + row[1]!);

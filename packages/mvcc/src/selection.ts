@@ -6,7 +6,7 @@
  * to the limit and filled up again. With a large limit, every run is kept, and `next` merges the runs.
  */
 
-/** Rows are sorted in runs of this length. Sorting one run takes less than a millisecond. */
+/** Rows are sorted in batches (runs) of this length. Sorting one batch takes less than a millisecond. */
 const RUN_ROWS = 4_096;
 
 type Place<Order> = {
@@ -15,7 +15,7 @@ type Place<Order> = {
   readonly sub: number;
   readonly row: Uint8Array | undefined;
 };
-/** A sorted run during the merge. `at` is the position of its next row. */
+/** One sorted batch of rows while the batches are merged. `at` is the position of its next row. */
 type Head<Order> = { readonly run: readonly Place<Order>[]; readonly number: number; at: number };
 
 export class Selection<Order> {
@@ -24,9 +24,12 @@ export class Selection<Order> {
   readonly #runRows: number;
   #open: Place<Order>[] = [];
   readonly #runs: Place<Order>[][] = [];
-  /** With a small limit, the last row that is within the limit so far. Rows that do not sort before it are dropped. */
+  /**
+   * The last of the `limit` best rows so far. A new row that does not sort before it cannot be in the result, and is
+   * dropped. It is tracked only for small limits.
+   */
   #last: Place<Order> | undefined = undefined;
-  /** The runs being merged, in descending order of their next rows, so that `pop` returns the run to read next. */
+  /** The sorted batches being merged. The batch whose next row sorts first is at the end, where `pop` takes it. */
   #heads: Head<Order>[] | undefined = undefined;
   #taken = 0;
 

@@ -1,6 +1,7 @@
 /**
  * Reads all rows of a store in the background: once after it is opened, and then once a day, because nothing else reads
- * old rows. The scan compares each row with the index and recounts the digest. It writes nothing and delays nothing.
+ * old rows. The scan compares each row with the index and recomputes the store's checksum (digest.ts). It writes
+ * nothing and delays nothing.
  */
 import { setLeaseOfBytes } from "./lease-attachments.ts";
 import { mainOf, subOf } from "./revision.ts";
@@ -10,7 +11,10 @@ import type { StoreState } from "./store-state.ts";
 
 const DAY_MS = 24 * 60 * 60 * 1_000;
 
-/** A scan ends as `changed` if rows with valid checksums are missing, or differ from what was written. */
+/**
+ * The state of the scan after a step. It ends as `changed` if every row has a valid checksum, but some rows are missing
+ * or differ from what was written.
+ */
 export type ScanStep = "resting" | "scanning" | "intact" | "changed";
 
 export class StoreScan {
@@ -36,7 +40,8 @@ export class StoreScan {
     const { digest, rows, writing } = this.#state;
     if (this.#check === undefined && (writing || nowMs < this.#lastStepMs + restMs)) return "resting";
     const checksCheckpoint = !this.#hasCompleted && this.#state.openedWith.revision >= 0;
-    // This scan may attach keys to leases. Wait for the open transaction, because it may be revoking one of them.
+    // The first scan of an index loaded from disk may attach keys to leases. Wait for the open transaction, because it
+    // may be revoking such a lease.
     if (checksCheckpoint && writing) return "scanning";
     const check = this.#check ?? this.#begin();
     this.#lastStepMs = nowMs;
@@ -57,7 +62,7 @@ export class StoreScan {
 
   /**
    * Attaches a key to the lease that its newest row names, as rebuilding the index would. A missing attachment does not
-   * mean that the checkpoint is damaged: an imported row may name a lease that was only granted later.
+   * mean that the index loaded from disk is damaged: an imported row may name a lease that was only granted later.
    */
   #attach(row: Uint8Array): void {
     const { keyStart, keyEnd, lease } = readRowHead(row);

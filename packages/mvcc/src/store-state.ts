@@ -19,7 +19,7 @@ export interface CommitListener {
    * @param changes The transaction's changes, or undefined if `listening` was false when it began.
    */
   committed(changes: readonly Change[] | undefined): void;
-  /** History is about to be compacted: the listener must read what it needs now. */
+  /** Called before a compaction. It is the listener's last chance to read the revisions that will be compacted. */
   compacting(): void;
 }
 
@@ -37,13 +37,16 @@ export type StoreState = {
   currentRev: number;
   /** The last compaction that was asked for, -1 before the first. Invariant: compactRev <= currentRev. */
   compactRev: number;
-  /** A write transaction is open. */
+  /** True while a write transaction is open. */
   writing: boolean;
-  /** Hashes in progress, for which compaction waits. */
+  /** The number of HashKV computations in progress. Compaction waits until there are none. */
   holds: number;
   /** Reads in progress, for which later compactions wait. */
   readonly reads: ReadHolds;
   listener: CommitListener | undefined;
-  /** The usage trackers, which are notified before each change. It is undefined if there are no trackers. */
+  /**
+   * The trackers that count the keys and bytes in a key range, or undefined for none. They are notified before each
+   * change.
+   */
   usages: readonly RangeUsage[] | undefined;
 };

@@ -1,8 +1,8 @@
 /**
  * The multi-version key-value store of one member. The index is in memory, and the backend holds one row (an encoded
  * KeyValue) for each change. One write transaction runs at a time, and raises the revision only if it changes
- * something. The store never waits: long work (restore, compaction, hashing) is split into slices, which the caller
- * runs one by one.
+ * something. The store never waits: long work (restore, compaction, hashing) is split into short steps, which the
+ * caller runs one by one.
  */
 import { assert, type Backend } from "@quorate/base";
 import type { ChangeFilter } from "./change.ts";
@@ -55,7 +55,7 @@ export class Store implements ReadView {
     return this.#state.index;
   }
 
-  /** The store's indexes, with the revision of the checkpoint from which they were loaded. */
+  /** The key and lease indexes, with the revision that they had if they were loaded from disk at startup. */
   get openedWith(): Indexes {
     return this.#state.openedWith;
   }
@@ -109,8 +109,8 @@ export class Store implements ReadView {
   }
 
   /**
-   * Keeps the usage of an interval up to date until `untrackUsage`. Call `step` on the result to count the keys that
-   * exist already.
+   * Tracks the number and size of the keys in a range, until `untrackUsage` is called. Call `step` on the result to
+   * count the keys that exist already.
    */
   trackUsage(range: KeyRange, countsBytes: boolean): RangeUsage {
     const usage = new RangeUsage(this.#state, range, countsBytes);
@@ -154,7 +154,10 @@ export class Store implements ReadView {
     return this.#compaction.visits;
   }
 
-  /** The revision of the last compaction that has removed all of its rows. A physical compaction waits for this. */
+  /**
+   * The revision of the last compaction that has removed all of its rows. A Compact request with `physical` set waits
+   * for this.
+   */
   get finishedCompactRev(): number {
     return this.#compaction.finishedRev;
   }
@@ -175,15 +178,18 @@ export class Store implements ReadView {
     this.#compaction.isHashing = isOn;
   }
 
-  /** The digests of the last compactions, oldest first. There are none until `scan` has read the stored rows. */
+  /**
+   * The checksums of the data after recent compactions, oldest first, which members compare to detect corruption. The
+   * list is empty until `scan` has read the stored rows.
+   */
   get compactionDigests(): readonly CompactionDigest[] {
     return this.#state.digest.list();
   }
 
   /**
    * Continues compacting, with a budget of `budget` rows. Returns true when no compaction is left to do.
-   * @param isOver Returns true to end the slice early. It is called after each removed row, because reading a row may
-   * have waited for the disk.
+   * @param isOver Returns true to end this call early. It is called after each removed row, because reading a row may
+   *   have waited for the disk.
    */
   stepCompaction(budget: number, isOver?: () => boolean): boolean {
     return this.#compaction.step(budget, isOver);
@@ -191,7 +197,7 @@ export class Store implements ReadView {
 
   /**
    * Begins etcd's HashKV at `rev`. As in etcd, 0 means the current revision, and a negative revision covers no rows.
-   * Compaction waits for the returned run, so either step it until it is done or close it.
+   * Compaction waits for the result, so either call its `step` until it is done, or call its `close`.
    * @throws MvccError `Compacted`, `FutureRev`.
    */
   hashKv(rev: number): HashRun {

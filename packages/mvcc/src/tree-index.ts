@@ -13,7 +13,10 @@ import { appendRevision, insertList } from "./revision-list.ts";
 export type PutRecord = { created: number; version: number; previousMain: number; previousSub: number };
 
 export class TreeIndex {
-  /** A key has weight 1 if it exists now, and 0 if it is deleted. A leaf is marked if it may have rows to compact. */
+  /**
+   * The B+ tree of keys. A record's weight is 1 if its key exists and 0 if it is deleted, so that the tree can count
+   * existing keys. A leaf has `isMarked` set if it may have revisions to compact.
+   */
   readonly pages: PageTree;
   readonly #pool: PagePool;
   readonly #lastPut: PutRecord = { created: 0, version: 0, previousMain: 0, previousSub: 0 };
@@ -26,7 +29,7 @@ export class TreeIndex {
     this.#newestMain = newestMain;
   }
 
-  /** Keys that exist now. */
+  /** The number of keys that exist now. */
   get living(): number {
     return this.pages.weight;
   }
@@ -35,7 +38,7 @@ export class TreeIndex {
     return this.pages.weightedKeyBytes;
   }
 
-  /** Keys with any revision, including deleted ones that are not compacted yet. */
+  /** The number of keys in the index, including deleted keys that are not compacted yet. */
   get size(): number {
     return this.pages.size;
   }
@@ -50,7 +53,7 @@ export class TreeIndex {
     return this.#changes;
   }
 
-  /** Memory outside the heap, including that of the lease attachments. */
+  /** The bytes allocated outside the JavaScript heap, for this index and for the index of leases. */
   get allocatedBytes(): number {
     return this.#pool.allocatedBytes;
   }
@@ -84,7 +87,7 @@ export class TreeIndex {
   }
 
   /**
-   * Records a row of the backend, unless a checkpoint already had it.
+   * Adds a revision that was read from the backend at startup, unless the index loaded from disk already has it.
    * @param version 0 for a tombstone.
    */
   restoreBytes(
@@ -100,7 +103,7 @@ export class TreeIndex {
     if (known === undefined || known.precedes(main, sub)) this.#append(known, main, sub, created, version);
   }
 
-  /** Records the deletion of a living key. */
+  /** Records the deletion of an existing key. */
   tombstone(key: string, main: number, sub: number): void {
     const known = this.get(key);
     assert(known !== undefined && known.version > 0, "only a living key can be deleted");
@@ -112,8 +115,8 @@ export class TreeIndex {
   }
 
   /**
-   * Counts the keys in an interval at `rev` from the tree's weights, without visiting them. Returns undefined for a
-   * single key or an older revision, in which case the caller must count by walking.
+   * Counts the keys in an interval at `rev` from the totals that the tree keeps for each subtree. Returns undefined for
+   * a single key or an older revision, in which case the caller must count by walking.
    */
   countNow({ from, to, single }: KeyRange, rev: number): number | undefined {
     if (single || rev < this.#newestMain) return undefined;
@@ -130,7 +133,7 @@ export class TreeIndex {
 
   /**
    * Like `walk`, but skips deleted keys if `rev` is the current revision. At an older revision those keys may still
-   * exist. Each call checks this again, because a write between two slices of a read makes `rev` an older revision.
+   * exist. Each call checks this again, because a write between two steps of a read makes `rev` an older revision.
    */
   walkAt(rev: number, from: string, to: string | undefined, visit: (index: KeyIndex) => boolean): string | undefined {
     if (rev < this.#newestMain) return this.walk(from, to, visit);

@@ -11,17 +11,20 @@ import { KeyBuffer } from "./pages/key-buffer.ts";
 import { newRowSlab, writeRowHead, writeRowLease } from "./row.ts";
 
 const KEY = new KeyBuffer();
-/** The key, the two revisions and the version have a tag each. */
+/** The bytes of the four protobuf tags, for `key`, `create_revision`, `mod_revision` and `version`. */
 const TAG_BYTES = 4;
 
 export class ValuelessRows {
   readonly #leases: LeaseIndex | undefined;
   readonly #slab = newRowSlab();
   #index: "unchecked" | "trusted" | "distrusted" = "unchecked";
-  /** The lease and the key length of the row that was prepared last. */
+  /** The lease and the key length that the last call of `prepare` found, for `write` to use. */
   #lease = 0n;
   #keyLength = 0;
-  /** The lease index, or undefined if no key in the current slice has a lease. That saves a lookup for each key. */
+  /**
+   * The lease index, or undefined if no key in the range passed to `beginSlice` has a lease. That saves a lookup for
+   * each key.
+   */
   #leasesOfSlice: LeaseIndex | undefined;
   /** The writer that was used last, with a view of its bytes. */
   #target: { readonly w: Writer; readonly view: DataView } | undefined;
@@ -33,17 +36,20 @@ export class ValuelessRows {
     this.#leases = leases;
   }
 
-  /** Call when all rows have been compared with the indexes. */
+  /** Allows KeyValues to be built from the indexes. Call this once all stored rows have been compared with them. */
   trustIndex(): void {
     if (this.#index === "unchecked") this.#index = "trusted";
   }
 
-  /** Call for a row that cannot be built from the indexes. */
+  /** Stops building KeyValues from the indexes for good. Call this if a stored row differs from the indexes. */
   distrustIndex(): void {
     this.#index = "distrusted";
   }
 
-  /** Call before rows of the keys in `[from, to)` are prepared, and again whenever the store may have changed. */
+  /**
+   * Checks whether any key in `[from, to)` has a lease. Call this before calling `prepare` for those keys, and again
+   * whenever the store may have changed.
+   */
   beginSlice(from: string, to: string): void {
     this.#leasesOfSlice = this.#leases?.hasAnyIn(from, to) === true ? this.#leases : undefined;
   }
@@ -62,14 +68,14 @@ export class ValuelessRows {
     return TAG_BYTES + numbers + length + (this.#lease === 0n ? 0 : 1 + sizeId(this.#lease));
   }
 
-  /** Writes the row that was prepared last. */
+  /** Encodes the KeyValue of the last `prepare` call into `w`. */
   write(key: KeyIndex, w: Writer): void {
     if (this.#target?.w !== w) this.#target = { w, view: new DataView(w.bytes.buffer, w.bytes.byteOffset) };
     key.copyKey(this.#target.view, writeRowHead(w, this.#keyLength, key.created, key.modMain, key.version));
     writeRowLease(w, this.#lease);
   }
 
-  /** Returns the row that was prepared last. */
+  /** Returns the encoded KeyValue of the last `prepare` call. `length` is the result of that call. */
   take(key: KeyIndex, length: number): Uint8Array {
     const w = new Writer(this.#slab.allocate(length));
     this.write(key, w);

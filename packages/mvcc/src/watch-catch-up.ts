@@ -1,8 +1,8 @@
 /**
- * Lets unsynced watchers catch up. Each slice of work reads one page of history, which is a run of consecutive
- * revisions, and serves every watcher whose next revision is in that page. So when a watcher reaches the position of
- * another watcher, the two share their reads from then on. A slice has limits both on the rows that it reads and on the
- * events that it queues.
+ * Lets unsynced watchers catch up. Each step reads one page of history, which is a run of consecutive revisions, and
+ * serves every watcher whose next revision is in that page. So when a watcher reaches the position of another watcher,
+ * the two share their reads from then on. A step has limits both on the rows that it reads and on the events that it
+ * queues.
  */
 import type { Slab } from "@quorate/base";
 import type { PreviousRows } from "./event.ts";
@@ -11,7 +11,7 @@ import { type HistoryPage, hasMoreChanges, type PageLimits, WatchHistory } from 
 import type { Watcher } from "./watcher.ts";
 
 export type CatchUpLimits = PageLimits & {
-  /** Watchers that get events in one slice (etcd: 512). */
+  /** Limit on the lagging watchers that get events in one step of catching up (etcd: 512). */
   readonly watchers: number;
 };
 
@@ -23,12 +23,12 @@ export const DEFAULT_CATCH_UP_LIMITS: CatchUpLimits = {
 };
 
 /**
- * Limit on the event bytes that one slice queues. If it were more than the sockets send in a turn, events would pile
- * up.
+ * Limit on the event bytes that one step of catching up queues. If it were more than the sockets can send in one turn
+ * of the event loop, events would pile up.
  */
 const MAX_QUEUED_BYTES = 256 * 1024;
 /**
- * Slices normally serve the watcher that is furthest behind. One slice in this many serves the watcher that is least
+ * A step normally serves the watcher that is furthest behind. One step in this many serves the watcher that is least
  * behind, so that new watchers with old start revisions cannot starve it.
  */
 const NEAREST_EVERY = 4;
@@ -42,8 +42,9 @@ export class CatchUp {
   }
 
   /**
-   * Queues a page of what the watchers have missed, if their streams have capacity, and advances their `minRev`.
-   * If the page would start at a revision with more than `maxEvents` changes, it returns that revision instead.
+   * Reads a page (a run of consecutive revisions) that lagging watchers have missed. It queues the events for those
+   * whose streams have capacity, and advances their `minRev`. If the first revision has more than `maxEvents` changes,
+   * it queues nothing and returns that revision.
    */
   step(store: Store, behind: Iterable<Watcher>, limits: CatchUpLimits, maxEvents: number): number | undefined {
     const from = this.#next(behind);
@@ -59,12 +60,12 @@ export class CatchUp {
     return undefined;
   }
 
-  /** Drops the cached history. Call this when no watcher is behind, or when the cache has become stale. */
+  /** Drops the cached past events. Call this when no watcher is behind, or when the cache has become stale. */
   forget(): void {
     this.#history.forget();
   }
 
-  /** Returns the revision at which the next slice begins, or undefined if no watcher's stream has capacity. */
+  /** Returns the revision at which the next step starts reading, or undefined if no watcher's stream has capacity. */
   #next(behind: Iterable<Watcher>): number | undefined {
     let lowest: number | undefined;
     let highest = 0;
@@ -78,7 +79,7 @@ export class CatchUp {
   }
 }
 
-/** Queues the page's events for the watcher, as far as they fit. Returns their size. */
+/** Queues as many of the watcher's events in `page` as fit in its stream's queue. Returns their size in bytes. */
 function queuePage(watcher: Watcher, page: HistoryPage, currentRev: number): number {
   let bytes = 0;
   for (const batch of page.responses(watcher)) {

@@ -13,17 +13,21 @@ import type { Store } from "./store.ts";
 import { SharedResponses } from "./watch-responses.ts";
 import type { Watcher } from "./watcher.ts";
 
-/** The limits on a page of history. A revision is never split, so the page's last revision may exceed them. */
+/**
+ * The limits on a page, which is a run of past revisions that are read together. A revision is never split, so the last
+ * revision may take a page over these limits.
+ */
 export type PageLimits = { readonly revisions: number; readonly rows: number; readonly bytes: number };
 
-/** A revision with more changes than this starts a new page, so that its size can be checked before it is read. */
+/** A read of past events stops before a revision with more changes than this, so that its size can be checked first. */
 const LARGE_REVISION = 1_000;
 const MAX_PAGES = 8;
-/** Limits the bytes of the rows in all kept pages; the newest page is kept however long it is. */
+/** Limit on the bytes of past events in the cache. The events read last are cached even if they exceed it. */
 const MAX_KEPT_BYTES = 8 * 1024 * 1024;
 /**
- * A page clears its cache of responses once they hold this many times as many events as the page. Each cached key range
- * counts as one extra event, so that ranges without events are limited too.
+ * A HistoryPage caches responses for each watched key range. It clears that cache once the responses together hold this
+ * multiple of the page's own number of events. Each cached key range counts as one extra event, so that ranges without
+ * events are limited too.
  */
 const MAX_KEPT_COPIES = 4;
 
@@ -38,7 +42,10 @@ export class WatchHistory {
     this.#previous = previous;
   }
 
-  /** A page that holds revision `from`, which the store must have. */
+  /**
+   * Returns the events of a run of revisions, from the cache or the backend. The run includes revision `from`, which
+   * the store must have.
+   */
   page(store: Store, from: number, limits: PageLimits): HistoryPage {
     const at = this.#pages.findIndex((page) => page.holds(from));
     const page = at < 0 ? this.#read(store, from, limits) : this.#pages.splice(at, 1)[0]!;
@@ -46,7 +53,7 @@ export class WatchHistory {
     return page;
   }
 
-  /** Drops the pages, because no watcher needs them or they are stale. */
+  /** Drops the cached events. Call this when no watcher needs them or they are stale. */
   forget(): void {
     if (this.#pages.length > 0) this.#pages = [];
   }
@@ -138,14 +145,17 @@ function lowerBound(events: readonly WatchEvent[], key: string): number {
   return low;
 }
 
-/** Whether a revision has more than `count` changes. */
+/** Returns true if a revision has more than `count` changes. */
 export function hasMoreChanges({ backend }: Store, main: number, count: number): boolean {
   const exists = (tombstone: boolean): boolean =>
     backend.get("key", encodeRevision({ main, sub: count }, tombstone)) !== undefined;
   return Number.isFinite(count) && (exists(true) || exists(false));
 }
 
-/** Reads one page of changes into `changes`, starting at revision `from`. Returns the last revision that it covers. */
+/**
+ * Reads whole revisions into `changes`, starting at revision `from`, until `limits` is reached. Returns the last
+ * revision that it covers.
+ */
 function readChanges(store: Store, from: number, limits: PageLimits, changes: Change[]): number {
   let main = from;
   let revisions = 0;

@@ -6,7 +6,7 @@
 import { EventBatch, type WatchEvent } from "./event.ts";
 import { type Watcher, wants } from "./watcher.ts";
 
-/** Revisions share a response up to this encoded size, previous rows included. Larger responses would save no time. */
+/** Revisions share a response up to this encoded size, including any `prev_kv`. Larger responses would save no time. */
 export const MAX_JOINED_BYTES: number = 64 * 1024;
 
 export class SharedResponses {

@@ -1,7 +1,7 @@
 /**
- * The watchers of one client stream, and its single ordered queue of control and event responses. The stream never
- * waits for the client. If events do not fit in the queue, the WatchableStore delivers them later. The server calls
- * `take` while the client can accept responses, and reads no further requests while `congested` is true.
+ * The watchers of one client stream, and its single ordered queue of responses, with and without events. The stream
+ * never waits for the client. If events do not fit in the queue, the WatchableStore delivers them later. The server
+ * calls `take` while the client can accept responses, and reads no further requests while `congested` is true.
  */
 import { RingQueue } from "@quorate/base";
 import type { EventBatch } from "./event.ts";
@@ -39,7 +39,8 @@ export type WatchReply = {
   readonly fragment: boolean;
   readonly batch: EventBatch | undefined;
   /**
-   * The bytes that this response adds to the queue's size. It is 0 if it shares its batch with the previous response.
+   * The bytes that this response adds to the queue's size. It is 0 if the previous response has the same `batch` of
+   * events.
    */
   readonly ownBytes: number;
 };
@@ -47,7 +48,10 @@ export type WatchReply = {
 export type WatchStreamOptions = {
   /** Limit on the number of queued responses that carry events (etcd: 128). */
   readonly maxQueuedEvents: number;
-  /** No more events are queued once the queued events reach this encoded size. A shared batch counts only once. */
+  /**
+   * No more events are queued once the queued events reach this encoded size. Events that several watchers share count
+   * only once.
+   */
   readonly maxQueuedBytes: number;
   /** Limit on queued responses without events. At this limit the server stops reading the client's requests. */
   readonly maxQueuedControls: number;
@@ -70,7 +74,7 @@ const BASE_QUEUED_EVENTS = 512;
 const QUEUED_EVENTS_PER_WATCHER = 8;
 /**
  * Past events have lower queue limits than live events, because they can be read again from the backend. The queue only
- * needs to keep the client busy until the next slice of catching up.
+ * needs to keep the client busy until more past events are read.
  */
 const MAX_HISTORY_EVENTS = 512;
 const MAX_HISTORY_BYTES = 128 * 1024;
@@ -98,7 +102,10 @@ export class WatchStream implements WatcherQueue {
    * Called when the queue is full of events. It may `take` responses, but must not close the stream or cancel watches.
    */
   onFull: (() => void) | undefined = undefined;
-  /** True if a watcher waits for space in the queue. Once `isLow`, the server clears this and makes the store retry. */
+  /**
+   * True if a watcher waits for space in the queue. Once the queue has drained (`isLow`), the server clears this flag
+   * and makes the store deliver that watcher's events.
+   */
   starved = false;
   readonly #store: WatchedStore;
   readonly #options: WatchStreamOptions;
@@ -107,7 +114,7 @@ export class WatchStream implements WatcherQueue {
   readonly #queue: RingQueue<WatchReply> = new RingQueue<WatchReply>(Number.MAX_SAFE_INTEGER);
   #queuedEvents = 0;
   #queuedBytes = 0;
-  /** The batch that was queued last. Watchers that share a batch queue it in a row, and its bytes are counted once. */
+  /** The events that were queued last. If the next watcher queues the same batch, its bytes are not counted again. */
   #lastBatch: EventBatch | undefined = undefined;
   #nextId = 0;
 
@@ -127,19 +134,19 @@ export class WatchStream implements WatcherQueue {
     return this.#queue.length;
   }
 
-  /** True while the host must not read further requests from this client. */
+  /** True while too many responses without events are queued. The server then stops reading this client's requests. */
   get congested(): boolean {
     return this.#queue.length - this.#queuedEvents >= this.#options.maxQueuedControls;
   }
 
-  /** True while another response with live events fits. */
+  /** True if the queue has space for another response to a watcher that is up to date. */
   get hasRoom(): boolean {
     const { maxQueuedEvents, maxQueuedBytes } = this.#options;
     const most = BASE_QUEUED_EVENTS + QUEUED_EVENTS_PER_WATCHER * this.#watchers.size;
     return this.#queuedEvents < Math.min(maxQueuedEvents, most) && this.#queuedBytes < maxQueuedBytes;
   }
 
-  /** True while another response with past events fits. */
+  /** True if the queue has space for another response to a watcher that is catching up on past events. */
   get hasRoomForHistory(): boolean {
     const { maxQueuedEvents, maxQueuedBytes } = this.#options;
     return (
@@ -149,8 +156,8 @@ export class WatchStream implements WatcherQueue {
   }
 
   /**
-   * True if the queue has drained enough to retry a starved watcher. Waiting until then lets one retry queue many
-   * responses.
+   * True if the queue has drained enough to retry a watcher whose events did not fit. Waiting until then lets one retry
+   * queue many responses.
    */
   get isLow(): boolean {
     const { maxQueuedEvents, maxQueuedBytes } = this.#options;
@@ -160,7 +167,7 @@ export class WatchStream implements WatcherQueue {
     );
   }
 
-  /** The oldest response, for sending. */
+  /** Removes and returns the next response to send, or undefined if there is none. */
   take(): WatchReply | undefined {
     if (this.#queue.length === 0) this.#store.publish();
     const reply = this.#queue.shift();
@@ -172,7 +179,10 @@ export class WatchStream implements WatcherQueue {
     return reply;
   }
 
-  /** Creates a watch, and queues its `created` response before any event. A refusal has `canceled` set as well. */
+  /**
+   * Creates a watch, and queues its `created` response before any event. If the request is invalid, that response also
+   * has `canceled` set.
+   */
   create(request: WatchCreate): void {
     this.#store.publish();
     const revision = this.#store.currentRev;
@@ -205,7 +215,7 @@ export class WatchStream implements WatcherQueue {
     this.#put({ watchId: NO_WATCH_ID, revision, created: true, canceled: true, cancelReason: reason });
   }
 
-  /** The keys of a watch; undefined once it has ended. */
+  /** Returns the key range of a watch, or undefined once the watch has ended. */
   rangeOf(watchId: number): KeyRange | undefined {
     return this.#watchers.get(watchId)?.range;
   }
@@ -233,7 +243,9 @@ export class WatchStream implements WatcherQueue {
     this.#put({ watchId, revision: this.#store.currentRev, canceled: true });
   }
 
-  /** Responds to a progress request if all watchers are synced. Otherwise drops it silently; the client asks again. */
+  /**
+   * Responds to a progress request if all watchers are up to date. Otherwise drops it silently; the client asks again.
+   */
   requestProgress(): void {
     this.#store.publish();
     const revision = this.#store.currentRev;
@@ -243,7 +255,7 @@ export class WatchStream implements WatcherQueue {
   }
 
   /**
-   * Call this when the progress timer fires. It sends a progress notification to each synced watcher that has set
+   * Call this when the progress timer fires. It sends a progress notification to each up-to-date watcher that has set
    * `progressNotify` and has had no event since the previous call.
    */
   tickProgress(): void {
@@ -265,7 +277,9 @@ export class WatchStream implements WatcherQueue {
     this.#lastBatch = undefined;
   }
 
-  /** Queues live events for a watcher of this stream. Returns false, and queues nothing, if they do not fit. */
+  /**
+   * Queues newly committed events for a watcher of this stream. Returns false, and queues nothing, if they do not fit.
+   */
   pushEvents(watcher: Watcher, batch: EventBatch, revision: number): boolean {
     if (!this.hasRoom) this.onFull?.();
     if (this.hasRoom) {
@@ -358,7 +372,7 @@ export function watchedRange({ key, rangeEnd }: Pick<WatchCreate, "key" | "range
   return keyRange(key.length === 0 ? FIRST_KEY : key, rangeEnd);
 }
 
-/** True if the watcher has started and received everything up to `revision`. */
+/** Returns true if the watcher is up to date, and its start revision is not after the current `revision`. */
 function hasAll(watcher: Watcher, revision: number): boolean {
   return watcher.state === "synced" && revision >= watcher.startRev;
 }

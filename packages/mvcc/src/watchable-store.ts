@@ -1,7 +1,7 @@
 /**
  * The store together with its watchers, which have the same three states as in etcd. Synced watchers receive all
- * changes of one turn of the event loop at the end of that turn. Unsynced watchers catch up from history, in slices
- * that the server runs. Victims are watchers whose events did not fit in their stream's queue, and wait for space.
+ * changes of one turn of the event loop at the end of that turn. Unsynced watchers catch up from history, in steps that
+ * the server runs. Victims are watchers whose events did not fit in their stream's queue, and wait for space.
  *
  * A watcher receives every change of its keys once and in order, or is notified that its history has been compacted.
  */
@@ -24,7 +24,7 @@ import {
 import type { Watcher } from "./watcher.ts";
 import { WatcherGroup } from "./watcher-group.ts";
 
-/** Once this many changes are unpublished, they are published without waiting for the end of the turn. */
+/** Changes normally go to the watchers at the end of the event loop's turn, but at once if this many are waiting. */
 const MAX_JOINED_CHANGES = 1_000;
 
 export class WatchableStore implements ChangeFilter, CommitListener, PreviousRows, WatchedStore {
@@ -38,17 +38,21 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   readonly #synced: WatcherGroup = new WatcherGroup();
   readonly #unsynced: Set<Watcher> = new Set<Watcher>();
   readonly #victims: Set<Watcher> = new Set<Watcher>();
-  /** Committed changes that are not yet published to the synced watchers. They are whole transactions, in order. */
+  /**
+   * Committed changes that are not yet delivered to the synced (up-to-date) watchers. They are whole transactions, in
+   * order.
+   */
   #unpublished: Change[] = [];
   #unpublishedBytes = 0;
   /**
-   * Watchers that became synced after the open transaction left a change out of its list. They may need that change, so
-   * they will read the revision from history. It is undefined while no change has been left out.
+   * A large transaction does not report changes that no up-to-date watcher needs. A watcher that becomes up to date
+   * after such an omission may need the omitted change, so it is added here, and later reads the revision from the
+   * backend. The set is undefined while the open transaction has omitted nothing.
    */
   #latecomers: Set<Watcher> | undefined = undefined;
   /**
-   * `#listed` counts the changes of the open transaction that `omits` has kept. Once it reaches `maxRevisionEvents`,
-   * further changes are left out, and `#overrun` collects the watchers that needed them.
+   * `#listed` counts the watched changes that `omits` has let the open transaction report. Once it reaches
+   * `maxRevisionEvents`, no more are reported, and `#overrun` collects the watchers that miss changes as a result.
    */
   #listed = 0;
   readonly #overrun: Set<Watcher> = new Set<Watcher>();
@@ -68,7 +72,7 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     return this.#store.currentRev;
   }
 
-  /** A transaction needs to list its changes only if there are synced watchers. */
+  /** True if transactions must report their changes. Only synced (up-to-date) watchers get their events that way. */
   get listening(): boolean {
     return this.#synced.size > 0;
   }
@@ -78,7 +82,7 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     return { synced: this.#synced.size, unsynced: this.#unsynced.size, victims: this.#victims.size };
   }
 
-  /** Whether a watcher is behind: then `retryVictims` and `syncUnsynced` have something to do. */
+  /** True if any watcher lags behind, so that `retryVictims` or `syncUnsynced` has work to do. */
   get isBehind(): boolean {
     return this.#unsynced.size > 0 || this.#victims.size > 0;
   }
@@ -104,8 +108,8 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   }
 
   /**
-   * Called by a large WriteTxn for each further change. Returns true if the change should be left out of the
-   * transaction's list, because no synced watcher needs it or the list has reached `maxRevisionEvents`.
+   * Returns true if a large transaction should not keep its change of `key` in memory for the watchers. That is the
+   * case if no up-to-date watcher covers the key, or if `maxRevisionEvents` changes are already kept.
    */
   omits(key: string): boolean {
     let isWatched = false;
@@ -136,7 +140,8 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
 
   /**
    * Sends the synced watchers the changes committed since the last call. Small revisions share a response. The server
-   * calls this after the transactions of each turn. Any method that needs the watchers to be up to date calls it too.
+   * calls this after the transactions of each turn of the event loop. Any method that needs the watchers to be up to
+   * date calls it too.
    */
   publish(): void {
     if (this.#unpublished.length === 0) return;
@@ -154,9 +159,9 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   }
 
   /**
-   * Runs one slice of catching up for the unsynced watchers. Returns true if there is nothing more to do for now,
-   * because every watcher is synced or has a full stream. After false, the server calls it again in the next turn.
-   * After true, the server waits until streams have drained (etcd polls every 100 ms).
+   * Sends the unsynced (lagging) watchers some of the events that they have missed. Returns true if there is nothing
+   * more to do for now, because every watcher is synced or has a full stream. After false, the server calls it again in
+   * the next turn. After true, the server waits until streams have drained (etcd polls every 100 ms).
    */
   syncUnsynced(limits: CatchUpLimits = DEFAULT_CATCH_UP_LIMITS): boolean {
     this.publish();
@@ -179,7 +184,10 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     return isDone;
   }
 
-  /** Tries again to queue the victims' pending events, as etcd does every 10 ms. Returns true if no victim is left. */
+  /**
+   * Tries again to queue the events of the victims, which are the watchers whose stream was full. etcd does so every 10
+   * ms. Returns true if no victim is left.
+   */
   retryVictims(): boolean {
     this.publish();
     for (const watcher of this.#victims) {
@@ -192,8 +200,8 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   }
 
   /**
-   * Switches to the store of an installed snapshot, whose history may be ahead of what this member saw. Every watcher
-   * continues after the last revision that it received.
+   * Switches to the store of an installed snapshot, which may have revisions that this member never applied. Every
+   * watcher continues after the last revision that it received.
    */
   replaceStore(store: Store): void {
     assert(store.currentRev >= this.#store.currentRev, "a snapshot is newer than what it replaces");
@@ -212,7 +220,8 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   }
 
   /**
-   * Returns the row that a change replaced. Returns undefined for a new key, or if the previous revision is compacted.
+   * Returns the KeyValue that a change replaced. Returns undefined for a new key, or if the previous revision is
+   * compacted.
    */
   previousRow(change: Change): Uint8Array | undefined {
     const before = change.main - 1;
@@ -230,7 +239,10 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     if (this.#overrun.size > 0) this.#overrun.clear();
   }
 
-  /** Makes these watchers read the last transaction from history, because its list may lack changes that they need. */
+  /**
+   * Makes these watchers read the last revision from the backend, because its transaction may not have reported all
+   * changes that they need.
+   */
   #readUnlisted(watchers: Iterable<Watcher>): void {
     this.publish();
     for (const watcher of [...watchers]) {
@@ -266,7 +278,7 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   }
 }
 
-/** Queues live events up to `revision`. If some do not fit, keeps them in `watcher.waiting` and returns false. */
+/** Queues new events up to `revision`. If some do not fit, keeps them in `watcher.waiting` and returns false. */
 function deliver(watcher: Watcher, batches: readonly EventBatch[], revision: number): boolean {
   for (let i = 0; i < batches.length; i++) {
     const batch = batches[i]!;

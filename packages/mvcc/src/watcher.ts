@@ -13,7 +13,7 @@ export interface WatcherQueue {
   /** True if a watcher is waiting for space in this queue. */
   starved: boolean;
   readonly hasRoomForHistory: boolean;
-  /** Queues live events. Returns false, and queues nothing, if they do not fit. */
+  /** Queues newly committed events. Returns false, and queues nothing, if they do not fit. */
   pushEvents(watcher: Watcher, batch: EventBatch, revision: number): boolean;
   /** Queues past events. Returns false, and queues nothing, if they do not fit. */
   pushHistory(watcher: Watcher, batch: EventBatch, revision: number): boolean;
@@ -37,13 +37,13 @@ export type Watcher = {
   /** The next revision to send. Invariant: all earlier events are sent, in the stream's queue, or in `waiting`. */
   minRev: number;
   state: WatcherState;
-  /** While the watcher is a victim, the events that did not fit in its stream's queue. */
+  /** The events that did not fit in the stream's queue. It is set only in the state "victim". */
   waiting: { readonly batches: readonly EventBatch[]; readonly revision: number } | undefined;
-  /** No event since the last progress tick. */
+  /** True if the watcher has had no event since the timer for progress notifications last fired. */
   quiet: boolean;
 };
 
-/** True if the watcher's filters accept a deletion (if `tombstone` is set) or a put (otherwise). */
+/** Returns true if the watcher's filters accept a deletion (if `tombstone` is set) or a put (otherwise). */
 export function wants(watcher: Watcher, tombstone: boolean): boolean {
   return tombstone ? !watcher.noDelete : !watcher.noPut;
 }

@@ -36,13 +36,13 @@ export type Put = {
   readonly ignoreValue?: boolean;
   /** Keep the key's current lease. */
   readonly ignoreLease?: boolean;
-  /** Return the previous row. */
+  /** Return the key's previous KeyValue. */
   readonly prevKv?: boolean;
 };
 
 export type Deleted = {
   readonly deleted: number;
-  /** The previous rows of the deleted keys, in key order. Empty unless `prevKv` was set. */
+  /** The previous KeyValues of the deleted keys, in key order. Empty unless `prevKv` was set. */
   readonly prevRows: readonly Uint8Array[];
 };
 
@@ -52,7 +52,7 @@ export class WriteTxn implements ReadView {
   /** The changes to report to the commit listener. Undefined if nobody was listening when the transaction began. */
   readonly #changes: Change[] | undefined;
   readonly #filter: ChangeFilter | undefined;
-  /** Changes so far. */
+  /** The number of changes so far, which is also the sub revision of the next change. */
   #count = 0;
   /** The number of operations so far, including operations that changed nothing. */
   #operations = 0;
@@ -94,7 +94,7 @@ export class WriteTxn implements ReadView {
   }
 
   /**
-   * Like `range`, but in slices. Call `step` on the result until it is done.
+   * Like `range`, but incremental. Call `step` on the result until it is done.
    * @throws MvccError `Compacted`, `FutureRev`.
    */
   beginRange(query: RangeQuery, sink: RowSink): RangeRun {
@@ -104,7 +104,7 @@ export class WriteTxn implements ReadView {
   }
 
   /**
-   * Puts a key. Returns its previous row if `prevKv` is set and the key existed.
+   * Puts a key. Returns its previous KeyValue if `prevKv` is set and the key existed.
    * @throws MvccError `KeyNotFound` if `ignoreValue` or `ignoreLease` is set and the key does not exist.
    */
   put(put: Put): Uint8Array | undefined {
@@ -128,7 +128,8 @@ export class WriteTxn implements ReadView {
     const kv = { key: put.key, createRevision: created, modRevision: main, version, value, lease };
     this.#store({ main, sub, tombstone: false }, name, kv);
     leases.setLease(name, lease);
-    // A lease kept from an imported row may not exist. The index then lacks it, and cannot be used to build this row.
+    // In imported data, the lease that `ignoreLease` keeps may not exist, and the index then does not record it.
+    // Keys-only ranges would report the wrong lease from the index, so make them read the backend.
     if (put.ignoreLease && this.#state.openedWith.leases.leaseOf(name) !== lease) rows.valueless.distrustIndex();
     this.#operations++;
     counts.putTotal++;
@@ -138,7 +139,7 @@ export class WriteTxn implements ReadView {
 
   /**
    * Like `put`, but reads the key and the value from `bytes`, and keeps no reference to that array. Returns the
-   * previous row if `prevKv` is set.
+   * previous KeyValue if `prevKv` is set.
    */
   putBytes(bytes: Uint8Array, put: PutSpans, prevKv: boolean): Uint8Array | undefined {
     const { slab, rows, index, leases, counts } = this.#state;
@@ -171,7 +172,7 @@ export class WriteTxn implements ReadView {
     return deletion;
   }
 
-  /** Like `deleteRange`, but in slices. Call `step` on the result until it is done. */
+  /** Like `deleteRange`, but incremental. Call `step` on the result until it is done. */
   beginDelete(range: KeyRange, prevKv: boolean): Deletion {
     this.#operations++;
     this.#state.counts.deleteTotal++;
@@ -227,7 +228,7 @@ export class WriteTxn implements ReadView {
   }
 }
 
-/** Returns a key's current row, or undefined if the key does not exist. */
+/** Returns a key's current encoded KeyValue, or undefined if the key does not exist. */
 function currentRow(rows: RowReader, index: KeyIndex | undefined): Uint8Array | undefined {
   if (index === undefined || index.version === 0) return undefined;
   return rows.get(index.modMain, index.modSub);

@@ -2,7 +2,10 @@
 import { latin1FromBytes, writeLatin1 } from "@quorate/base";
 
 const INITIAL_BYTES = 256;
-/** Spans of at least this length are copied with `Uint8Array.set`. For shorter spans, creating its views costs more. */
+/**
+ * Spans of at least this length are copied with `Uint8Array.set`. That needs two temporary arrays, so a loop is faster
+ * for shorter spans.
+ */
 const LONG_COPY_BYTES = 256;
 
 export class KeyBuffer {
@@ -10,7 +13,7 @@ export class KeyBuffer {
   view: DataView = new DataView(this.bytes.buffer);
   length = 0;
 
-  /** Sets the length. The contents are lost if it grows. */
+  /** Sets the key's length. The contents are lost if the buffer has to grow. */
   resize(length: number): void {
     this.length = length;
     if (length <= this.bytes.length) return;

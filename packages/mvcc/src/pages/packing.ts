@@ -1,12 +1,13 @@
 /**
- * Repacks pages, which means rewriting them without holes and with the longest possible shared key prefix. That is how
- * the tree makes space in a page, splits a page and merges two pages. Updating the parent is left to the caller.
+ * Repacks pages, which means rewriting them without the gaps that removed records left, and with the longest possible
+ * shared key prefix. That is how the tree makes space in a page, splits a page and merges two pages. Updating the
+ * parent is left to the caller.
  */
 import { KeyBuffer } from "./key-buffer.ts";
 import { entryBytes, Page } from "./page.ts";
 import { PAGE_BYTES, type PagePool } from "./page-pool.ts";
 
-/** A repacked page has at least this much free space, so that the next write does not repack it again. */
+/** A page that is rewritten to reclaim space gets at least this much free space, so that the next insert fits too. */
 const SLACK_BYTES = PAGE_BYTES / 16;
 const MAX_MERGED_BYTES = (3 * PAGE_BYTES) / 4;
 /** The minimum number of records for a split. A full page with fewer records grows beyond `PAGE_BYTES` instead. */
@@ -18,7 +19,7 @@ const ASCENDING_SHARE = 7 / 8;
 const FIRST = new KeyBuffer();
 const LAST = new KeyBuffer();
 
-/** Makes a record fit into `page`. Returns false if the page must be split first. */
+/** Makes space in `page` for a new record, by rewriting the page if needed. Returns false if it must be split first. */
 export function makeSpace(pool: PagePool, page: Page, key: KeyBuffer, valueLength: number): boolean {
   if (page.fits(key, valueLength)) return true;
   const { count } = page;
@@ -69,17 +70,23 @@ export function splitPoint(page: Page, isAscending: boolean): number {
   return point;
 }
 
-/** Writes a separator to `into`: the shortest key that is greater than the left key and at most the right key. */
+/**
+ * Computes the key that separates two pages in their parent, and stores it in the buffer `into`. It is the shortest key
+ * that is greater than the left key and at most the right key.
+ */
 export function separate(left: Page, leftSlot: number, right: Page, rightSlot: number, into: KeyBuffer): void {
   into.resize(right.readKey(rightSlot, into).sharedWith(left.readKey(leftSlot, FIRST)) + 1);
 }
 
-/** Returns the length of the common prefix of two records' keys. As a side effect, `FIRST` then holds the left key. */
+/**
+ * Returns the length of the common prefix of two records' keys. As a side effect, the scratch buffer `FIRST` then holds
+ * the left key.
+ */
 function sharedPrefix(left: Page, leftSlot: number, right: Page, rightSlot: number): number {
   return left.readKey(leftSlot, FIRST).sharedWith(right.readKey(rightSlot, LAST));
 }
 
-/** Allocates a page whose shared prefix is the first `prefixLength` bytes of the key in `FIRST`. */
+/** Allocates a page for keys that all start with the first `prefixLength` bytes of the scratch buffer `FIRST`. */
 function newPage(pool: PagePool, bytes: number, prefixLength: number): Page {
   const page = new Page(pool, Math.max(PAGE_BYTES, bytes + SLACK_BYTES));
   page.setPrefix(FIRST, prefixLength);

@@ -4,7 +4,10 @@
  */
 
 export const PAGE_BYTES = 4096;
-/** Chunks start small, so that an empty store is cheap, and double up to the maximum. */
+/**
+ * Pages are cut from larger buffers, called chunks. Chunks start small, so that an empty store is cheap, and then
+ * double in size up to the maximum.
+ */
 const MIN_CHUNK_BYTES = 8 * PAGE_BYTES;
 const MAX_CHUNK_BYTES = 256 * PAGE_BYTES;
 

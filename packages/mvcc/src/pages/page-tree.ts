@@ -23,7 +23,10 @@ export class PageTree {
   #root: Page;
   #size = 0;
   #weightedKeyBytes = 0;
-  /** The cursor consists of a key, the pages on the path from the root to its leaf, and a position in each page. */
+  /**
+   * The cursor is the position of the last `seek`. It consists of a key, the pages on the path from the root to its
+   * leaf, and a position in each page.
+   */
   readonly #key = new KeyBuffer();
   readonly #path: Page[] = [];
   readonly #slots: number[] = [];
@@ -43,7 +46,7 @@ export class PageTree {
     return this.#root.weight;
   }
 
-  /** Total length of the keys of weight 1, uncompressed. */
+  /** The total length of the keys of weight 1, with their prefixes. In the key index, these are the undeleted keys. */
   get weightedKeyBytes(): number {
     return this.#weightedKeyBytes;
   }
@@ -56,7 +59,10 @@ export class PageTree {
     return this.#slots[this.#leafLevel]!;
   }
 
-  /** Moves the cursor to the key `bytes[start, end)`. True if it exists. Seeking the same key again costs no search. */
+  /**
+   * Moves the cursor to the key `bytes[start, end)`. Returns true if the key exists. Seeking the same key again costs
+   * no search.
+   */
   seek(bytes: Uint8Array, start: number, end: number): boolean {
     if (this.#key.setBytes(bytes, start, end) || this.#state === "stale") this.#descend();
     return this.#state === "found";
@@ -66,7 +72,10 @@ export class PageTree {
     return this.seek(SCRATCH.setLatin1(key).bytes, 0, key.length);
   }
 
-  /** Inserts the cursor's key, which must not exist yet, with weight 0. The caller then writes the value. */
+  /**
+   * Inserts the key of the last `seek`, which must not exist yet. The caller then writes the value. The record starts
+   * with weight 0, so `weightOf` does not count it.
+   */
   insert(valueLength: number): void {
     assert(this.#state === "missing", "the cursor is at a missing key");
     while (!makeSpace(this.#pool, this.leaf, this.#key, valueLength)) this.#split(this.#leafLevel);
@@ -75,7 +84,7 @@ export class PageTree {
     this.#state = "found";
   }
 
-  /** Makes the value at the cursor longer, and keeps its contents. The record may move to another page. */
+  /** Lengthens the value that the last `seek` found, and keeps its contents. The record may move to another page. */
   growValue(valueLength: number): void {
     const { leaf, slot } = this;
     if (leaf.growValue(slot, valueLength)) return;
@@ -83,7 +92,7 @@ export class PageTree {
     const length = leaf.valueLength(slot);
     let { view } = leaf;
     let at = leaf.valueAt(slot);
-    // The insert below may repack the page, after which the pool can reuse its memory, so save the value first. An
+    // The insert below may move the page's records and free its old memory for reuse, so save the value first. An
     // oversized page needs no copy, because its memory is never reused.
     if (leaf.size === PAGE_BYTES) {
       copySpan(view, at, MOVED_VALUE, 0, length);
@@ -109,7 +118,7 @@ export class PageTree {
     this.#rebalance();
   }
 
-  /** Total weight of the keys in [from, to). */
+  /** Counts the records in [from, to) that have weight 1. In the key index, these are the undeleted keys. */
   weightOf(from: string, to: string | undefined): number {
     return (to === undefined ? this.weight : this.#weightBelow(to)) - this.#weightBelow(from);
   }
@@ -133,7 +142,7 @@ export class PageTree {
     return undefined;
   }
 
-  /** Like `walk`, but visits only the records of weight 1, and skips subtrees whose total weight is 0. */
+  /** Like `walk`, but skips records of weight 0 (deleted keys, in the key index), and subtrees that have no others. */
   walkWeighted(from: string, to: string | undefined, visit: (leaf: Page, slot: number) => boolean): string | undefined {
     let rank = this.#weightBelow(from);
     let { leaf, slot } = this;
@@ -150,8 +159,8 @@ export class PageTree {
   }
 
   /**
-   * Visits up to `limit` records. `keep` may shrink a value, or return false to remove a record of weight 0.
-   * Returns the key at which to continue.
+   * Visits up to `limit` records. `keep` may shrink a value, or return false to remove the record. Only a record of
+   * weight 0 (a deleted key, in the key index) may be removed. Returns the key at which to continue.
    */
   prune(from: string, limit: number, keep: (leaf: Page, slot: number) => boolean): string | undefined {
     let next: string | undefined = from;
@@ -172,7 +181,7 @@ export class PageTree {
     return next;
   }
 
-  /** Adds a whole leaf whose keys are above all others. */
+  /** Appends a whole leaf to the tree. Its keys must sort after all existing keys. */
   appendLeaf(leaf: Page): void {
     for (let slot = 0; slot < leaf.count; slot++) this.#weightedKeyBytes += leaf.weightAt(slot) * leaf.keyLength(slot);
     leaf.readKey(0, this.#key);
@@ -216,7 +225,7 @@ export class PageTree {
     return sum;
   }
 
-  /** Counts the records of weight 1 from 0 in key order, and returns the leaf that holds record number `rank`. */
+  /** Returns the leaf with the record of weight 1 that has exactly `rank` such records before it in key order. */
   #leafAtRank(rank: number): Page {
     let page = this.#root;
     for (let left = rank; page.children !== undefined; ) {
@@ -246,8 +255,8 @@ export class PageTree {
   }
 
   /**
-   * Splits the cursor's page at `level`. If the parent has no space for another separator, an ancestor is split
-   * instead, so the caller must check again whether its record fits.
+   * Splits the page at depth `level` on the path from the root to the cursor. If the parent has no space for another
+   * separator, an ancestor is split instead, so the caller must check again whether its record fits.
    */
   #split(level: number): void {
     const page = this.#path[level]!;
@@ -260,7 +269,7 @@ export class PageTree {
     if (children === undefined) separate(page, point - 1, page, point, SCRATCH);
     else page.readKey(point, SCRATCH);
     if (!this.#makeSpaceForSeparator(level - 1)) return;
-    // A branch passes its middle key up to the parent.
+    // When a branch page splits, the key at the split point moves up to the parent, so neither half keeps it.
     const rightFrom = children === undefined ? point : point + 1;
     const right = copyRecords(this.#pool, page, rightFrom, count);
     right.weight = page.weight - page.weightBefore(rightFrom);
@@ -273,8 +282,9 @@ export class PageTree {
   }
 
   /**
-   * Makes space for the separator key in `SCRATCH`, in the cursor's branch at `level`. Returns false if that took a
-   * split. A split overwrites `SCRATCH`, so the caller must compute the separator again and retry.
+   * Makes space for the separator key in `SCRATCH`, in the page at depth `level` on the path to the cursor. Returns
+   * false if a page had to be split. A split overwrites `SCRATCH`, so the caller must compute the separator again and
+   * retry.
    */
   #makeSpaceForSeparator(level: number): boolean {
     if (makeSpace(this.#pool, this.#path[level]!, SCRATCH, 0)) return true;
@@ -282,7 +292,10 @@ export class PageTree {
     return false;
   }
 
-  /** Adds `right` after the cursor's page at `level`, with the separator in `SCRATCH`. */
+  /**
+   * Inserts `right` as the next sibling of the page at depth `level` on the path to the cursor. `SCRATCH` must hold the
+   * key that separates the two pages.
+   */
   #addSibling(level: number, right: Page): void {
     const parent = this.#path[level - 1]!;
     const child = this.#slots[level - 1]!;
@@ -308,7 +321,7 @@ export class PageTree {
     if (leaf.usedBytes < UNDERFULL_BYTES && !this.#mergeLeaves(child)) this.#mergeLeaves(child + 1);
   }
 
-  /** Tries to merge the leaf at position `child` in the parent of the cursor's leaf into its left sibling. */
+  /** Tries to merge two sibling leaves: the children `child - 1` and `child` of the page above the cursor's leaf. */
   #mergeLeaves(child: number): boolean {
     const siblings = this.#path[this.#leafLevel - 1]!.children!;
     if (child === 0 || child === siblings.length) return false;

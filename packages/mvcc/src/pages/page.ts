@@ -17,18 +17,18 @@ import { type Chunk, PAGE_BYTES, type PagePool } from "./page-pool.ts";
 const SLOT_BYTES = 4;
 const LONG_LENGTH = 0xff;
 const LONG_LENGTH_BYTES = 5;
-/** A serialized page starts with five u32: size, count, top, prefix length, used bytes. */
+/** A serialized page starts with five u32: size, record count, lowest record offset, prefix length and used bytes. */
 const HEADER_BYTES = 20;
 
 export class Page {
   view: DataView;
   count = 0;
-  /** Bytes of slots, records and prefix, without holes. */
+  /** The bytes in use in this page. The gaps that removed records have left are not counted. */
   usedBytes = 0;
   size: number;
   /**
-   * Sum of the weights of all records in or below this page. PageTree maintains `weight`, `children`, `previous` and
-   * `next`.
+   * The number of records of weight 1 (undeleted keys, in the key index) in this page's subtree. PageTree maintains
+   * `weight`, `children`, `previous` and `next`.
    */
   weight = 0;
   /** In a branch: `count + 1` subtrees, separated by the keys. */
@@ -43,7 +43,7 @@ export class Page {
   isMarked = true;
   #chunk: Chunk;
   #base: number;
-  /** Offset of the lowest record. */
+  /** The offset at which the records begin. They fill the page from its end, so each new record lowers this offset. */
   #top: number;
   #prefixLength = 0;
 
@@ -73,7 +73,10 @@ export class Page {
     this.#prefixLength = other.#prefixLength;
   }
 
-  /** Returns the slot of `key`, or the complement (`~`) of the slot at which it would be inserted. */
+  /**
+   * Returns the position of `key` among the sorted records. If the key is missing, returns the complement (`~`) of the
+   * position at which it would be inserted.
+   */
   search(key: KeyBuffer): number {
     const { view } = this;
     const skip = this.#prefixLength;
@@ -115,7 +118,7 @@ export class Page {
     return this.#prefixLength + readLength(this.view, this.#recordAt(slot));
   }
 
-  /** Offset of a value in `view`. */
+  /** Returns the offset in `view` of the value of record number `slot`. */
   valueAt(slot: number): number {
     return skipLength(this.view, this.#afterKey(slot));
   }
@@ -133,7 +136,7 @@ export class Page {
     this.view.setUint8(at, (this.view.getUint8(at) & ~1) | weight);
   }
 
-  /** Sum of the weights of the first `end` records or children. */
+  /** Counts the records of weight 1 among a leaf's first `end` records, or in a branch's first `end` subtrees. */
   weightBefore(end: number): number {
     const { children } = this;
     let sum = 0;
@@ -141,13 +144,13 @@ export class Page {
     return sum;
   }
 
-  /** True if a record with this key and value length can be inserted without repacking the page. */
+  /** Returns true if a record with this key and value length can be inserted without rewriting the page. */
   fits(key: KeyBuffer, valueLength: number): boolean {
     if (this.#matchPrefix(key) < this.#prefixLength) return false;
     return entryBytes(key.length - this.#prefixLength, valueLength) <= this.#freeBytes;
   }
 
-  /** Adds a record of weight 0. The caller writes its value. */
+  /** Inserts a record at position `slot`. The caller then writes its value, and sets its weight, which starts at 0. */
   insert(slot: number, key: KeyBuffer, valueLength: number): void {
     this.#chunk.bytes.copyWithin(this.#slotAt(slot + 1), this.#slotAt(slot), this.#slotAt(this.count++));
     const length = key.length - this.#prefixLength;
@@ -156,7 +159,10 @@ export class Page {
     this.#writeSlot(slot, headOf(this.view, keyAt, length), 0);
   }
 
-  /** Lengthens a value by moving it, and the records below it, into the free space. False if that is impossible. */
+  /**
+   * Lengthens a value in place, by shifting its record and all records at lower offsets into the page's free space.
+   * Returns false if there is too little space, or if the value's length field would change in size.
+   */
   growValue(slot: number, valueLength: number): boolean {
     const { view } = this;
     const lengthAt = this.#afterKey(slot);
@@ -191,12 +197,15 @@ export class Page {
     this.#chunk.bytes.copyWithin(this.#slotAt(slot), this.#slotAt(slot + 1), this.#slotAt(this.count--));
   }
 
-  /** Size of a record with its slot. */
+  /** Returns the size of a record, including its entry in the page's table of offsets (its slot). */
   bytesAt(slot: number): number {
     return SLOT_BYTES + this.valueAt(slot) + this.valueLength(slot) - this.#recordAt(slot);
   }
 
-  /** Returns the bytes that the records in [from, to) would need in a page whose prefix has `prefixLength` bytes. */
+  /**
+   * Returns the bytes that the records in [from, to) would need in a page whose keys share a prefix of `prefixLength`
+   * bytes.
+   */
   packedBytes(from: number, to: number, prefixLength: number): number {
     const gain = this.#prefixLength - prefixLength;
     let sum = 0;
@@ -205,7 +214,7 @@ export class Page {
     return sum;
   }
 
-  /** Gives a new page its prefix: the first `length` bytes of `key`. */
+  /** Stores the prefix that all keys of this new page share, which is the first `length` bytes of `key`. */
   setPrefix(key: KeyBuffer, length: number): void {
     this.#prefixLength = length;
     this.#top -= length;
@@ -213,7 +222,10 @@ export class Page {
     copySpan(key.view, 0, this.view, this.#prefixAt, length);
   }
 
-  /** Appends the records [from, to) of `source`. They must fit, and have this page's prefix. */
+  /**
+   * Appends the records [from, to) of `source`. They must fit, and their keys must start with this page's shared
+   * prefix.
+   */
   appendFrom(source: Page, from: number, to: number): void {
     for (let slot = from; slot < to; slot++) this.#appendRecord(source, slot);
   }
@@ -223,7 +235,7 @@ export class Page {
     return HEADER_BYTES + this.count * SLOT_BYTES + this.size - this.#top;
   }
 
-  /** Writes the page to `target`, without its first `from` records. Returns the offset after the last byte written. */
+  /** Writes the page to `target`, starting at record number `from`. Returns the offset after the last byte written. */
   serialize(from: number, target: DataView, at: number): number {
     let { usedBytes } = this;
     for (let slot = 0; slot < from; slot++) usedBytes -= this.bytesAt(slot);
@@ -258,12 +270,15 @@ export class Page {
     return this.#top - this.count * SLOT_BYTES;
   }
 
-  /** The bits of a slot that hold offset and weight. */
+  /** Each record has a 32-bit slot. This masks the bits with its offset and weight; the rest hold the key's start. */
   get #offsetMask(): number {
     return ~(-2 << (32 - Math.clz32(this.size - 1)));
   }
 
-  /** Compares the key in `slot` with `key`, which must start with the page's prefix. Negative if `key` is greater. */
+  /**
+   * Compares the key of record number `slot` with `key`, which must start with the prefix that the page's keys share.
+   * The result is negative if `key` is greater.
+   */
   #compare(slot: number, key: KeyBuffer): number {
     const { view } = this;
     const skip = this.#prefixLength;
@@ -292,7 +307,7 @@ export class Page {
     return skipLength(this.view, record) + readLength(this.view, record);
   }
 
-  /** Points a slot at the record that was allocated last. */
+  /** Writes entry number `slot` of the page's table of offsets, so that it points to the record allocated last. */
   #writeSlot(slot: number, head: number, weight: number): void {
     this.view.setInt32(this.#slotAt(slot), (head & ~this.#offsetMask) | (this.#top << 1) | weight, true);
   }
@@ -315,7 +330,8 @@ export class Page {
     const keyLength = source.#prefixLength + suffixLength - this.#prefixLength;
     const valueLength = readLength(view, afterKey);
     const keyAt = this.#newRecord(keyLength, valueLength);
-    // If this page's prefix is shorter than the source's, the rest of the source's prefix becomes part of the record.
+    // A record omits the key prefix that its page shares. If this page's prefix is shorter than the source page's, the
+    // remaining bytes of the source's prefix must be copied into the record.
     const moved = Math.max(0, keyLength - suffixLength);
     if (moved > 0) copySpan(view, source.#prefixAt + this.#prefixLength, this.view, keyAt, moved);
     copySpan(view, afterKey - keyLength + moved, this.view, keyAt + moved, keyLength - moved);
@@ -325,7 +341,7 @@ export class Page {
   }
 }
 
-/** Size of a record with its slot. */
+/** Returns the size of a record, including its entry in the page's table of offsets (its slot). */
 export function entryBytes(keyLength: number, valueLength: number): number {
   return SLOT_BYTES + lengthBytes(keyLength) + keyLength + lengthBytes(valueLength) + valueLength;
 }
