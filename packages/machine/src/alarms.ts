@@ -31,7 +31,7 @@ export class Alarms {
     return this.#raised.length > 0;
   }
 
-  /** True if any member has raised an alarm of this type. */
+  /** Returns true if any member has raised an alarm of this type. */
   has(type: AlarmType): boolean {
     const raised = this.#raised;
     // This runs for every entry and the list is nearly always empty, so a plain loop is cheapest.

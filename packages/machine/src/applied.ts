@@ -9,8 +9,8 @@ export type NormalEntry = { readonly index: number; readonly data: Uint8Array | 
 
 export type ApplyOptions = {
   /**
-   * Returns true if a caller on this member waits for the request's result. If not, the rows for a response are not
-   * read. The entry changes the state in the same way in both cases.
+   * Returns true if a caller on this member waits for the request's result. If not, the KeyValues for a response are
+   * not read. The entry changes the state in the same way in both cases.
    */
   readonly isWanted: (requestId: bigint) => boolean;
   /** Returns false if no caller on this member waits for any request, which saves decoding the request ids. */

@@ -50,7 +50,7 @@ export type MachineParts = {
 /** The outcome of an entry that was not skipped. */
 type Effect = Exclude<Outcome, { readonly kind: "skipped" }>;
 
-/** An entry that is being applied in slices and is not finished yet. */
+/** An entry that takes several calls of `applyWithin` to apply, and is not finished yet. */
 type EntryInProgress = {
   readonly index: number;
   readonly requestId: bigint;
@@ -73,7 +73,10 @@ export class Machine {
   readonly #parts: MachineParts;
   #appliedIndex: number;
   readonly #plain: PlainApplier;
-  /** The budget of the current `applyWithin` call. It is refilled in place, because suspended work refers to it. */
+  /**
+   * The work that the current `applyWithin` call may still do. The same object is reused for every call, because the
+   * generator of a partly applied entry keeps a reference to it.
+   */
   readonly #budget: Budget = { left: 0 };
   #inProgress: EntryInProgress | undefined = undefined;
   #lastRequest: InternalRaftRequestBody["kind"] | undefined = undefined;
@@ -92,7 +95,7 @@ export class Machine {
     return this.#appliedIndex;
   }
 
-  /** The kind of the request that was applied last, for metrics; undefined for a v2 request. */
+  /** The kind of the request that was applied last, for metrics; undefined for a request of etcd's v2 API. */
   get lastRequest(): InternalRaftRequestBody["kind"] | undefined {
     return this.#lastRequest;
   }
@@ -163,7 +166,10 @@ export class Machine {
     return true;
   }
 
-  /** Applies an entry on the fast path or as a v2 request. Otherwise sets up `#inProgress` and returns undefined. */
+  /**
+   * Applies a simple put or transaction, or a request of etcd's v2 API, at once. For any other entry, it sets up
+   * `#inProgress` and returns undefined, and `#resumeEntry` does the work.
+   */
   #applyData(index: number, data: Uint8Array, options: ApplyOptions): Applied | undefined {
     const plain = this.#plain.apply(data, options);
     if (plain !== undefined) {
@@ -235,9 +241,9 @@ export class Machine {
   }
 
   /**
-   * etcd 3.5 applies a transaction despite NOSPACE if all of its puts are nested. In a 3.5 cluster this member must do
-   * the same, or it would diverge. That does not hold during a downgrade to 3.5, which starts while the members still
-   * run a newer version.
+   * Returns true if the request must be applied despite a NOSPACE alarm. etcd 3.5 applies a transaction whose puts are
+   * all in nested transactions. In a 3.5 cluster this member must do the same, or it would diverge. That does not hold
+   * during a downgrade to 3.5, which starts while the members still run a newer version.
    */
   #isExemptFromNoSpace(body: InternalRaftRequestBody): boolean {
     const { version, downgradeTo } = this.#parts.cluster;
@@ -291,8 +297,7 @@ export class Machine {
         return this.#logIn(index, body.value);
       case "authUserAdd":
       case "authUserChangePassword":
-        // etcd up to 3.4 puts the plain password in the entry, and each member then stores a different hash of it. We
-        // do not support such entries.
+        // We do not support entries with a plain password, which etcd up to 3.4 hashes differently on each member.
         if (body.value.password !== "") throw new UnknownEntryError(index, "a password that is not hashed");
         if (isNameTooLong(body.value.name)) throw new UnknownEntryError(index, "a user whose name is too long");
         applyAuthChange(auth, body);
@@ -332,7 +337,7 @@ export class Machine {
     const user = auth.user(name);
     if (user === undefined) throw new MachineError("AuthFailed");
     if (user.options?.noPassword === true) throw new MachineError("NoPasswordUser");
-    // Uses the previous entry's index, as etcd does: all members must issue the same token.
+    // The token ends with the previous entry's index, as in etcd, because all members must issue the same token.
     const token = `${simpleToken}.${index - 1}`;
     auth.logIn(token, name);
     return { kind: "authenticated", revision: store.currentRev, token, authRevision: auth.revision };

@@ -1,6 +1,6 @@
 /**
  * Opens the state machine from a backend. It loads the leases, keys, members, users and alarms, in dependency order.
- * There can be many keys, so they can be loaded in slices while the process does other work.
+ * There can be many keys, so they can be loaded in batches while the process does other work.
  */
 import type { HostBackend, RowScan } from "@quorate/base";
 import { emptyIndexes, type Indexes, newStoreCounts, Restore, type StoreCounts } from "@quorate/mvcc";
@@ -25,7 +25,7 @@ export type MachineOptions = {
 const DEFAULT_LESSOR: LessorOptions = { minTtlSeconds: 2, maxClockStepMs: 300, checkpointIntervalMs: undefined };
 const DEFAULT_MAX_LEARNERS = 1;
 
-/** Opens a machine in slices. */
+/** Opens the state machine in steps, so that loading many keys does not block the event loop. */
 export class MachineRestore {
   readonly #backend: HostBackend;
   readonly #maxLearners: number;
@@ -33,7 +33,10 @@ export class MachineRestore {
   readonly #restore: Restore;
   readonly #tokens: SimpleTokens | undefined;
 
-  /** `scan` and `indexes` are passed to `Restore`. */
+  /**
+   * @param scan A faster way to read the `key` bucket than through the backend, if there is one.
+   * @param indexes The key and lease indexes that were loaded from disk, if any.
+   */
   constructor(
     backend: HostBackend,
     { lessor, maxLearners, storeCounts, tokens }: MachineOptions,
@@ -48,14 +51,16 @@ export class MachineRestore {
   }
 
   /**
-   * Reads up to `rows` rows; true when all are read.
+   * Reads up to `rows` rows. Returns true when all are read.
    * @throws MvccError `Corrupt`.
    */
   step(rows: number): boolean {
     return this.#restore.step(rows);
   }
 
-  /** The machine, once all rows are read. It continues after the backend's last committed entry. */
+  /**
+   * Returns the state machine, once `step` has returned true. Its applied index is that of the backend's last commit.
+   */
   machine(): Machine {
     const backend = this.#backend;
     const store = this.#restore.store();

@@ -24,12 +24,12 @@ export function txnCost({ success, failure }: TxnRequest): number {
   return Math.max(opsCost(success), opsCost(failure));
 }
 
-/** True if neither branch has a put of its own, so that any puts are in nested transactions. */
+/** Returns true if neither branch has a put of its own, so that any puts are in nested transactions. */
 export function putsOnlyNested({ success, failure }: TxnRequest): boolean {
   return ![...success, ...failure].some(({ request }) => request?.kind === "requestPut");
 }
 
-/** True if a request of this cost fits within the quota. `quotaBytes` is Infinity if there is no quota. */
+/** Returns true if a request of this cost fits within the quota. `quotaBytes` is Infinity if there is no quota. */
 export function fitsQuota(sizeBytes: number, cost: number, quotaBytes: number): boolean {
   return cost === 0 || sizeBytes + cost < quotaBytes;
 }

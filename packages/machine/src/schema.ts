@@ -34,8 +34,8 @@ export function memberKey(id: bigint): Uint8Array {
 
 /**
  * Returns the key of the row in the `cluster` bucket that marks a learner as a read replica. Its value is the version
- * of the replica format, as text. The mark has its own row because etcd and older Quorate releases preserve unknown
- * rows, but would drop an unknown field from the member's row.
+ * of the replica format, as text. This is a separate row because etcd and older Quorate releases preserve unknown rows,
+ * but would drop an unknown field from the member's row.
  */
 export function replicaKey(id: bigint): Uint8Array {
   return bytesFromLatin1(`quorateReplica/${idToHex(id)}`);

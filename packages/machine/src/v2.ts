@@ -16,7 +16,10 @@ const FIELD_ID = 0x08;
 const FIELD_METHOD = 0x12;
 const METHODS: readonly string[] = ["PUT", "POST", "DELETE", "QGET", "SYNC"];
 
-/** True if an entry's data is a v2 request, which has a method name in field 2. A v3 request never has that field. */
+/**
+ * Returns true if an entry's data is a v2 request, which has a method name in field 2. A v3 request never has that
+ * field.
+ */
 export function isV2Request(data: Uint8Array): boolean {
   let at = 0;
   if (data[0] === FIELD_ID) {

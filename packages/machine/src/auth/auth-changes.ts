@@ -186,7 +186,9 @@ export function isSameRange(a: Range, b: Range): boolean {
   return equalBytes(a.key, b.key) && equalBytes(a.rangeEnd, b.rangeEnd);
 }
 
-/** True if a permission may have this range: a single key, a non-empty range, or an open-ended range (end "\0"). */
+/**
+ * Returns true if a permission may have this range: a single key, a non-empty range, or an open-ended range (end "\0").
+ */
 export function isRange({ key, rangeEnd }: Range): boolean {
   if (key.length === 0) return false;
   return rangeEnd.length === 0 || compareBytes(key, rangeEnd) < 0 || (rangeEnd.length === 1 && rangeEnd[0] === 0);

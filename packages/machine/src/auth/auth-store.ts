@@ -25,7 +25,10 @@ import type { Login, SimpleTokens } from "./simple-tokens.ts";
 /** The name of the user that must exist when auth is enabled, and of the role that may do everything. */
 export const ROOT = "root";
 
-/** Names are backend keys, and this is the backend's limit on key size. etcd allows more, but no real name needs it. */
+/**
+ * User and role names are backend keys, and this is the backend's limit on key size. etcd allows more, but no real name
+ * needs it.
+ */
 const MAX_NAME_BYTES = 1_978;
 const NOBODY = { user: "", authRevision: 0 };
 
@@ -67,11 +70,12 @@ export class AuthStore {
     return this.#revision;
   }
 
-  /** Enables auth. The revision does not change. */
+  /** Enables auth. The auth revision does not change. */
   enable(): void {
     this.#backend.put("auth", AUTH_ENABLED_KEY, Uint8Array.of(1));
     this.#isEnabled = true;
-    // Disabling auth clears the tokens, but this member may have skipped that entry by installing a snapshot.
+    // Drop any tokens from before auth was last disabled. Disabling clears them, but this member may have skipped that
+    // log entry by installing a snapshot.
     this.tokens?.clear();
   }
 
@@ -107,7 +111,7 @@ export class AuthStore {
     return this.#rows("authRoles", decodeRole);
   }
 
-  /** Adds users, or replaces those of the same name, as one change. */
+  /** Adds users, or replaces those of the same name, and increments the auth revision once. */
   saveUser(...users: readonly User[]): void {
     for (const user of users) this.#backend.put("authUsers", user.name, encodeUser(user));
     this.#changed();
@@ -155,8 +159,8 @@ export class AuthStore {
   }
 
   /**
-   * Returns the login of a valid simple token, and renews the token. It also checks that the password has not changed
-   * since the login, because installing a snapshot skips the entries that would have revoked the token.
+   * Returns who logged in with a valid simple token, and renews the token. It also checks that the password has not
+   * changed since the login, because installing a snapshot skips the entries that would have revoked the token.
    */
   useToken(token: string): Login | undefined {
     const login = this.tokens?.loginOf(token);
@@ -165,7 +169,7 @@ export class AuthStore {
     return login;
   }
 
-  /** Whether the user still exists and has the password of this login. */
+  /** Returns true if the user still exists, and the password has not changed since the user logged in. */
   isCurrent({ user, passwordStamp }: Login): boolean {
     return this.accessOf(user)?.passwordStamp === passwordStamp;
   }
@@ -191,7 +195,7 @@ export class AuthStore {
   }
 }
 
-/** True if the name is too long for the backend to store a user or role under it. */
+/** Returns true if the name is too long for the backend to store a user or role under it. */
 export function isNameTooLong(name: string): boolean {
   return name.length > MAX_NAME_BYTES / 3 && encodeUtf8(name).length > MAX_NAME_BYTES;
 }

@@ -14,7 +14,10 @@ export class KeySpans {
     this.#spans = joined(ranges);
   }
 
-  /** True if the set contains every key of the range. As in etcd, even an empty range must lie within a span. */
+  /**
+   * Returns true if the set contains every key of the range. As in etcd, even an empty range must lie within one of the
+   * set's ranges.
+   */
   covers({ from, to, single }: KeyRange): boolean {
     const span = this.#lastFrom(from);
     return span !== undefined && from < span.to && (single || (span.from < to && to <= span.to));

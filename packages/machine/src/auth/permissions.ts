@@ -20,7 +20,10 @@ export type Requester = {
   readonly user: string;
   /** The auth revision at which the caller was authenticated, or 0 for an anonymous caller. */
   readonly authRevision: number;
-  /** Identifies the password of the requester's login. Log entries, certificates and etcd's JWTs have no stamp. */
+  /**
+   * A checksum of the user's password hash at login, which reveals a later change of the password. It is absent if the
+   * caller is known from a log entry, a client certificate, or a JWT that etcd issued.
+   */
   readonly passwordStamp?: number;
 };
 
@@ -40,8 +43,8 @@ export function checkRoot({ auth }: Pick<Judging, "auth">, requester: Requester)
 }
 
 /**
- * If auth is enabled, requires an existing user. The caller's auth revision may be old, because as in etcd only access
- * to keys needs the current auth revision.
+ * If auth is enabled, requires an existing user. The caller may have authenticated before the last change to users or
+ * roles. As in etcd, that matters only for access to keys.
  * @throws MachineError `UserEmpty`, `PermissionDenied`, or `AuthOldRevision` if the user was deleted or got a new
  * password after the login.
  */
@@ -82,7 +85,10 @@ export function checkMaySeeLease(judging: Judging, requester: Requester, id: big
   if (leases.has(id)) checkMaySeeLeaseKeys({ auth }, requester, leases.attachedTo(id));
 }
 
-/** Requires read access to a lease's keys. As in etcd, a root user passes even with an old auth revision. */
+/**
+ * Requires read access to a lease's keys. As in etcd, a root user passes even if users or roles have changed since it
+ * authenticated.
+ */
 export function checkMaySeeLeaseKeys(
   { auth }: Pick<Judging, "auth">,
   requester: Requester,
@@ -166,8 +172,8 @@ function hasRootRole(auth: AuthStore, { user }: Requester): boolean {
 }
 
 /**
- * Rejects a login whose password has changed since. Only a login from an older auth revision is checked, because a
- * newer login may use a password that this member has not applied yet.
+ * Rejects a caller whose password has changed since it logged in. The check runs only if the caller's auth revision is
+ * older than this member's, because a newer login may use a password change that this member has not applied yet.
  */
 function checkPassword(auth: AuthStore, { user, authRevision, passwordStamp }: Requester): void {
   if (passwordStamp === undefined || authRevision >= auth.revision) return;

@@ -4,20 +4,20 @@
  * own.
  */
 
-/** Who logged in, and with which password (`Access.passwordStamp`). */
+/** The user who logged in, and a checksum of the user's password hash at that time. */
 export type Login = { readonly user: string; readonly passwordStamp: number };
 
 type Holder = { readonly login: Login; readonly expiryMs: number };
 type Stream = { readonly isFinished: boolean };
 
-/** How often to check whether the streams that keep tokens alive have ended. Streams do not report that themselves. */
+/** A token does not expire while a gRPC stream uses it. This is how often to check whether such streams have ended. */
 const STREAM_POLL_MS = 1_000;
 
 export class SimpleTokens {
   readonly #ttlMs: number;
   /** The logins by token, in order of expiry. Using a token moves it to the end. */
   readonly #holders = new Map<string, Holder>();
-  /** Open streams by their token. */
+  /** The open gRPC streams, by the token with which they authenticated. */
   readonly #streams = new Map<string, Set<Stream>>();
   #nowMs = 0;
   #nextPollMs = 0;
@@ -33,10 +33,10 @@ export class SimpleTokens {
     return this.#holders.size;
   }
 
-  /** Advances to the host's monotonic time, and drops expired tokens. */
+  /** Sets the current time from a monotonic clock, and drops expired tokens. */
   advance(nowMs: number): void {
     this.#nowMs = nowMs;
-    // This runs at every step of the member, so keep it cheap for the usual case of no streams and no tokens.
+    // This runs whenever the member handles events, so keep it cheap for the usual case of no streams and no tokens.
     if (this.#streams.size > 0 && nowMs >= this.#nextPollMs) this.#dropFinishedStreams();
     if (this.#holders.size === 0) return;
     for (const [token, { login, expiryMs }] of this.#holders) {

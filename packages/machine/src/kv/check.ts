@@ -44,7 +44,7 @@ export function checkDeleteRange({ key }: DeleteRangeRequest): void {
  */
 export function checkTxn(txn: TxnRequest, maxOps: number): void {
   checkTxnShape(txn, maxOps);
-  // etcd checks the branches separately: only one will run.
+  // Check for duplicate keys. Like etcd, check each branch separately, because only one branch will run.
   collectChanges(txn.success);
   collectChanges(txn.failure);
 }
@@ -77,7 +77,9 @@ function checkOp({ request }: RequestOp, maxOps: number): void {
   }
 }
 
-/** The keys that a list of operations may put or delete. The tree is created only if a range of keys is deleted. */
+/**
+ * The keys that a list of operations may put or delete. `deletedRanges` is created only if a range of keys is deleted.
+ */
 type Changes = {
   readonly puts: Set<string>;
   readonly deletedKeys: Set<string>;

@@ -12,7 +12,10 @@ import {
 } from "@quorate/proto";
 import type { Work } from "./work.ts";
 
-/** Returns true if every compare holds at the view's revision. Compares on key ranges are evaluated in slices. */
+/**
+ * Returns true if every compare holds at the view's revision. A compare on a key range yields whenever the budget is
+ * used up.
+ */
 export function* allHold(view: ReadView, compares: readonly Compare[], budget: Budget): Work<boolean> {
   // Evaluate the single-key compares first. They never yield, so no write can happen in between.
   for (const compare of compares) if (compare.rangeEnd === undefined && !holds(view, compare)) return false;
@@ -25,7 +28,7 @@ function holds(view: ReadView, compare: Compare): boolean {
   const { key, target } = compare;
   const index = view.index.get(latin1FromBytes(key));
   // The index describes the key's newest change. If that belongs to a transaction that is still open, the compare must
-  // read the older row instead.
+  // read the older revision from the backend instead.
   const isNewest = index === undefined || index.modMain <= view.currentRev;
   const needsRow = target === CompareTarget.VALUE || target === CompareTarget.LEASE;
   if (isNewest && !needsRow) return relates(compare, compareIndexed(index, compare));
@@ -79,7 +82,9 @@ export function indexedField(index: KeyIndex | undefined, target: CompareTarget)
   return target === CompareTarget.CREATE ? index.created : index.version;
 }
 
-/** Compares a key's field with the operand; a missing operand is 0 or empty. */
+/**
+ * Compares a key's field with the value in the Compare, which defaults to 0 or empty. Negative if the field is less.
+ */
 function compareField(kv: KeyValue, { target, targetUnion: named }: Compare): number {
   switch (target) {
     case CompareTarget.VERSION:
@@ -101,7 +106,7 @@ function compareField(kv: KeyValue, { target, targetUnion: named }: Compare): nu
 }
 
 /**
- * Whether a compare holds.
+ * Returns true if a compare holds.
  * @param order negative if the key's field is less than the operand, positive if greater.
  */
 export function relates({ result }: Pick<Compare, "result">, order: number): boolean {

@@ -56,7 +56,7 @@ export class FieldScanner {
     return pos + 1;
   }
 
-  /** Moves into a nonempty length-delimited field, and returns where it ends. */
+  /** Moves `pos` to the content of a nonempty length-delimited field, and returns where that content ends. */
   enter(tag: number, end: number): number {
     const { pos } = this;
     const length = this.number(tag, end);

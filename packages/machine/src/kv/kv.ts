@@ -33,7 +33,7 @@ export function* applyingDeleteRange(context: ApplyContext, request: DeleteRange
 
 /**
  * Deletes a lease's keys in one revision.
- * @param keys in byte order, so all members number the deletions alike.
+ * @param keys Must be in byte order, so that each deletion gets the same sub revision on every member.
  */
 export function* deletingKeys({ store, budget }: ApplyContext, keys: ReadonlySet<string>): Work<void> {
   if (keys.size === 0) return;

@@ -17,7 +17,7 @@ import {
   type TxnResponse,
 } from "@quorate/proto";
 
-/** The rows of a long response, already encoded as the response's repeated field. The caller's RowBuffer makes them. */
+/** KeyValues of a long range response, already encoded as its `kvs` field. The caller's RowBuffer produces them. */
 export type PackedRows = { readonly parts: readonly Uint8Array[]; readonly byteLength: number };
 
 /**

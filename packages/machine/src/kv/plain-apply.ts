@@ -17,7 +17,10 @@ import { permitsPlainPut, permitsPlainTxn } from "./plain-permissions.ts";
 import type { PlainBranch, PlainOp } from "./plain-txn.ts";
 import type { LeaseLookup } from "./txn.ts";
 
-/** Limit on the rows that a transaction reads on the fast path, which cannot yield. It is low, as rows may be large. */
+/**
+ * Limit on the KeyValues that a transaction may read on the fast path. It is low, because values may be large and the
+ * fast path cannot yield to the event loop.
+ */
 const MAX_ROWS_READ = 4;
 
 type Parts = { readonly store: Store; readonly lessor: LeaseLookup; readonly alarms: Alarms; readonly auth: AuthStore };
@@ -28,14 +31,18 @@ export class PlainApplier {
   readonly #entry = new PlainEntry();
 
   /**
-   * @param budget The machine's budget. The machine subtracts the cost of each entry and its first change itself.
+   * @param budget The work that may be done before yielding. `Machine` already subtracts the cost of each entry and of
+   *   its first change, so this class subtracts only the rest.
    */
   constructor(parts: Parts, budget: Budget) {
     this.#parts = parts;
     this.#budget = budget;
   }
 
-  /** Applies an entry on the fast path. Returns undefined, and changes nothing, if it needs the general path. */
+  /**
+   * Applies a simple put or transaction without decoding it. Returns undefined, and changes nothing, if the entry must
+   * be decoded and applied in the general way.
+   */
   apply(data: Uint8Array, options: ApplyOptions): Applied | undefined {
     const entry = this.#entry;
     const applied = entry.read(data) && !this.#parts.alarms.isAnyRaised ? this.#applyEntry(options) : undefined;
@@ -91,7 +98,7 @@ export class PlainApplier {
     return true;
   }
 
-  /** Whether the branch will succeed, and need not be applied in slices. */
+  /** Returns true if the branch cannot fail, and is short enough to apply without yielding to the event loop. */
   #canRun(ops: PlainBranch): boolean {
     if (ops.length > 1 && this.#budget.left <= 0) return false;
     let rows = 0;

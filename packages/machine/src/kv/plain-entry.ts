@@ -45,7 +45,10 @@ export class PlainEntry {
     return new Reader(this.bytes, this.#idAt).id();
   }
 
-  /** Whether `data` is a plain entry. Call `release` afterwards, whatever the result. */
+  /**
+   * Locates the fields of a log entry. Returns true if it is a put or a transaction that the fast path supports. Call
+   * `release` afterwards, whatever the result.
+   */
   read(data: Uint8Array): boolean {
     const fields = this.#fields;
     fields.reset(data);
@@ -56,7 +59,7 @@ export class PlainEntry {
     return (isPut ? this.put.readPut(fields, end) : this.txn.read(fields, end)) && this.#readHeader(data.length);
   }
 
-  /** Drops the reference to the entry, which may be a view of a large batch. */
+  /** Drops the reference to the entry, which may keep a large buffer of entries in memory. */
   release(): void {
     this.#fields.reset(EMPTY_BYTES);
   }

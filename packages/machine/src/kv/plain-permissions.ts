@@ -37,7 +37,8 @@ function permitsBranch(access: Access, bytes: Uint8Array, ops: PlainBranch): boo
 }
 
 function permitsOp({ reads, writes }: Access, bytes: Uint8Array, op: PlainOp): boolean {
-  // Leave a put with a lease to the general path. Checking all of the lease's keys would outweigh any saving here.
+  // A put with a lease needs write access to all of the lease's keys. That check is slow anyway, so return false, which
+  // leaves it to the full check in auth/permissions.ts.
   if (op.lease !== 0n) return false;
   const key = keyOf(bytes, op);
   return (op.kind === "get" || writes.covers(key)) && (!op.readsRow || reads.covers(key));

@@ -12,8 +12,8 @@ import { putCost } from "../quota.ts";
 import { ABSENT, type FieldScanner } from "./field-scanner.ts";
 
 /**
- * Limit on the compares, and on the operations in each branch, of a plain transaction. It bounds the work that is done
- * without yielding, and equals etcd's default for `--max-txn-ops`.
+ * Limit on the compares, and on the operations in each branch, of a transaction on the fast path. It bounds the work
+ * that is done without yielding, and equals etcd's default for `--max-txn-ops`.
  */
 const MAX_WIDTH = 128;
 
@@ -42,7 +42,7 @@ export class PlainCompare {
   keyEnd = 0;
   operand = 0;
 
-  /** Reads a Compare that ends at `end`; false if it is not plain. */
+  /** Reads a Compare that ends at `end`. Returns false if the fast path does not support it. */
   read(fields: FieldScanner, end: number): boolean {
     const result = Math.max(0, fields.number(COMPARE_RESULT, end));
     const target = Math.max(0, fields.number(COMPARE_TARGET, end));
@@ -75,7 +75,7 @@ export class PlainOp {
     return this.prevKv || this.kind === "get";
   }
 
-  /** Reads a RequestOp that ends at `end`; false if it is not plain. */
+  /** Reads a RequestOp that ends at `end`. Returns false if the fast path does not support it. */
   read(fields: FieldScanner, end: number): boolean {
     const tag = fields.bytes[fields.pos]!;
     if (fields.enter(tag, end) !== end) return false;
@@ -87,7 +87,7 @@ export class PlainOp {
     return fields.pos === end;
   }
 
-  /** Reads a PutRequest that ends at `end`; false if it is not plain. */
+  /** Reads a PutRequest that ends at `end`. Returns false if the fast path does not support it. */
   readPut(fields: FieldScanner, end: number): boolean {
     if (!this.#readKey(fields, end)) return false;
     this.kind = "put";
@@ -107,7 +107,7 @@ export class PlainOp {
   }
 }
 
-/** A repeated field. Its items are reused by the next `read`. */
+/** The compares of a transaction, or the operations of one branch. The next `read` overwrites the same item objects. */
 export class PlainList<Item extends PlainCompare | PlainOp> {
   length = 0;
   readonly #items: Item[] = [];
@@ -121,7 +121,10 @@ export class PlainList<Item extends PlainCompare | PlainOp> {
     return this.#items[i]!;
   }
 
-  /** Reads consecutive fields with this tag. Returns false if there are too many, or if any item is not plain. */
+  /**
+   * Reads consecutive fields with this tag. Returns false if there are too many, or if the fast path does not support
+   * one of them.
+   */
   read(fields: FieldScanner, tag: number, end: number): boolean {
     this.length = 0;
     for (let itemEnd = fields.enter(tag, end); itemEnd !== ABSENT; itemEnd = fields.enter(tag, end)) {
@@ -146,12 +149,12 @@ export class PlainTxnLayout {
     return Math.max(branchCost(this.success), branchCost(this.failure));
   }
 
-  /** The length of the transaction's longest list, which `--max-txn-ops` limits. */
+  /** The length of the longest of `compare`, `success` and `failure`, which is what `--max-txn-ops` limits. */
   get width(): number {
     return Math.max(this.compare.length, this.success.length, this.failure.length);
   }
 
-  /** Reads a TxnRequest that ends at `end`; false if it is not plain. */
+  /** Reads a TxnRequest that ends at `end`. Returns false if the fast path does not support it. */
   read(fields: FieldScanner, end: number): boolean {
     return (
       this.compare.read(fields, TXN_COMPARE, end) &&

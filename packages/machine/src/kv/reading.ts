@@ -1,6 +1,7 @@
 /**
- * Serves ranges and read-only transactions in slices. A read sees the revision at which it began. The caller must keep
- * that revision from being compacted (`Store.hold` in mvcc), and restart the read if a snapshot replaces the store.
+ * Serves ranges and read-only transactions in steps, between which other work can run. A read sees the revision at
+ * which it began. The caller must keep that revision from being compacted (`Store.hold` in mvcc), and restart the read
+ * if a snapshot replaces the store.
  */
 import { assert } from "@quorate/base";
 import { type Budget, endless, type RangeQuery, type ReadView, type RowSink, type Store } from "@quorate/mvcc";
@@ -10,16 +11,19 @@ import type { OpOutcome, PackedRows, RangeOutcome, TxnOutcome } from "./outcome.
 import { checkRevision } from "./txn.ts";
 import { finish, type Work } from "./work.ts";
 
-/** Collects the rows of one range. It may encode the first rows into `packed`, and `rows` then has the rest. */
+/**
+ * Collects the KeyValues of one range. It may put the first of them into `packed`, in the wire format of the response,
+ * and `rows` then has the rest.
+ */
 export interface RowBuffer extends RowSink {
   readonly rows: readonly Uint8Array[];
   readonly packed: PackedRows | undefined;
 }
 
-/** What the caller provides for a read in slices: a budget, and a new buffer for each range. */
+/** What the caller provides for a long read: the work allowed before yielding, and a result buffer for each range. */
 export type ReadHost = { readonly budget: Budget; readonly newBuffer: () => RowBuffer };
 
-/** A RowBuffer that collects all rows in an array and never packs them. */
+/** A RowBuffer that keeps each KeyValue as a separate element of `rows`. */
 class PlainBuffer implements RowBuffer {
   readonly rows: Uint8Array[] = [];
   readonly packed = undefined;
@@ -29,7 +33,7 @@ class PlainBuffer implements RowBuffer {
   }
 }
 
-/** Returns a buffer for callers that want each row separately, rather than packed into a response. */
+/** Returns a buffer for callers that want each KeyValue separately, rather than encoded into a response. */
 export function newPlainRows(): RowBuffer {
   return new PlainBuffer();
 }

@@ -31,14 +31,15 @@ export type ApplyContext = {
   readonly store: Store;
   readonly leases: LeaseLookup;
   /**
-   * True if a caller on this member waits for the result. If false, the writes are the same, but no response is read.
+   * True if a caller on this member waits for the result. If false, the writes are the same, but the data for the
+   * response is not read.
    */
   readonly wanted: boolean;
   /** The work allowed before yielding. */
   readonly budget: Budget;
 };
 
-/** A transaction with its branches chosen. */
+/** A transaction after its compares are evaluated. `ops` has the operations of the branch that will run. */
 type Path = { readonly succeeded: boolean; readonly ops: readonly PathOp[] };
 type PathOp =
   | { readonly kind: "range"; readonly request: RangeRequest }
@@ -76,13 +77,15 @@ export function preflightTxn(store: Store, leases: LeaseLookup, request: TxnRequ
   checkRanges(store, path);
 }
 
-/** True if both branches contain only ranges, with no nested transaction. Such a transaction needs no log entry. */
+/**
+ * Returns true if both branches contain only ranges, with no nested transaction. Such a transaction needs no log entry.
+ */
 export function isReadOnlyTxn({ success, failure }: TxnRequest): boolean {
   const isRange = ({ request }: RequestOp): boolean => request?.kind === "requestRange";
   return success.every(isRange) && failure.every(isRange);
 }
 
-/** True if the read needs no read index: every range is serializable, or there are none. */
+/** Returns true if a read-only transaction need not be linearizable, because it has no range without `serializable`. */
 export function isSerializableTxn({ success, failure }: TxnRequest): boolean {
   const isStale = ({ request }: RequestOp): boolean => request?.kind === "requestRange" && request.value.serializable;
   return success.every(isStale) && failure.every(isStale);
@@ -124,7 +127,10 @@ function checkPuts(view: ReadView, leases: LeaseLookup, path: Path, deleted: Key
   }
 }
 
-/** Checks the revisions of a transaction's ranges. Unlike in a plain range, a negative revision is checked too. */
+/**
+ * Checks the revisions of a transaction's ranges. Unlike in a Range request outside a transaction, a negative revision
+ * is checked too.
+ */
 function checkRanges(view: ReadView, path: Path): void {
   for (const op of path.ops) {
     if (op.kind === "txn") checkRanges(view, op.path);

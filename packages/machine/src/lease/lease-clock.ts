@@ -18,7 +18,7 @@ export class LeaseClock {
     this.#maxStepMs = maxStepMs;
   }
 
-  /** Milliseconds that have passed for leases. */
+  /** The current time on this clock, in milliseconds. It starts at 0, and leaves out long pauses of the process. */
   get nowMs(): number {
     return this.#nowMs;
   }

@@ -7,7 +7,7 @@ import type { LeaseRecord } from "./lease.ts";
 
 type Entry = { readonly atMs: number; readonly lease: LeaseRecord };
 
-/** A heap of up to this many entries is too small to be worth clearing of revoked leases. */
+/** `sweep` does not remove revoked leases from a heap of up to this many entries, because that would save little. */
 const MIN_SWEEP = 64;
 
 export class LeaseHeap {
@@ -51,7 +51,10 @@ export class LeaseHeap {
     return first.lease;
   }
 
-  /** Drops the revoked leases if they outnumber the `living` leases. The amortized cost per revocation is O(1). */
+  /**
+   * Drops the revoked leases if they make up more than half of the heap. The amortized cost per revocation is O(1).
+   * @param living The number of leases that are not revoked.
+   */
   sweep(living: number): void {
     if (this.#entries.length <= MIN_SWEEP || this.#entries.length <= 2 * living) return;
     this.#entries = this.#entries.filter(({ lease }) => lease.alive);

@@ -8,13 +8,15 @@ export type LeaseRecord = {
   /** The remaining TTL according to the last checkpoint, in seconds. 0 means the full TTL. */
   remainingSeconds: number;
   /**
-   * On the leader, true if the log may have a checkpoint that shortens this lease, even one that is not applied yet.
+   * True if the log may have a checkpoint of this lease's remaining TTL, applied or not. A renewal must then reset that
+   * checkpoint. It is used only on the leader.
    */
   mayBeCheckpointed: boolean;
-  /** When the lease expires, on the lease clock. It has a meaning only on the leader. */
+  /** When the lease expires, as a time of `LeaseClock`. It has a meaning only on the leader. */
   expiryMs: number;
   /**
-   * When `Lessor.expired` may return this lease again, in case its revocation was lost. It is 0 until it first expires.
+   * The time at which this expired lease is reported again, in case the proposal to revoke it was lost. It is 0 until
+   * the lease is first reported as expired.
    */
   offeredMs: number;
   /** False once the lease is revoked. The lessor's heaps may still contain a revoked lease. */

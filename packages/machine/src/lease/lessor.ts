@@ -23,7 +23,7 @@ export const MAX_LEASE_TTL_SECONDS = 9_000_000_000;
 const OFFER_AGAIN_MS = 3_000;
 const MS = 1000;
 
-/** Counters for metrics only. Shared by all lessors of a member. */
+/** Counters for metrics. A member keeps one set, so that they continue when a snapshot replaces its lessor. */
 export type LeaseCounts = {
   grantedTotal: number;
   revokedTotal: number;
@@ -42,11 +42,17 @@ export function newLeaseCounts(): LeaseCounts {
 export type LessorOptions = {
   /** Shorter TTLs are raised to this. */
   readonly minTtlSeconds: number;
-  /** The longest gap between two clock readings that counts in full against TTLs. It is three heartbeat intervals. */
+  /** If the process pauses, at most this much of the pause counts against TTLs. It is three heartbeat intervals. */
   readonly maxClockStepMs: number;
-  /** How often the remaining TTLs of long leases are checkpointed; undefined: never (etcd's default). */
+  /**
+   * How often the leader writes the remaining TTLs of long leases to the log. If undefined, it never does, which is
+   * etcd's default.
+   */
   readonly checkpointIntervalMs: number | undefined;
-  /** Checkpoints are written to the backend whatever the cluster's version is. Must be the same on all members. */
+  /**
+   * If true, checkpoints of remaining TTLs are written to the backend whatever the cluster's version is. Must be the
+   * same on all members.
+   */
   readonly persistsCheckpoints?: boolean;
   readonly counts?: LeaseCounts;
 };
@@ -59,8 +65,8 @@ export function minLeaseTtlSeconds(electionTicks: number, heartbeatMs: number): 
 export type Renewal = {
   readonly ttlSeconds: number;
   /**
-   * True if a checkpoint may record a shorter remaining TTL. The caller should then propose a checkpoint that resets
-   * it.
+   * True if the log may have a checkpoint of the lease's remaining TTL from before this renewal. The caller should then
+   * propose a checkpoint that resets it.
    */
   readonly clearsCheckpoint: boolean;
 };
@@ -68,7 +74,9 @@ export type Renewal = {
 export type TimeToLive = { readonly ttlSeconds: number; readonly grantedSeconds: number };
 
 export class Lessor implements LeaseAttachments {
-  /** The keys attached to each lease. It is public for checkpoints of the index, but only the lessor may change it. */
+  /**
+   * The keys attached to each lease. It is public so that it can be saved to disk, but only the lessor may change it.
+   */
   readonly attachments: LeaseIndex;
   readonly #backend: Backend;
   readonly #options: LessorOptions;
@@ -193,7 +201,8 @@ export class Lessor implements LeaseAttachments {
     for (const lease of running) startLease(lease, now + extendMs);
     this.#expiries.refill(running, ({ expiryMs }) => expiryMs);
     const long = interval === undefined ? [] : running.filter(({ ttlSeconds }) => ttlSeconds * MS > interval);
-    // Checkpoints are not always persisted, so another member may have a checkpoint that this member lost in a restart.
+    // Assume that each long lease has a checkpoint of its remaining TTL, so that a renewal resets it. Checkpoints are
+    // not always persisted, so another member may have a checkpoint that this member lost in a restart.
     for (const lease of long) lease.mayBeCheckpointed = true;
     this.#checkpoints.refill(long, () => now + (interval ?? 0));
   }
@@ -206,14 +215,15 @@ export class Lessor implements LeaseAttachments {
   }
 
   /**
-   * Advances to the given monotonic time. Returns false after a long gap, which does not count in full against TTLs.
+   * Advances to the given monotonic time. Returns false if the last call was too long ago. Such a pause does not count
+   * in full against TTLs.
    */
   advance(hostMs: number): boolean {
     return this.#clock.advance(hostMs);
   }
 
   /**
-   * Renews a lease on the primary. The caller must have confirmed that this member is still the leader. Returns
+   * Renews a lease on the leader. The caller must have confirmed that this member is still the leader. Returns
    * undefined if the lease does not exist or has expired. An expired lease cannot be renewed, because its revocation
    * may already be proposed.
    */
@@ -222,8 +232,8 @@ export class Lessor implements LeaseAttachments {
     const lease = this.#leases.get(id);
     if (lease === undefined || lease.expiryMs <= this.#clock.nowMs) return undefined;
     this.#counts.renewedTotal++;
-    // A checkpoint that is proposed but not yet applied must be cleared too. Otherwise the next leader would use it and
-    // shorten the renewed lease.
+    // A renewal must reset any checkpoint of the remaining TTL, even if that checkpoint is not applied yet. Otherwise
+    // the next leader would use it and shorten the renewed lease.
     const clearsCheckpoint = lease.remainingSeconds > 0 || lease.mayBeCheckpointed;
     lease.mayBeCheckpointed = clearsCheckpoint;
     lease.remainingSeconds = 0;
@@ -234,7 +244,8 @@ export class Lessor implements LeaseAttachments {
   }
 
   /**
-   * Returns a lease's remaining and granted TTL in seconds, or undefined if it does not exist. Only for the primary.
+   * Returns a lease's remaining and granted TTL in seconds, or undefined if it does not exist. Call it only on the
+   * leader.
    */
   timeToLive(id: bigint): TimeToLive | undefined {
     assert(this.#primary, "only the primary knows what is left");
@@ -244,7 +255,7 @@ export class Lessor implements LeaseAttachments {
     return { ttlSeconds: Math.max(0, left), grantedSeconds: lease.ttlSeconds };
   }
 
-  /** Returns the ids of all leases. They are sorted by expiry on the primary, and by id on other members. */
+  /** Returns the ids of all leases. They are sorted by expiry on the leader, and by id on other members. */
   list(): bigint[] {
     if (!this.#primary) return [...this.#leases.keys()].sort(compareIds);
     const order = (a: LeaseRecord, b: LeaseRecord): number =>
@@ -285,7 +296,7 @@ export class Lessor implements LeaseAttachments {
       if (lease === undefined) break;
       if (!lease.alive || lease.expiryMs <= now) continue;
       const remainingTTL = Math.ceil((lease.expiryMs - now) / MS);
-      // A lease that was renewed meanwhile needs no checkpoint.
+      // A lease that still has its full TTL, because it was just renewed, needs no checkpoint.
       if (remainingTTL < lease.ttlSeconds) {
         found.push({ ID: lease.id, remainingTTL });
         lease.mayBeCheckpointed = true;

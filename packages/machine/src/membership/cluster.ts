@@ -99,17 +99,17 @@ export class Cluster implements MembersView {
     return this.#replicas.size > 0 && this.#replicas.has(id);
   }
 
-  /** Ids that can never be used again. */
+  /** The ids of removed members, which can never be used again. */
   get removed(): ReadonlySet<bigint> {
     return this.#removed;
   }
 
-  /** The agreed version, undefined before the first agreement. */
+  /** The cluster version, or undefined until the members have first agreed on a version. */
   get version(): string | undefined {
     return this.#version;
   }
 
-  /** The target of a downgrade in progress. */
+  /** The target version of a downgrade in progress. */
   get downgradeTo(): string | undefined {
     return this.#downgradeTo;
   }
@@ -142,7 +142,8 @@ export class Cluster implements MembersView {
         if (checked.member.isReplica === true) this.#markReplica(checked.member.id);
         return { kind: "applied", change: "add", member: this.#save(checked.member) };
       case "promote": {
-        // A replica is promoted only by --force-new-cluster, or by a leader that does not support replicas.
+        // The promoted member may be a read replica, but only with --force-new-cluster or under a leader that does not
+        // support replicas. It then stops being a replica.
         this.#unmarkReplica(checked.member.id);
         const member = newMember({ ...checked.member, isLearner: false, isReplica: false });
         return { kind: "applied", change: "promote", member: this.#save(member) };

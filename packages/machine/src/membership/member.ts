@@ -28,14 +28,14 @@ export function newMember(init: Partial<ClusterMember> & { readonly id: bigint }
   };
 }
 
-/** True if the member has started at least once, and so has published its name. */
+/** Returns true if the member has started at least once, and so has published its name. */
 export function isStarted(member: ClusterMember): boolean {
   return member.name !== "";
 }
 
 /**
- * Returns all members except the read replicas other than `ownId`. A member must not wait for those replicas, or
- * compare itself with them.
+ * Removes the read replicas from a list of members, but keeps this member (`ownId`) even if it is a replica. A member
+ * must not wait for other replicas, or compare itself with them.
  */
 export function withoutOtherReplicas(members: readonly ClusterMember[], ownId: bigint): ClusterMember[] {
   return members.filter(({ id, isReplica }) => isReplica !== true || id === ownId);
@@ -46,7 +46,10 @@ export type ConfChangeContext = {
   readonly member: ClusterMember;
   /** True if the change promotes a learner to a voter. Only the id of `member` is used in that case. */
   readonly isPromote: boolean;
-  /** Set if the change adds a member under the rule that replicas do not count as learners. See replica-format.ts. */
+  /**
+   * Set if the change adds a member in Quorate's own entry format, in which read replicas do not count towards the
+   * limit on learners. See replica-format.ts.
+   */
   readonly replicaFormat?: number;
 };
 

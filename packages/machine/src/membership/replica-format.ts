@@ -1,5 +1,5 @@
 /**
- * Encodes membership changes as log entries, in etcd's format or in the replica format.
+ * Encodes membership changes as log entries, in etcd's format or in Quorate's own "replica format".
  *
  * etcd and Quorate 0.2.0 count a read replica as a learner, so they would reject some additions that this release
  * accepts. Such an addition is wrapped in a ConfChangeV2. Both programs exit when they meet that entry type, which is
@@ -20,7 +20,10 @@ import {
 } from "@quorate/proto";
 import { decodeContext } from "./member.ts";
 
-/** The version of the replica format. It appears in the log, in the backend, and in the status sent to peers. */
+/**
+ * The version of Quorate's format for recording read replicas. It appears in the log, in the backend, and in the status
+ * sent to peers.
+ */
 export const REPLICA_FORMAT = 1;
 
 export function hasReplicaFormat({ context }: ConfChange): boolean {
@@ -35,7 +38,8 @@ export function encodeMembershipEntry(change: ConfChange): Pick<Entry, "type" | 
 }
 
 /**
- * Returns undefined for a normal entry, and for a change in an unknown format.
+ * Decodes the membership change in a log entry. Returns undefined for a normal entry, and for a change in an unknown
+ * format.
  * @throws ProtoError
  */
 export function decodeMembershipEntry({ type, data = EMPTY_BYTES }: Entry): ConfChange | undefined {

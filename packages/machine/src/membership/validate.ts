@@ -53,8 +53,8 @@ function checkAdd(view: MembersView, change: ConfChange, known: ClusterMember | 
 }
 
 /**
- * True if the limit on learners allows this addition. For a change in etcd's format, existing replicas count as
- * learners, because etcd and older releases may apply the same change and must reach the same result.
+ * Returns true if the limit on learners allows this addition. For a change in etcd's format, existing read replicas
+ * count as learners, because etcd and older releases may apply the same change and must reach the same result.
  */
 function hasLearnerSlot({ members, maxLearners }: MembersView, { member, replicaFormat }: ConfChangeContext): boolean {
   const counts = ({ isLearner, isReplica }: ClusterMember): boolean =>

@@ -14,7 +14,10 @@ type Range = { readonly since: number } | { readonly before: number };
 const BY_CLAIM = {
   /** JSON errors also have the field `error`. Errors in JSON streams also have `grpc_code` and `http_code`. */
   hasGatewayV1Errors: { before: 6 },
-  /** "rpc not supported for learner" and "cluster version not found" are Unavailable, not FailedPrecondition. */
+  /**
+   * The errors "rpc not supported for learner" and "cluster version not found" have the gRPC code Unavailable instead
+   * of FailedPrecondition.
+   */
   hasUnavailableRefusals: { before: 6 },
   /** In the `errors` of a Status response, the text of an alarm ends with a space. */
   padsAlarmText: { before: 7 },
@@ -24,13 +27,16 @@ const BY_CLAIM = {
   reportsHashRevision: { since: 6 },
   /** Status reports whether a downgrade is in progress. */
   reportsDowngrade: { since: 6 },
-  /** Downgrade answers "3.6", not "3.6.0". */
+  /** The response to Downgrade gives the version as "3.6" instead of "3.6.0". */
   omitsDowngradePatch: { since: 6 },
   /** Cancelling a downgrade succeeds even if no downgrade is in progress. */
   cancelsAbsentDowngrade: { since: 6 },
   /** RoleGet shows the role root with read and write access to all keys, whatever was granted to it. */
   listsRootPermission: { since: 6 },
-  /** Proposes no v2 requests, even before the cluster has a version: its peers may be 3.7, which cannot apply them. */
+  /**
+   * The member never proposes requests of the v2 API, even before the cluster version is set. Its peers may run etcd
+   * 3.7, which cannot apply them.
+   */
   neverProposesV2: { since: 6 },
   /** AuthStatus needs no login. */
   hasOpenAuthStatus: { since: 7 },
@@ -43,13 +49,13 @@ const BY_CLAIM = {
 const BY_CLUSTER = {
   /** Member attributes and the cluster version are proposed as v3 requests, which older members cannot apply. */
   hasV3Membership: { since: 5 },
-  /** A storage version can be reported: it is the cluster version. */
+  /** Members have a storage version to report, which equals the cluster version. */
   hasStorageVersion: { since: 5 },
   /** The storage version is written to the bucket `meta`. */
   storesStorageVersion: { since: 6 },
-  /** Lease checkpoints are written to the backend without the feature gate. */
+  /** Lease checkpoints are written to the backend even if the feature gate for persisting them is off. */
   persistsLeaseCheckpoints: { since: 6 },
-  /** The alarm NOSPACE also refuses a transaction whose puts are all nested. */
+  /** The alarm NOSPACE also refuses a transaction whose puts are all in nested transactions. */
   refusesNestedPutsOnNoSpace: { since: 6 },
   /** A downgrade can be enabled. In etcd 3.5 the request times out, and afterwards no member can restart. */
   canDowngrade: { since: 6 },
@@ -75,7 +81,7 @@ export function clusterBehavior(clusterVersion: string | undefined): ClusterBeha
   return columnOf(BY_CLUSTER, clusterVersion ?? "");
 }
 
-/** True of versions of etcd that keep and report a storage version. */
+/** Returns true if this version of etcd keeps and reports a storage version. */
 export function knowsStorageVersion(version: string): boolean {
   return memberBehavior(version).reportsStorageVersion;
 }

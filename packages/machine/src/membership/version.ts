@@ -21,13 +21,16 @@ export function compareMinor(a: Version, b: Version): number {
   return a.major === b.major ? a.minor - b.minor : a.major - b.major;
 }
 
-/** Whether both texts are versions, and the first has a lower minor version. */
+/** Returns true if both arguments are valid versions and the first is older, ignoring patch numbers. */
 export function isOlder(text: string, than: string | undefined): boolean {
   const [a, b] = [parseVersion(text), parseVersion(than ?? "")];
   return a !== undefined && b !== undefined && compareMinor(a, b) < 0;
 }
 
-/** True if a member of version `server` may run in the cluster. The cluster version must not be newer than `server`. */
+/**
+ * Returns true if a member of version `server` may run in the cluster. The cluster version must not be newer than
+ * `server`.
+ */
 export function mayServe(server: Version, cluster: Version): boolean {
   return compareMinor(cluster, server) <= 0;
 }
@@ -37,11 +40,11 @@ export type VersionDecision = {
   readonly current: string | undefined;
   /** The version of each member; undefined for one that did not respond. */
   readonly serverVersions: readonly (string | undefined)[];
-  /** The target of a downgrade in progress. */
+  /** The target version of a downgrade in progress. */
   readonly downgradeTo: string | undefined;
 };
 
-/** True if a downgrade is complete: the cluster and all of its members have the target version. */
+/** Returns true if a downgrade is complete: the cluster and all of its members have the target version. */
 export function isDowngraded({ current, serverVersions, downgradeTo }: VersionDecision): boolean {
   const target = parseVersion(downgradeTo ?? "");
   if (target === undefined || serverVersions.length === 0) return false;
