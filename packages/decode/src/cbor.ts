@@ -24,7 +24,8 @@ const SIMPLE_VALUES: Readonly<Record<number, Tree>> = { 20: literal(false), 21: 
 const EVIDENCE = { container: 3, text: 3, name: 5 } as const;
 
 /**
- * Decodes bytes that consist of exactly one CBOR item. Only a map or an array counts as evidence that they are CBOR.
+ * Decodes bytes that consist of exactly one CBOR item. The result's `evidence` scores how likely they are to be CBOR,
+ * and is 0 unless the item is a map or an array.
  * @throws Undecodable
  */
 export function readCbor(bytes: Uint8Array, budget: Budget): Guess {
@@ -60,7 +61,7 @@ class CborReader {
       case MAJOR.negative:
         return literal(-1n - this.#argument(info));
       case MAJOR.bytes:
-        // Kubernetes writes its strings as bytes.
+        // Kubernetes encodes its strings as CBOR byte strings, so show the bytes as text if possible.
         return textOrBytes(this.#string(head));
       case MAJOR.text:
         return this.#text(this.#string(head));

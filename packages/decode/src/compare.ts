@@ -12,7 +12,10 @@ export function comparedTexts(before: Version, after: Version, showsSecrets: boo
   return [textOfTree(a, { showsSecrets }), textOfTree(b, { showsSecrets, changed: new Set(changed) })];
 }
 
-/** Returns the tree to print. An undecoded version is hidden if the other version is a Secret, as it may be one too. */
+/**
+ * Returns the tree to print for one side of a diff. If this side could not be decoded and the other side is a
+ * Kubernetes Secret, this side may be a Secret too, so it is hidden.
+ */
 function treeOf({ bytes, decoded }: Version, other: Version): Tree {
   if (decoded !== undefined) return decoded.tree;
   const tree = textOrBytes(bytes);

@@ -23,10 +23,16 @@ import {
 } from "./tree.ts";
 
 export type Decoded = {
-  /** Names the format, as in `Kubernetes Pod (v1), protobuf`. It quotes the value, so it may contain any character. */
+  /**
+   * Names the format, as in `Kubernetes Pod (v1), protobuf`. Parts of it come from the stored value, so it may contain
+   * any character.
+   */
   readonly label: string;
   readonly tree: Tree;
-  /** True if the tree has hidden fields. The caller must then hide the value's raw bytes too. */
+  /**
+   * True if the tree has fields of a Kubernetes Secret that are hidden. The caller must then hide the value's raw bytes
+   * too.
+   */
   readonly hasSecrets: boolean;
   /** If the value's contents could not be decoded, a sentence that tells the user why. */
   readonly notice?: string;

@@ -3,7 +3,10 @@
  * kinds. Kubernetes never reuses a field number, so the names stay valid. Unlisted fields are shown by their numbers.
  */
 
-/** `map` has strings as keys, and strings or bytes as values. `unknown` is decoded without a schema. */
+/**
+ * The type of a protobuf field. A `map` has string keys, and strings or bytes as values. An `unknown` field is decoded
+ * without a schema.
+ */
 export type FieldType = "string" | "int" | "bool" | "time" | "map" | "unknown" | Schema;
 
 /** A message's field names and types, by field number. A name that ends in `[]` marks a repeated field. */

@@ -7,7 +7,7 @@ import type { Tree } from "./tree.ts";
 
 export type PrintOptions = {
   readonly showsSecrets?: boolean;
-  /** The paths of the hidden fields to mark as changed. */
+  /** In a diff, the paths of the hidden Secret fields whose values differ. They are printed as "(hidden, changed)". */
   readonly changed?: ReadonlySet<string>;
 };
 
@@ -107,7 +107,8 @@ function printChildren(
 }
 
 function isBlock(value: string): boolean {
-  // Every line of a block is indented, so a string of many short lines would grow too much. Quote it instead.
+  // Every line of a YAML block string is indented, so a string of many short lines would grow too much. Quote it
+  // instead.
   const breaks = value.split("\n").length - 1;
   if (breaks === 0 || breaks > 16 + value.length / 8) return false;
   return !NOT_IN_BLOCK.test(value) && value.replace(/[\n\t]/g, "").search(INVISIBLE) < 0;

@@ -26,14 +26,15 @@ export type Field = { readonly number: number } & (
 export type Fields = { readonly fields: readonly Field[]; readonly isComplete: boolean };
 
 /**
- * Fields nested deeper than this are not tried as messages. That bounds the work, since each level rescans the bytes.
+ * Fields nested deeper than this are not parsed as nested messages. That bounds the work, since each level rescans the
+ * bytes.
  */
 const MAX_GUESSED_DEPTH = 32;
 const MAX_TAG = 2n ** 32n - 1n;
 const FIXED_BYTES: Readonly<Record<number, number>> = { 1: 8, 5: 4 };
 /**
- * How much each observation suggests that the bytes are protobuf. Close, ascending field numbers score well, because
- * encoders write fields in order and schemas leave few gaps.
+ * The points that each feature adds to the score for guessing whether bytes are protobuf. Close, ascending field
+ * numbers score well, because encoders write fields in order and schemas leave few gaps.
  */
 const EVIDENCE = { nextNumber: 5, nearNumber: 3, farNumber: -5, smallValue: 1, length: 3, nested: 4 } as const;
 const NEAR = 4;
@@ -42,7 +43,7 @@ const LINE_FEED = 0x0a;
 
 /**
  * Tries to decode the bytes as a protobuf message, and returns undefined if they are not one.
- * @throws Undecodable if the budget is spent.
+ * @throws Undecodable if the value has too many fields.
  */
 export function guessProtobuf(bytes: Uint8Array, budget: Budget): Guess | undefined {
   // Text often parses as protobuf by accident. So require a control byte, which small tags and lengths produce and text

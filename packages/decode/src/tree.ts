@@ -8,20 +8,25 @@ export type Tree =
   | { readonly kind: "bytes"; readonly bytes: Uint8Array }
   | { readonly kind: "list"; readonly items: readonly Tree[] }
   | { readonly kind: "map"; readonly entries: readonly Entry[] }
-  /** A hidden field, printed only on request. `path` identifies the same field in another version of the value. */
+  /**
+   * A field of a Kubernetes Secret, printed only on request. `path` identifies the same field in another version of the
+   * value.
+   */
   | { readonly kind: "secret"; readonly path: string; readonly tree: Tree };
 
 export type Entry = readonly [name: string, tree: Tree];
 
 /**
- * The result of trying a format that has no signature. `evidence` estimates, in bits, how unlikely it is that the bytes
- * parsed this well by chance.
+ * The result of trying to decode a format that no leading magic bytes identify. `evidence` estimates, in bits, how
+ * unlikely it is that the bytes parsed this well by chance.
  */
 export type Guess = { readonly tree: Tree; readonly evidence: number };
 
-/** The evidence needed to accept a guess. Random bytes reach this score only a few times in a million. */
+/** The score at which a guessed format is accepted. Random bytes reach this score only a few times in a million. */
 export const ENOUGH_EVIDENCE = 12;
-/** The evidence from one printable character, in bits. A random byte is printable with a probability of 3/8. */
+/**
+ * The score, in bits, that a printable character adds to a guess. A random byte is printable with a probability of 3/8.
+ */
 export const EVIDENCE_PER_CHARACTER = 1.4;
 /** Limit on nesting. The schemas in Kubernetes' CustomResourceDefinitions reach about 40 levels. */
 export const MAX_DEPTH = 100;
@@ -30,13 +35,13 @@ const MAX_NODES = 200_000;
 /** The bytes are not in the format that was tried, or exceed a bound. */
 export class Undecodable extends Error {}
 
-/** Bounds the work on one value. */
+/** Limits the number of fields and the depth of nesting while one value is decoded. */
 export class Budget {
   #nodes = MAX_NODES;
 
   /**
-   * Counts a node.
-   * @throws Undecodable
+   * Counts one decoded field, at the given depth of nesting.
+   * @throws Undecodable if a limit is exceeded.
    */
   spend(depth: number): void {
     if (--this.#nodes < 0) throw new Undecodable(`it has more than ${MAX_NODES} fields`);
@@ -66,7 +71,10 @@ export function map(entries: readonly Entry[]): Tree {
   return { kind: "map", entries };
 }
 
-/** Undefined unless the bytes are UTF-8 without control characters, except tabs and line endings. */
+/**
+ * Returns the bytes as text, or undefined if they are not UTF-8 or have a control character other than a tab or a line
+ * ending.
+ */
 export function plainTextOf(bytes: Uint8Array): string | undefined {
   return bytes.some(isControl) ? undefined : decodeUtf8(bytes);
 }
