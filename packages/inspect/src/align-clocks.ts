@@ -34,14 +34,18 @@ export function alignClocks(reference: bigint, messages: readonly TimedMessage[]
     if (negatedLower === undefined) continue;
     alignments.set(id, {
       offsetUs: Math.floor((upper - negatedLower) / 2),
-      // Clock drift can put the lower bound above the upper bound. The gap is then a lower bound on the drift.
+      // The uncertainty is half the distance between the offset's bounds. Clock drift can put the lower bound above the
+      // upper bound, so take the absolute value.
       uncertaintyUs: Math.ceil(Math.abs(upper + negatedLower) / 2),
     });
   }
   return alignments;
 }
 
-/** The least sum of apparent transit times from `start` to each member (Bellman-Ford). */
+/**
+ * Returns the length of the shortest chain of messages from member `start` to each member (Bellman-Ford). A message's
+ * length is its receive time minus its send time, which includes the offset between the two clocks.
+ */
 function shortestChains(start: bigint, messages: readonly TimedMessage[]): Map<bigint, number> {
   const sums = new Map([[start, 0]]);
   for (let rounds = new Set(messages.map(({ to }) => to)).size; rounds > 0; rounds--) {

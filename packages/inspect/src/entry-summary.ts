@@ -1,4 +1,7 @@
-/** Describes a log entry by its kind and size. It reads only tags, so no key, value or name can get into the result. */
+/**
+ * Describes a log entry by its kind and size. It reads only protobuf tags, so no key, value or name can get into the
+ * result.
+ */
 import { type Entry, type EntrySummary, EntryType, Reader } from "@quorate/proto";
 
 /** The kinds of request, by their field number in InternalRaftRequest. */

@@ -27,9 +27,12 @@ export type PeersDeps = {
 export class InspectedPeers {
   readonly #server: InspectedMember;
   readonly #deps: PeersDeps;
-  /** Peers that lack the endpoints. They are not asked again until they reconnect, as they do after an upgrade. */
+  /**
+   * Peers that lack the dashboard's peer endpoints. They are not asked again until they reconnect, as they do after an
+   * upgrade.
+   */
   readonly #unsupported = new Map<bigint, { readonly activeSince: number; readonly result: NoResult }>();
-  /** Records for each unreachable peer whether it is repairing itself. */
+  /** Records for each unreachable peer whether it is replacing its damaged data. */
   readonly #repairs = new Map<bigint, { isRepairing: boolean; isAsking: boolean }>();
 
   constructor(server: InspectedMember, deps: PeersDeps) {
@@ -42,7 +45,10 @@ export class InspectedPeers {
     return this.#server.machine.parts.cluster.list().toSorted((a, b) => a.name.localeCompare(b.name, "en"));
   }
 
-  /** Sends a request to a peer. It fails at once without a raft connection, so a peer that is down causes no delay. */
+  /**
+   * Sends a request to a peer. It fails at once if raft has no connection to that peer, so that a peer that is down
+   * causes no delay.
+   */
   async ask<T>(id: bigint, { decode, headers, ...request }: Inquiry<T>): Promise<PeerResult<T>> {
     const server = this.#server;
     const activeSince = server.activeSince(id);
@@ -64,8 +70,8 @@ export class InspectedPeers {
   }
 
   /**
-   * True if an unreachable peer last reported that it is repairing itself. The peer is asked again in the background,
-   * so a peer that is down does not delay the caller.
+   * Returns true if an unreachable peer last reported that it is replacing its damaged data. The peer is asked again in
+   * the background, so a peer that is down does not delay the caller.
    */
   isRepairing({ id, peerUrls }: ClusterMember, contact: Contact): boolean {
     if (contact !== Contact.UNREACHABLE) {
@@ -89,7 +95,7 @@ export class InspectedPeers {
 
   async #identify(peer: ClusterMember, activeSince: number, waitMs: number): Promise<NoResult> {
     const timeoutMs = Math.min(waitMs, CONNECT_MS);
-    // Every release of Quorate has this endpoint, and etcd does not.
+    // Find out whether the peer runs Quorate or etcd. Every release of Quorate has this endpoint, and etcd does not.
     const path = `${PROGRESS_REPORT_PATH}${idToHex(this.#server.memberId)}`;
     const [versions, reply] = await Promise.all([
       this.#deps.askVersion(peer, timeoutMs),

@@ -12,14 +12,23 @@ export type LoadSources = Readonly<Record<Kind | "failed", readonly Histogram[]>
 type Kind = "reads" | "writes" | "walFsyncs";
 
 const PERIOD_MS = 5_000;
-/** One row for each interval in 15 minutes, plus one for the starting sample and one for the unfinished interval. */
+/**
+ * The size of the ring buffer: one sample for each period in 15 minutes, plus one for the start of the first period,
+ * and one for the period that is still running.
+ */
 const ROWS = (15 * 60_000) / PERIOD_MS + 2;
-/** The columns of a row. From `FIRST_BUCKET` on come the histogram buckets of reads, writes and WAL fsyncs. */
+/**
+ * The positions of the values in one sample. The histogram buckets of reads, writes and WAL fsyncs start at
+ * `FIRST_BUCKET`.
+ */
 const TIME = 0;
 const FAILURES = 1;
 const FIRST_BUCKET = 2;
 
-/** Returns the sampling period, rounded up to whole ticks of the member so that sampling needs no timer of its own. */
+/**
+ * Returns the sampling period, rounded up to a multiple of the member's tick interval, so that sampling needs no timer
+ * of its own.
+ */
 export function samplePeriodMs(tickMs: number): number {
   return Math.ceil(PERIOD_MS / tickMs) * tickMs;
 }

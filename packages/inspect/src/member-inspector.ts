@@ -1,5 +1,6 @@
 /**
- * Implements the Dashboard service, and handles the requests that other members send to the peer port on its behalf.
+ * Implements the Dashboard service, and handles the requests that other members send to the peer port to serve their
+ * own dashboards.
  */
 import {
   type AskLoad,
@@ -108,7 +109,7 @@ export class MemberInspector implements Inspector {
     void gathering.then(done);
   }
 
-  /** Returns the short report on this member that the `status` command reads. */
+  /** Returns this member's state and health for the `status` command, without load figures or log entries. */
   ownState(): ReportedMember {
     const server = this.#server;
     const roles = { isLearner: isLearner(server), isReplica: isReplica(server) };
@@ -162,7 +163,8 @@ export class MemberInspector implements Inspector {
   }
 
   /**
-   * Requests a peer's report. If that fails, tries the short report, which may get through if large packets are lost.
+   * Requests a peer's report. If that fails, asks for the peer's state only, because a small response may get through
+   * if large packets are lost.
    */
   async #askForReport(id: bigint, withHistory: boolean): Promise<PeerResult<MemberReport>> {
     const ask = (form: string): Promise<PeerResult<MemberReport>> =>

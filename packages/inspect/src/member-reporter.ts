@@ -58,7 +58,10 @@ export class MemberReporter {
     if (this.#changes.length > MAX_CHANGES) this.#changes.shift();
   }
 
-  /** Returns the short report, which has only the data needed for a diagnosis and may be shown without a login. */
+  /**
+   * Returns this member's state and health. This short form of the report has only the data needed for a diagnosis and
+   * may be shown without a login.
+   */
   state(): ReturnType<typeof reportState> {
     const { totals, ...repairs } = this.#server.repairs;
     const state = reportState(this.#server);

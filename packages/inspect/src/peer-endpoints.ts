@@ -13,11 +13,15 @@ import type { MemberReporter } from "./member-reporter.ts";
 import type { Recording, TraceRecorder } from "./trace-recorder.ts";
 
 export const REPORT_PATH: string = `${INSPECT_PATH}/report`;
-/** The body of a request to `REPORT_PATH` that asks for the history. Older releases ignore it. */
+/**
+ * The body of a request to `REPORT_PATH` that asks for the last 15 minutes of load as well. Older releases ignore it.
+ */
 export const WITH_HISTORY = "history";
-/** The body of a request to `REPORT_PATH` that asks for the short report. Older releases ignore it. */
+/**
+ * The body of a request to `REPORT_PATH` that asks for only the member's state and health. Older releases ignore it.
+ */
 export const ONLY_STATE = "state";
-/** The paths that begin and end a trace. The request's body is the key of the traced put. */
+/** The paths that begin and end the dashboard's trace of one put through the cluster. The body is the put's key. */
 export const BEGIN_TRACE_PATH: string = `${INSPECT_PATH}/trace/begin`;
 export const END_TRACE_PATH: string = `${INSPECT_PATH}/trace/end`;
 /** The header with the gRPC status code of a forwarded call. The body holds the response or the error message. */

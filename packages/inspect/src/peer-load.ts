@@ -1,4 +1,4 @@
-/** Asks other members for their load, on behalf of a caller whose token they check again. */
+/** Asks other members for their load reports. The client's auth token is passed on, and each member checks it again. */
 import type { AskLoad } from "@quorate/api";
 import { messageOf, StatusCode } from "@quorate/base";
 import type { PeerReply } from "@quorate/control";

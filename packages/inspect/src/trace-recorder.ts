@@ -1,7 +1,8 @@
 /**
  * Records when the entry of a traced put passes each stage on this member, by observing the inputs and outputs of the
- * member's steps. Inputs are timestamped before the step, and outputs after it. While no trace is running, the only
- * overhead is two checks per step.
+ * member's steps. A step handles one batch of events, such as received messages and completed writes. Inputs are
+ * timestamped before the step, and outputs after it. While no trace is running, the only overhead is two checks per
+ * step.
  */
 import type { Cancel, Timers } from "@quorate/base";
 import type { Effects, MemberEvent } from "@quorate/member";
@@ -11,7 +12,7 @@ import { type Entry, type Message, MessageType, type TraceEvent, TracePoint } fr
 const MAX_RECORDINGS = 16;
 /** A recording is dropped after this time, in case the member that began the trace crashed before ending it. */
 const ABANDONED_AFTER_MS = 30_000;
-/** How long the end of a trace waits for a member that is behind. */
+/** When a trace ends, how long to wait for this member to finish replicating and applying the traced entry. */
 export const COMPLETION_MS = 5_000;
 /** The offset of the key in the entry of a short put. The put and the key each have a tag and a one-byte length. */
 const KEY_OFFSET = 4;
@@ -102,8 +103,9 @@ export class TraceRecorder {
   }
 
   /**
-   * Calls `done` with the recording once this member has finished with the entry. If that takes longer than
-   * `COMPLETION_MS`, `done` gets the incomplete recording.
+   * Calls `done` with the recording once this member has applied the traced entry and, if it is the leader, has
+   * replicated it to all connected peers. If that takes longer than `COMPLETION_MS`, `done` gets the incomplete
+   * recording.
    */
   end(key: string, done: (recording: Recording | undefined) => void): void {
     const running = this.#running.get(key);
@@ -142,7 +144,7 @@ export class TraceRecorder {
     const { commitIndex, appliedIndex } = this.#deps.raft();
     for (const [key, { recording, onEnd }] of this.#running) {
       for (const { entries } of appends) recording.markIfAmong(entries, TracePoint.STORING, atUs);
-      // A step commits entries first and applies them afterwards, so the commit gets the time at which the step began.
+      // The member commits entries before it applies them, so timestamp the commit with the start of this step.
       if (recording.isWithin(commitIndex)) recording.mark(TracePoint.COMMITTED, this.#stepStartUs);
       if (recording.isWithin(appliedIndex)) recording.mark(TracePoint.APPLIED, atUs);
       for (const message of messages) recording.markMessage(message, SENT, atUs, message.to);

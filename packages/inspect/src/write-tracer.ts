@@ -35,12 +35,12 @@ export type TracerDeps = {
   readonly nowUs: () => number;
 };
 
-/** A member's part of a trace, on its own clock. */
+/** The events that one member recorded for the traced write, with times on that member's clock. */
 type Part = {
   readonly member: ClusterMember;
   events: readonly TraceEvent[];
   error: string;
-  /** The times of our requests to this member and of its responses, which are used to align the clocks. */
+  /** The times of our requests to `member` and of its responses, which are used to align the clocks. */
   readonly messages: TimedMessage[];
 };
 
