@@ -1,6 +1,6 @@
 /**
- * Drives a member's memory guard, automatic defragmentation and advice on retention from one timer, and tells services
- * and peers the result.
+ * Runs three policies of a member from one timer: refusing writes when memory is low, automatic defragmentation, and
+ * the warning that nothing compacts old revisions. It exposes their state to the services and to peers.
  */
 import type { Cancel } from "@quorate/base";
 import type { DefragOptions } from "./defrag-policy.ts";
@@ -12,7 +12,7 @@ import { PeerMemory } from "./peer-memory.ts";
 import type { MemoryPort } from "./ports.ts";
 
 const TICK_MS = 100;
-/** While no entries are applied and there is enough memory, it is sampled only once in this many ticks. */
+/** While no entries are applied and there is enough memory, memory usage is sampled only once in this many ticks. */
 const IDLE_SAMPLE_TICKS = 10;
 
 export type ControllerOptions = {
@@ -24,7 +24,7 @@ export type ControllerOptions = {
 
 export type ControllerDeps = DefragmenterDeps & {
   readonly memory: MemoryPort;
-  /** Undefined if the member compacts automatically. */
+  /** The inputs for the warning that old revisions fill the database. Undefined if auto-compaction is on. */
   readonly retention: RetentionPort | undefined;
 };
 
@@ -68,7 +68,8 @@ export class Controller {
   }
 
   start(): void {
-    // A measurement takes two ticks, and a member that restarts at its limit must refuse from the first request on.
+    // The memory guard needs two ticks to measure. Run both now, so that a member that restarts at its memory limit
+    // refuses even the first write.
     this.#guard?.tick();
     this.#tick();
     this.#cancel = this.#timers.every(TICK_MS, () => this.#tick());
@@ -93,7 +94,7 @@ export class Controller {
     this.#retention?.tick();
     const isExhausted = this.#guard?.level === "exhausted";
     this.#isMemoryLow = isExhausted || this.#peers.isAnyExhausted;
-    // A defragmentation needs memory for its thread and its buffers.
+    // Start no defragmentation while memory is exhausted, because it needs memory for its thread and its buffers.
     if (!isExhausted) this.defragmenter.tick();
   }
 }

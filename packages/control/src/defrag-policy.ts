@@ -10,7 +10,7 @@
 import type { BackendSize } from "./ports.ts";
 
 export type DefragOptions = {
-  /** Both this many bytes and this share of the file must be free. */
+  /** A defragmentation needs at least `minFreeBytes`, and at least `minFreeShare` of the file, to be unused. */
   readonly minFreeBytes: number;
   readonly minFreeShare: number;
   /** How long the rate of growth is observed before a defragmentation can be due. */
@@ -20,7 +20,7 @@ export type DefragOptions = {
    * bursts.
    */
   readonly regrownSettleMs: number;
-  /** Free space that writes will reuse within this time is kept. */
+  /** Free space that writes will reuse within this time does not count as a reason to defragment. */
   readonly horizonMs: number;
   /** The pause after a failure. It doubles with each further one, up to `horizonMs`. */
   readonly backoffMs: number;
@@ -35,7 +35,10 @@ export const DEFAULT_DEFRAG_OPTIONS: DefragOptions = {
   backoffMs: 60_000,
 };
 
-/** If this share of the file is freed, the observation starts again, because the deletion would hide growth. */
+/**
+ * If the used size drops by this share of the file, the measurement of its growth restarts. The drop would otherwise
+ * hide the growth.
+ */
 const RESTART_SHARE = 0.01;
 /** While writes are refused for lack of space, freeing this share of the file is enough, even below `minFreeBytes`. */
 const NEEDED_FREE_SHARE = 0.1;
@@ -44,7 +47,9 @@ type TimedSize = BackendSize & { readonly atMs: number };
 
 export class DefragPolicy {
   readonly #options: DefragOptions;
-  /** Much of the file has been free without interruption since this sample. */
+  /**
+   * The sample from which growth is measured. Enough of the file to justify a defragmentation has been free ever since.
+   */
   #baseline: TimedSize | undefined;
   /** The sizes right after the last successful defragmentation. */
   #lastResult: TimedSize | undefined;

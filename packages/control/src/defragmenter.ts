@@ -21,8 +21,8 @@ import { parseStatus } from "./member-status.ts";
 import type { BackendPort, ClusterPort, Runtime } from "./ports.ts";
 
 /**
- * A member that withdraws its claim retries after a random one to three times this delay, so that two members do not
- * collide again.
+ * A member that must postpone its defragmentation retries after a random one to three times this delay, so that two
+ * members do not try at the same moment again.
  */
 const RETRY_MS = 500;
 /** The free disk space needed, as a multiple of the used size. The margin is for writes that arrive during the copy. */
@@ -38,11 +38,11 @@ export class Defragmenter {
   readonly #deps: DefragmenterDeps;
   /** Says when a run is due. It is undefined if automatic runs are off, and after `stop`. */
   #policy: DefragPolicy | undefined;
-  /** The state of the automatic run. Peers see a claim in every state but "idle". */
+  /** The state of the automatic defragmentation. Unless it is "idle", peers postpone their own defragmentations. */
   #state: "idle" | "claiming" | "running" = "idle";
-  /** After a postponement, no claim is made before this time. */
+  /** After a defragmentation was postponed, the next attempt waits until this time. */
   #retryAtMs = 0;
-  /** The reason of the last postponement since the last run, so that it is not logged twice in a row. */
+  /** The last logged reason for postponing a defragmentation, so that it is not logged twice in a row. */
   #loggedObstacle: string | undefined;
   /** Operators' defragmentations in progress. It is 0 while the state is "running". */
   #manualRuns = 0;
@@ -68,8 +68,8 @@ export class Defragmenter {
       return this.#postpone("not enough disk space for a copy of the database");
     assert(this.#waiting.length === 0, "manual requests wait only during an automatic run");
     this.#state = "claiming";
-    // Catch up first, so that the member list is at least as new as the claim. Any member that is added later will ask
-    // this member before it defragments, and will see the claim.
+    // This member's status now announces that it wants to defragment. Catch up before asking the peers, so that the
+    // member list is current. A member that is added later will see the announcement before it defragments.
     cluster.catchUp((isCurrent) => {
       if (isCurrent) this.#checkPeers([]);
       else this.#postpone("no contact with a leader");
@@ -106,7 +106,10 @@ export class Defragmenter {
     return this.#policy.observe(backend.size(), now(), backend.needsSpace?.());
   }
 
-  /** Reads the membership again after each response, because a learner may be promoted meanwhile. */
+  /**
+   * Asks each other voter in turn whether it wants to defragment, and starts if none does. The membership is read again
+   * after each response, because a learner may be promoted meanwhile.
+   */
   #checkPeers(asked: readonly bigint[]): void {
     assert(this.#state === "claiming", "the claim is shown while the peers are asked");
     const id = this.#deps.cluster.peers().find((peer) => !peer.isLearner && !asked.includes(peer.id))?.id;

@@ -37,7 +37,7 @@ export type ForcedStart = {
 type MemberList = readonly ClusterMember[];
 /** A response from /members. `responder` is undefined if the response lacks the responder's ID. */
 type Listing = { readonly responder: bigint | undefined; readonly list: MemberList };
-/** For each peer URL that was asked, the response of the member there, if it belongs to this cluster and history. */
+/** Maps each requested peer URL to its response, or to undefined if no member of this cluster responded there. */
 type Responses = ReadonlyMap<string, Listing | undefined>;
 
 /** Calls back with the reason to exit, or with undefined if the member may continue alone. */
@@ -52,7 +52,7 @@ export function checkForcedStart(
     list.flatMap(({ id, peerUrls }) => (id === label.memberId ? [] : peerUrls));
   const lacksUrls = own.some(({ id, peerUrls }) => id !== label.memberId && peerUrls.length === 0);
   askNew(label, get, new Map(), [...urlsOf(own), ...(lacksUrls ? otherUrls : [])], (first) =>
-    // The cluster may have changed while this member was down.
+    // Also ask the members that the peers list, because members may have been added while this member was down.
     askNew(label, get, first, listsIn(first).flatMap(urlsOf), (responses) => {
       const quorums = [...listsIn(responses), own].map((list) => othersInQuorum(label.memberId, list, responses));
       const others = quorums.find(({ length }) => length > 0);
@@ -70,7 +70,10 @@ export function membersInLog(log: ForcedStart["log"]): MemberList {
   );
 }
 
-/** Requests /members from the URLs that are not in `before`, concurrently. Members of another history return 412. */
+/**
+ * Requests /members concurrently from the URLs that are not in `before`. A peer whose data has another origin, such as
+ * a later restore, responds with 412 and is not counted.
+ */
 function askNew(
   label: HistoryLabel,
   get: PeerGet,
@@ -96,7 +99,7 @@ function listsIn(responses: Responses): MemberList[] {
   return [...responses.values()].flatMap((listing) => (listing === undefined ? [] : [listing.list]));
 }
 
-/** Returns the other members that respond, if they and this one include a majority of the voters; otherwise none. */
+/** Returns the responding peers if they form a quorum together with this member, and otherwise an empty list. */
 function othersInQuorum(ownId: bigint, list: MemberList, responses: Responses): MemberList {
   const up = list.filter((member) => member.id === ownId || hasResponded(member, responses));
   const voters = (members: MemberList): number => members.filter(({ isLearner }) => !isLearner).length;
@@ -111,13 +114,13 @@ function hasResponded({ id, peerUrls }: ClusterMember, responses: Responses): bo
 }
 
 /**
- * Whether voters were added since the flag last took effect. This detects a forgotten flag even after a reboot of all
- * machines, when no peer responds yet.
+ * Returns true if voters were added since --force-new-cluster last took effect. This detects a forgotten flag even
+ * after a reboot of all machines, when no peer responds yet.
  */
 function hasGrownSinceForced({ label, log, forcedIndex }: ForcedStart): boolean {
   if (forcedIndex === undefined) return false;
-  // Ignore voters that the log still listed right after the forced start. They come from rejected additions, for which
-  // no removal was appended.
+  // The log also contains member additions that were rejected when applied, and --force-new-cluster appends no removal
+  // for those. So ignore voters that the log still listed right after the forced start.
   const before = forcedIndex < (log.snapshot?.metadata.index ?? 0) ? undefined : votersInLog(log, forcedIndex);
   return [...votersInLog(log, Number.POSITIVE_INFINITY)].some((id) => id !== label.memberId && !before?.has(id));
 }

@@ -33,7 +33,7 @@ export type ForceNewClusterInput = {
 };
 
 /**
- * Returns false if the log is empty, as after an interrupted first start or join. The flag is then ignored.
+ * Returns false if the log is empty, as after an interrupted first start or join. --force-new-cluster is then ignored.
  * @throws StartError `BadCluster` if the log lists only other members, whose removal would leave no voter.
  */
 export function hasStateToForce(id: bigint, { snapshot, entries }: Pick<StoredLog, "snapshot" | "entries">): boolean {
@@ -56,7 +56,7 @@ export function forceNewCluster(input: ForceNewClusterInput): ForcedLog {
   const changes = [...voters, ...learners]
     .filter((other) => other !== id)
     .map((other) => newConfChange({ type: ConfChangeType.ConfChangeRemoveNode, nodeId: other }));
-  // A learner is promoted first, because raft refuses to remove the last voter.
+  // If this member is a learner, promote it before removing the others, because raft refuses to remove the last voter.
   if (!voters.has(id)) {
     const context = encodeContext({ member: newMember({ id }), isPromote: true });
     changes.unshift(newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId: id, context }));

@@ -19,8 +19,8 @@ import { requestPeer } from "./peer-request.ts";
 import type { PeerGet, PeerReply } from "./ports.ts";
 
 /**
- * The pause between the two searches. One search could miss a rival, whose peer port closes briefly before it starts to
- * serve.
+ * The pause between the two searches for peers that also have --force-new-cluster. A single search could miss such a
+ * peer, because its peer port closes briefly before it starts to serve.
  */
 const REPEAT_MS = 500;
 
@@ -38,7 +38,7 @@ export function forceClaimPath(clusterId: bigint, memberId: bigint): string {
   return `/quorate/forcing/${idToHex(clusterId)}/${idToHex(memberId)}`;
 }
 
-/** Calls back with the reason to exit, or with undefined if no peer forces a cluster. */
+/** Calls back with an error if a peer has also used --force-new-cluster, and otherwise with undefined. */
 export function checkRivals(search: RivalSearch, done: Verdict): void {
   const members = search.members.filter(({ id }) => id !== search.label.memberId);
   if (members.length === 0) return done(undefined);
@@ -46,8 +46,8 @@ export function checkRivals(search: RivalSearch, done: Verdict): void {
 }
 
 /**
- * Always runs both searches, even if the first finds a rival. This member's claim then stays visible long enough for
- * the rival to be refused too, so timing does not decide which member survives.
+ * Searches twice for a peer that also has --force-new-cluster, even if the first search finds one. This member thus
+ * stays up long enough for that peer to find it and exit too, so timing does not decide which member survives.
  */
 function* searchTwice(search: RivalSearch): Task<StartError | undefined> {
   const first = yield* waitForAll([findForced(search), findClaim(search)], runTask<StartError | undefined>);
@@ -75,7 +75,7 @@ function* findForced({ label, members, get }: RivalSearch): Task<StartError | un
   return rival && refusal(rival, `has already forced a new cluster. ${advice}`);
 }
 
-/** Whether the peer runs a cluster that was forced from this one, and that this member is not already part of. */
+/** Returns true if the peer has left this member's cluster for a new cluster that --force-new-cluster created. */
 function hasForced(own: HistoryLabel, { report }: HistoryReply): boolean {
   if (typeof report !== "object" || report.label.clusterId !== own.clusterId) return false;
   const { history } = report.label;

@@ -18,7 +18,7 @@ export function gather<T, R>(
   }
 }
 
-/** Does the same as `gather`, as a step of a task. */
+/** Does the same as `gather`, for use with `yield*` in a `Task` generator. */
 export function waitForAll<T, R>(items: readonly T[], start: (item: T, done: (result: R) => void) => void): Task<R[]> {
   return wait((done) => gather(items, start, done));
 }

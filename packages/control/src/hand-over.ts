@@ -9,10 +9,10 @@ import { idToHex, type Timers } from "@quorate/base";
 import type { Runtime } from "./ports.ts";
 import { type LeaderProgress, rankSuccessors } from "./successor.ts";
 
-/** After a transfer the member stops within this many heartbeats in any case. */
+/** After a leadership transfer, the member waits at most this many heartbeat intervals before it stops. */
 const MAX_LINGER_HEARTBEATS = 10;
 
-/** The part of a served member that a transfer needs. */
+/** The parts of a running member that a leadership transfer needs. */
 export type StoppingMember = {
   readonly raft: { readonly isLeader: boolean; status(): LeaderProgress };
   now(): number;
@@ -33,7 +33,9 @@ export type HandOverDeps = {
   readonly logger: Runtime["logger"];
 };
 
-/** If the member is the leader, tries its successors in order until one takes over. */
+/**
+ * If the member is the leader, tries to transfer the leadership to each connected voter, best first, until it succeeds.
+ */
 export function handOver(member: StoppingMember, deps: HandOverDeps, done: () => void): void {
   const { hasDiskSpace, logger } = deps;
   const status = member.raft.status();
@@ -51,7 +53,8 @@ export function handOver(member: StoppingMember, deps: HandOverDeps, done: () =>
       linger(MAX_LINGER_HEARTBEATS);
     });
   };
-  // Peers that do not know the new leader yet still forward proposals here, so wait for a heartbeat without any.
+  // Peers that do not know the new leader yet still forward proposals here. So keep running until no proposal has
+  // arrived for a whole heartbeat interval.
   const linger = (heartbeatsLeft: number): void => {
     const sinceMs = member.now();
     deps.timers.after(deps.heartbeatMs, () => {

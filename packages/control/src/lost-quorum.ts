@@ -7,7 +7,7 @@
  */
 import type { EntryId } from "@quorate/raft";
 
-/** A member that responds. */
+/** A member that still responds while its cluster has no leader. */
 export type Survivor = {
   readonly id: bigint;
   readonly isLearner: boolean;
@@ -26,7 +26,7 @@ export type LeaderlessCluster = {
   /** The voters' IDs, or empty if the membership is unknown. It may include learners whose role is unknown. */
   readonly voters: readonly bigint[];
   readonly survivors: readonly Survivor[];
-  /** Whether the survivors are of one cluster and one history. If not, their indexes mean different entries. */
+  /** True if all survivors' data comes from the same bootstrap or restore. Otherwise their logs cannot be compared. */
   readonly isOneHistory: boolean;
 };
 
@@ -73,7 +73,8 @@ export function rankSurvivors(survivors: readonly Survivor[]): Survivor[] {
   const hasAllLogs = sound.every(({ lastEntry }) => lastEntry !== undefined);
   const scoreOf = ({ commitIndex, lastEntry, isLearner }: Survivor): number[] => {
     const { term = 0, index = 0 } = lastEntry ?? {};
-    // Even a log with a later term can lack entries that a still later leader has committed.
+    // Rank first by how many of the known committed entries the log has, and only then by term. A log with a higher
+    // last term can still lack entries that a later leader has committed.
     const known = hasAllLogs ? Math.min(index, committed) : commitIndex;
     return [known, term, index, Number(!isLearner)];
   };

@@ -9,11 +9,13 @@ import type { ServingReport } from "./serving/majority.ts";
 
 export const STATUS_PATH = "/quorate/status";
 
-/** In rising order. `high` is a warning; at `exhausted` requests that add data are refused. */
+/**
+ * The levels of memory usage, lowest first. `high` logs a warning; at `exhausted`, requests that add data are refused.
+ */
 export const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;
 export type MemoryLevel = (typeof MEMORY_LEVELS)[number];
 
-/** Sent as JSON. */
+/** The JSON body of a response from `STATUS_PATH`. */
 export type MemberStatus = {
   readonly memory: MemoryLevel;
   /** The member is defragmenting, or is checking whether it may. */
@@ -22,7 +24,7 @@ export type MemberStatus = {
   readonly leadership?: LeadershipReport;
   /** Whether the member can take over the clients of a lagging member. Older releases omit this field. */
   readonly serving?: ServingReport;
-  /** The newest replica format that the member supports. Older releases omit this field. */
+  /** The newest version of the format for recording read replicas that the member supports. Older releases omit it. */
   readonly replicaFormat?: number;
 };
 

@@ -13,7 +13,7 @@ import { assert } from "@quorate/base";
 import { MEMORY_LEVELS, type MemoryLevel } from "./member-status.ts";
 import type { MemoryUsage } from "./ports.ts";
 
-/** The shares of the limit at which the levels begin. */
+/** The fractions of the memory limit at which the usage counts as "high" and as "exhausted". */
 export type Thresholds = { readonly high: number; readonly exhausted: number };
 
 /** Usage must fall this share of the limit below a level's threshold to leave that level. */
@@ -27,13 +27,13 @@ const MIN_DATA_SHARE = 0.1;
  * may never fall, because allocators keep freed memory.
  */
 const SHRUNK_SHARE = 0.8;
-/** The factor by which `dataBytes` may underestimate growth without a threshold being overrun. */
+/** A safety factor for scheduling measurements: real memory usage may grow this many times as fast as `dataBytes`. */
 const ESTIMATE_MARGIN = 3;
-/** The least change of the data, as a share of the limit, that justifies another collection. */
+/** Another garbage collection is forced only after the data size has changed by this share of the memory limit. */
 const MIN_CHANGE = 0.01;
 /**
- * Tombstones of the current revision can be compacted only after another write. Up to this share of the limit may be
- * written for that purpose.
+ * Keys that were deleted in the current revision can be compacted away only after another write. To allow that, up to
+ * this share of the memory limit may be written even while memory is exhausted.
  */
 const MAX_CREDIT = 0.05;
 
@@ -41,13 +41,17 @@ export class MemoryBudget {
   readonly #thresholds: Thresholds;
   /** The current level. Only `measure` raises it. */
   #level: MemoryLevel = "ok";
-  /** The usage after the last collection, or when the level last fell. */
+  /** The memory usage after the last forced garbage collection, or when `#level` last fell. */
   #measured: MemoryUsage | undefined;
-  /** With at most this much data the level is not "exhausted". It is 0 until the first refusal under this limit. */
+  /**
+   * Once the data has shrunk to this size, writes are accepted again whatever the memory usage. It is 0 until writes
+   * are first refused, and is reset when the memory limit changes.
+   */
   #shrunkBytes = 0;
   /**
-   * The range of data sizes in which writes are allowed so that pinned tombstones can be compacted. It is cleared when
-   * the data falls below `fromBytes`, which shows that they were freed.
+   * Allows some writes while memory is exhausted, because just-deleted keys can be compacted away only after another
+   * write. The data may grow to `toBytes`. The allowance ends when the data falls below `fromBytes`, which shows that
+   * the deleted keys were freed.
    */
   #credit: { readonly fromBytes: number; readonly toBytes: number } | undefined;
 
@@ -60,7 +64,7 @@ export class MemoryBudget {
     return this.#level;
   }
 
-  /** Takes a sample that may include garbage. */
+  /** Records a memory sample that may include garbage. Such a sample can lower the level, but never raises it. */
   observe(usage: MemoryUsage): void {
     if (usage.limitBytes !== this.#measured?.limitBytes) {
       this.#measured = undefined;
@@ -73,7 +77,7 @@ export class MemoryBudget {
     this.#measured = usage;
   }
 
-  /** Takes a sample without garbage. */
+  /** Sets the level from a memory sample that was taken after a full garbage collection. */
   measure(usage: MemoryUsage): void {
     const level = this.#levelOf(usage);
     if (level === "exhausted" && this.#level !== "exhausted")
@@ -83,8 +87,9 @@ export class MemoryBudget {
   }
 
   /**
-   * Whether measuring after a garbage collection could raise the level. After the first measurement, the data must have
-   * changed enough, so that garbage alone does not trigger repeated collections.
+   * Returns true if the usage may have crossed the next threshold, so that it is worth forcing a garbage collection to
+   * measure it. After the first measurement, the data size must also have changed enough, so that garbage alone does
+   * not trigger repeated collections.
    */
   mayRise(usage: MemoryUsage): boolean {
     if (rank(this.#levelOf(usage)) <= rank(this.#level)) return false;

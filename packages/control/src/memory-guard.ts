@@ -32,11 +32,11 @@ export class MemoryGuard {
     process: new MemoryBudget({ high: 0.7, exhausted: 0.8 }),
   };
   /**
-   * The sample after a collection. It is evaluated at the next tick, because freed pages go back to the system in the
-   * background.
+   * The memory sample after a forced garbage collection. It is evaluated at the next tick, because freed pages go back
+   * to the system in the background.
    */
   #collected: MemorySample | undefined;
-  /** While the memory is exhausted, the next collection waits until this time. */
+  /** While the memory is exhausted, the next forced garbage collection waits until this time. */
   #recheckAtMs = 0;
 
   constructor(memory: MemoryPort, runtime: GuardRuntime) {

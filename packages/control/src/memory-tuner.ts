@@ -35,7 +35,7 @@ export const TUNER_TICK_MS = 500;
 const BUSY_SHARE = 0.3;
 const PEAK_TICKS = 4;
 const CALM_MS = 10_000;
-/** The interval between memory checks outside a peak. It is long enough for a garbage collection to finish. */
+/** The interval between memory checks while the load is low. It is long enough for a garbage collection to finish. */
 const CHECK_MS = 5_000;
 /**
  * A collection takes time in proportion to the heap. So it runs only after the heap has grown by both
@@ -45,35 +45,42 @@ const MIN_GARBAGE_BYTES = 12 * 1024 * 1024;
 const MIN_GARBAGE_SHARE = 0.25;
 const MIN_GROWTH_BYTES = 4 * 1024 * 1024;
 /**
- * The heap counts as still once its size has changed by less than this for `CALM_MS`. That detects the end of a burst
- * that used too little CPU to count as a peak, and whose garbage would otherwise stay.
+ * The heap counts as idle once its size has changed by less than this for `CALM_MS`. This detects the end of a burst of
+ * allocations that used little CPU, whose garbage would otherwise stay.
  */
 const STILL_BYTES = 4 * 1024 * 1024;
-/** A still heap is shrunk if the process exceeds its resting size by this much, and by `MIN_GARBAGE_SHARE`. */
+/**
+ * An idle heap is shrunk if the process has grown beyond its last idle size by this much, and by `MIN_GARBAGE_SHARE`.
+ */
 const MIN_LEFTOVER_BYTES = 20 * 1024 * 1024;
 /** Free pages are released at least this often, because memory that other threads have freed cannot be measured. */
 const RELEASE_MS = 60_000;
 
 export class MemoryTuner {
   readonly #memory: TunedMemory;
-  /** The pace that the runtime was last given. It is undefined only during construction. */
+  /**
+   * The last value passed to `setPace`: "peak" under high load, else "ordinary". Undefined only during construction.
+   */
   #pace: Pace | undefined;
   /** The clock and the CPU time at the last tick. */
   #last: { readonly nowMs: number; readonly cpuMs: number };
   /** Ticks in a row in which the process used at least `BUSY_SHARE` of a core. */
   #busyTicks = 0;
-  /** When the peak ends, unless the process is busy again. */
+  /** When the current period of high load counts as over, unless the process becomes busy again. */
   #calmAtMs = 0;
   /** The memory is not examined again before this time. */
   #checkAtMs = 0;
-  /** When free pages are released even without growth. A collection sets it to 0. */
+  /**
+   * When free pages are next returned to the system even if the process has not grown. A garbage collection sets it to
+   * 0.
+   */
   #releaseAtMs = 0;
   /**
-   * The smallest heap size since the last collection. A collection resets it to infinity. A peak sets it to 0, which
-   * forces a collection.
+   * The smallest heap size since the last garbage collection, which resets it to infinity. High load sets it to 0,
+   * which forces a collection once the load is over.
    */
   #leastHeapBytes = 0;
-  /** The least resident size since free pages were last released. It is infinite right after that. */
+  /** The smallest resident size since free pages were last returned to the system, which resets it to infinity. */
   #leastResidentBytes = 0;
   /**
    * The resting size of the process: its smallest resident size since the heap was last shrunk while idle. A size
@@ -87,7 +94,7 @@ export class MemoryTuner {
     this.#memory = memory;
     this.#last = { nowMs, cpuMs: memory.cpuMs() };
     this.#heapMoved = { toBytes: memory.heapBytes(), atMs: nowMs };
-    // A start is a peak: it builds the index and replays the log.
+    // Treat startup as high load, because the member builds its index and replays its log.
     this.#peak(nowMs);
   }
 

@@ -36,7 +36,7 @@ export type PeerDistancesDeps = {
 export class PeerDistances {
   readonly #deps: PeerDistancesDeps;
   readonly #leastMs: number;
-  /** The round trip of a URL that has no measurement. It is at most `MAX_MEASURED_MS`. */
+  /** The round-trip time assumed for a URL that has not been measured. It is at most `MAX_MEASURED_MS`. */
   #assumedMs = 0;
   /** The round trip of each URL, at most `MAX_MEASURED_MS`. The map is emptied when it reaches `MAX_URLS`. */
   readonly #measuredMs = new Map<string, number>();
@@ -48,7 +48,10 @@ export class PeerDistances {
     this.#leastMs = Math.max(0, electionMs - DEFAULT_ELECTION_MS) / 2;
   }
 
-  /** Sets the round-trip time assumed for peers without a measurement. A joining member knows it from its join. */
+  /**
+   * Sets the round-trip time assumed for peers without a measurement. A joining member has timed the requests of its
+   * join.
+   */
   assume(roundTripMs: number): void {
     this.#assumedMs = Math.min(roundTripMs, MAX_MEASURED_MS);
   }

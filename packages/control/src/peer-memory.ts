@@ -7,21 +7,27 @@ import { type MemberStatus, type MemoryLevel, parseStatus, UNSUPPORTED } from ".
 import type { ClusterPort, Runtime } from "./ports.ts";
 
 const POLL_MS: Readonly<Record<MemoryLevel, number>> = { ok: 1_000, high: 250, exhausted: 1_000 };
-/** A peer with enough memory is polled rarely until this many entries are applied, since fewer hardly affect it. */
+/**
+ * A peer with enough memory is polled only rarely until this many entries have been applied since the last poll. Fewer
+ * entries hardly change its memory usage.
+ */
 const FEW_ENTRIES = 32;
 const RARE_POLL_MS = 10_000;
 const UNSUPPORTED_POLL_MS = 10_000;
-/** How long a silent peer's last memory level is kept. It covers a restart; afterwards the peer blocks no writes. */
+/**
+ * How long the last memory level of an unresponsive peer is kept. That is long enough for a restart. Afterwards the
+ * level counts as "ok", so that a dead peer does not block writes.
+ */
 const EXPIRY_MS = 15_000;
 
 type PeerState = {
   /**
-   * The level that the peer last reported. It is "ok" before the first report, and once a silent peer's has expired.
+   * The memory level that the peer last reported. It is "ok" before the first report, and after `EXPIRY_MS` of silence.
    */
   level: MemoryLevel;
   /** When the peer last reported its level. */
   respondedAtMs: number;
-  /** The earliest time of the next poll. It is infinite while a request is open, so there is only one. */
+  /** The earliest time of the next poll. It is infinite while a request is pending, so that polls do not overlap. */
   pollAtMs: number;
   /** This member's applied index at the last poll, or -1 before the first. */
   polledIndex: number;

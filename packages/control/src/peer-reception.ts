@@ -23,9 +23,9 @@ export function receptionOf(ownId: bigint, path: string, requestHeaders: Readonl
 }
 
 /**
- * Whether the endpoint is served even if the request is meant for another member. After a restore or a replacement, a
- * member with a new ID owns the URL. It may be the only member that can tell the caller that the caller's data is lost
- * or belongs to another history.
+ * Returns true if the endpoint is served even if the request is meant for another member. After a restore or a
+ * replacement, a member with a new ID owns the URL. It may be the only member that can tell the caller that the
+ * caller's data is lost or predates a restore.
  */
 function isServedIfMisdirected(path: string): boolean {
   return path === HISTORY_PATH || path === "/members" || path.startsWith(PROGRESS_REPORT_PATH);

@@ -24,10 +24,13 @@ export type PeerAddress = Pick<ClusterMember, "id" | "peerUrls">;
  */
 export type Addressee = { readonly id?: bigint; readonly peerUrls: readonly string[] };
 
-/** The default limits are those of `QUICK_REQUEST`. */
+/** A request to a specific peer. Its time limits default to `QUICK_REQUEST`. */
 export type AddressedRequest = Omit<Parameters<PeerGet>[0], "url" | keyof PeerLimits> &
   Partial<PeerLimits> & {
-    /** If only another member responds, the caller gets that response, and must not count it for the addressee. */
+    /**
+     * If true, and only a different member responds at the peer's URLs, that response is returned. The caller must not
+     * treat it as the intended peer's response.
+     */
     readonly acceptsOthers?: boolean;
   };
 
@@ -51,8 +54,8 @@ export function requestPeer(
 }
 
 /**
- * Whether the response may come from a reverse proxy that cannot reach its member. Such a response is used only if no
- * other URL gives a better one.
+ * Returns true if the response may come from a reverse proxy that cannot reach its member. Such a response is used only
+ * if no other URL gives a better one.
  */
 function mayBeProxyError(reply: PeerReply): boolean {
   return [502, 503, 504].includes(reply.status) && responderOf(reply) === undefined;

@@ -31,7 +31,7 @@ export type PeerGet = (
     readonly path: string;
     readonly headers?: Readonly<Record<string, string>>;
     readonly body?: Uint8Array;
-    /** Both limits are those for a nearby peer (peer-distances.ts). */
+    /** Give `connectMs` and `timeoutMs` as for a nearby peer. peer-distances.ts extends them for distant peers. */
     readonly connectMs: number;
     readonly timeoutMs: number;
   },

@@ -7,8 +7,8 @@ export type LeaderProgress = {
 };
 
 /**
- * Returns the connected voters, longest log first: a voter that has the whole log can campaign at once. The preference
- * decides only between equal logs, so it costs no wait.
+ * Returns the connected voters that could take over the leadership, longest log first, because a voter with the whole
+ * log can campaign at once. `preferenceFor` only breaks ties, so it never delays the transfer.
  */
 export function rankSuccessors(
   status: LeaderProgress,

@@ -12,7 +12,10 @@ import { StartError } from "@quorate/base";
 import { compareMinor, formatVersion, isOlder, mayServe, parseVersion, type Version } from "@quorate/machine";
 
 const MAJOR = 3;
-/** Maps each supported minor version to the patch version to claim. That patch of etcd serves all peer requests. */
+/**
+ * Maps each supported minor version of etcd to the patch version to advertise. Each is a patch release in which etcd
+ * serves all peer requests.
+ */
 const PATCHES: ReadonlyMap<number, number> = new Map([
   [4, 45],
   [5, 30],
@@ -28,11 +31,14 @@ export type ClusterVersion = {
   readonly version: string;
   /** Names the cluster in a message, after "incompatible with". */
   readonly by: string;
-  /** A new member without --advertise-version claims this version, if it is higher than `version`. */
+  /** A new member without --advertise-version advertises this version, if it is higher than `version`. */
   readonly risesTo?: string | undefined;
-  /** The claims of the members that respond. A member may skip to a version that all of them have reached. */
+  /**
+   * The versions that the responding members advertise. This member may skip minor versions to match the oldest of
+   * them.
+   */
   readonly peerClaims?: readonly string[];
-  /** The result of `maySkipVersions`. */
+  /** True if the member may be more than one minor version above the cluster; see `maySkipVersions`. */
   readonly maySkip?: boolean;
 };
 
@@ -77,7 +83,7 @@ function isReachedByPeers(claim: string, { peerClaims = [] }: ClusterVersion): b
   return oldest !== undefined && !isOlder(formatVersion(oldest), claim);
 }
 
-/** Whether a claim is more than one minor version above another version. */
+/** Returns true if the version `claim` is more than one minor version above the version `from`. */
 export function skipsVersion(claim: string, from: string): boolean {
   const [own, theirs] = [parseVersion(claim), parseVersion(from)];
   return own !== undefined && theirs !== undefined && isAgreed(theirs) && own.minor > theirs.minor + 1;
@@ -87,17 +93,17 @@ export type SkippingStart = {
   readonly claim: string;
   /** The member was restored from a snapshot, and has received nothing from a leader since. */
   readonly isFreshRestore: boolean;
-  /** What the member has claimed before, in a start for which `maySkipVersions` was true. */
+  /** The version that the member advertised in an earlier start in which it was allowed to skip minor versions. */
   readonly earlierClaim: string | undefined;
-  /** The claims of the peers that respond. */
+  /** The etcd versions that the responding peers advertise. */
   readonly peerClaims: readonly string[];
 };
 
 /**
- * Whether the member may claim a version more than one minor version above the cluster's. Normally it may not, because
- * members that are two versions apart need not be compatible. But a restored cluster has only the version number of its
- * snapshot, and no members of that version. The cluster version rises only after all members have started, so a member
- * that has skipped once may also restart with the same claim.
+ * Returns true if the member may advertise a version more than one minor version above the cluster's. Normally it may
+ * not, because members that are two versions apart need not be compatible. A freshly restored cluster is the exception:
+ * its version comes from the snapshot, and no member runs that version. The cluster version rises only after all
+ * members have started, so a member that was allowed to skip may also restart with the same version.
  */
 export function maySkipVersions({ claim, isFreshRestore, earlierClaim, peerClaims }: SkippingStart): boolean {
   if (earlierClaim !== undefined && !isOlder(earlierClaim, claim)) return true;
@@ -112,7 +118,7 @@ export type VersionResponse = {
   readonly isDowngrading?: boolean | undefined;
 };
 
-/** Describes a running cluster for a member that has stored no version. Returns undefined if no member reports one. */
+/** Returns the version facts from which a new member chooses its own version, or undefined if no peer reports any. */
 export function versionToJoin(responses: readonly VersionResponse[], by: string): ClusterVersion | undefined {
   const version = runningClusterVersion(responses);
   if (version === undefined) return undefined;
@@ -124,8 +130,9 @@ export function versionToJoin(responses: readonly VersionResponse[], by: string)
 }
 
 /**
- * Returns the version of a running cluster, or undefined if no member reports one. A leader that could not reach all
- * members starts with 3.0; the version will then become the oldest member's claim.
+ * Returns the version of a running cluster, or undefined if no member reports one. A new cluster reports 3.0 until its
+ * leader has reached all members. In that case, this returns the lowest version that a member advertises, which will
+ * become the cluster version.
  */
 export function runningClusterVersion(responses: readonly VersionResponse[]): string | undefined {
   const newest = ascending(responses.map(({ cluster }) => cluster)).at(-1);
@@ -141,14 +148,17 @@ function ascending(texts: readonly string[]): Version[] {
     .sort(compareMinor);
 }
 
-/** The cluster version is 3.0 until the members have agreed. */
+/** Returns true if the members have agreed on a cluster version. Until then, etcd reports the placeholder 3.0. */
 function isAgreed(cluster: Version): boolean {
   return compareMinor(cluster, { major: MAJOR, minor: OLDEST, patch: 0 }) >= 0;
 }
 
 const KNOWN = `${MAJOR}.${OLDEST} to ${MAJOR}.${NEWEST}`;
 
-/** Versions below the supported range are accepted: they only mean that nothing was agreed yet. */
+/**
+ * Returns true if this release does not know the version. Old 3.x versions pass, because a cluster reports 3.0 until
+ * its members have agreed on a version.
+ */
 function isUnknown({ major, minor }: Version): boolean {
   return major !== MAJOR || minor > NEWEST;
 }

@@ -17,33 +17,36 @@
 import { idFromHex, idToHex } from "@quorate/base";
 import { fieldsOf, wholeOf } from "../repair/json-fields.ts";
 
-/** Says where the log of a history ended when it was listed. The field names are stored in JSON and sent to peers. */
+/**
+ * Records where the change log of the backup named `history` ended at some time. If the log grows later, its cluster
+ * was still running. The field names are stored in JSON and sent to peers.
+ */
 export type LogObservation = {
   readonly history: string;
-  /** When the cluster last responded to the history's backup writer, by the writer's clock. */
+  /** When the cluster last responded to the backup process, by that process's clock. */
   readonly answeredMs: number;
-  /** When the history's files were listed, by the reader's clock. */
+  /** When the backup's files were listed, by the clock of the process that listed them. */
   readonly seenMs: number;
 };
 
-/** The record, in a lineage, of a history and of the end of its log at the time when it was replaced. */
+/** A history (series of backup files) that a later history has replaced, and where its log ended at that time. */
 export type ReplacedHistory = LogObservation & {
   readonly historyId: bigint | undefined;
-  /** An operator has ended the history with --take-over, so it never becomes current again. */
+  /** True if an operator replaced this backup with --take-over. It then stays replaced even if its cluster returns. */
   readonly isDismissed: boolean;
 };
 
 export type Lineage = {
-  /** Names the history that this one continues. */
+  /** The name of the earlier series of backup files that this series continues, for example after a restore. */
   readonly parent: string | undefined;
   /**
-   * The replaced histories, oldest first. The parent's records are copied here, so that they survive when the retention
-   * deletes the parent.
+   * The series of backup files that this series replaces, oldest first. The list includes the parent's list, which
+   * would otherwise be lost when the parent's files expire.
    */
   readonly replaced: readonly ReplacedHistory[];
 };
 
-/** Describes one history at a backup location. Lists of histories are always sorted newest first. */
+/** Describes a history: a series of snapshots and changes from one cluster. Lists of histories are newest first. */
 export type SavedHistory = {
   readonly history: string;
   /** The cluster's ID, or 0 if it is unknown. */
@@ -51,29 +54,31 @@ export type SavedHistory = {
   readonly historyId?: bigint | undefined;
   readonly peerUrls?: readonly string[] | undefined;
   /**
-   * Missing in the first history of a location, and in histories that release 0.2.0 began. A history without a lineage
-   * replaces all earlier histories.
+   * Says which earlier series of backup files this series replaces. If it is missing, this series replaces all of them.
+   * It is missing in the first series of a location, and in series that release 0.2.0 began.
    */
   readonly lineage?: Lineage | undefined;
-  /** The file that says which cluster the history belongs to is lost, and its lineage with it. */
+  /** True if `backup.json` is lost, so that the cluster's IDs and `lineage` are unknown. */
   readonly isAnonymous?: boolean | undefined;
   /** Gives the oldest revision that can be restored, if there is one. */
   readonly firstRevision: number | undefined;
   /** The last saved revision, or 0 if nothing has been saved. */
   readonly lastRevision: number;
-  /** The time of its oldest file. */
+  /** The time of the oldest snapshot or log segment. */
   readonly firstSavedMs?: number | undefined;
   /** When the cluster last responded to the backup writer, or 0 without a log. It also advances in an idle cluster. */
   readonly answeredMs: number;
 };
 
 /**
- * Whether a writer's history is the only current history (`sole`), other histories are current (`contested`), or it has
- * been replaced for good (`ended`). A writer deletes files only if `sole`, and stops using an `ended` history.
+ * How a backup process's history (series of files) relates to the other histories at its location.
+ * - `sole`: all other histories have been replaced. Only then may the process delete expired files.
+ * - `contested`: another history has not been replaced, so an operator must choose between them.
+ * - `ended`: this history has been replaced for good, and the process stops writing to it.
  */
 export type Standing = "sole" | "contested" | "ended";
 
-/** A writer may finish uploads after its cluster is lost. They extend the log by less than this time. */
+/** A backup process may finish uploads after its cluster is lost. They extend the change log by less than this time. */
 export const LATE_UPLOAD_MS = 30_000;
 
 export function observeLog({ history, answeredMs }: SavedHistory, seenMs: number): LogObservation {
@@ -81,8 +86,9 @@ export function observeLog({ history, answeredMs }: SavedHistory, seenMs: number
 }
 
 /**
- * Whether a log that now ends at `answeredMs` shows that its cluster has run since the observation. The writer's clock
- * is compared with the reader's only if the log has grown so little that a late upload could explain it.
+ * Returns true if the cluster has responded to its backup process since `observation` was made. `answeredMs` is where
+ * the change log ends now. Growth of up to `lateMs` could come from a delayed upload, so only in that case are the
+ * clocks of two hosts compared.
  */
 export function hasAnsweredSince(
   observation: LogObservation,
@@ -94,19 +100,25 @@ export function hasAnsweredSince(
   return observation.answeredMs <= observation.seenMs && observation.seenMs < answeredMs;
 }
 
-/** Returns the histories that nothing has replaced. The location is in doubt if there are several. */
+/**
+ * Returns the histories (series of backup files) that have data and that no later history has replaced. If there are
+ * several, an operator must choose which to restore.
+ */
 export function currentHistories<H extends SavedHistory>(histories: readonly H[]): H[] {
   return notReplaced(histories.filter(({ lastRevision }) => lastRevision > 0));
 }
 
-/** Returns the standing of the history named `own`. Histories without data are ignored, except for `own`. */
+/**
+ * Returns whether the series of backup files named `own` is the only valid series, competes with another, or has been
+ * replaced. Other series are ignored if they have no data.
+ */
 export function standingOf(own: string, histories: readonly SavedHistory[]): Standing {
   const counted = histories.filter(({ history, lastRevision }) => lastRevision > 0 || history === own);
   if (isDismissed(own, histories) || isReplacedImplicitly(own, counted)) return "ended";
   return notReplaced(counted).every(({ history }) => history === own) ? "sole" : "contested";
 }
 
-/** Returns `last` and its ancestors, newest first. */
+/** Returns the backup series `last`, then the series that it continues (its parent), and so on. */
 export function ancestryOf<H extends SavedHistory>(last: H, histories: readonly H[]): H[] {
   const ancestry = [last];
   for (const earlier of histories.slice(histories.indexOf(last) + 1)) {
@@ -122,13 +134,13 @@ export type RestoreChoice<H> =
   | { readonly kind: "doubt" | "notCurrent"; readonly current: readonly H[] };
 
 /**
- * Chooses the history to restore. A `name` that is no longer current is refused, because it may come from a flag that
- * was left in a manifest after an earlier recovery.
+ * Chooses the history (series of backup files) to restore. If `name` selects a history that has been replaced, it is
+ * refused: the name may come from a flag that was left in a manifest after an earlier recovery.
  */
 export function chooseForRestore<H extends SavedHistory>(histories: readonly H[], name?: string): RestoreChoice<H> {
   const current = currentHistories(histories);
   if (name === undefined && current.length > 1) return { kind: "doubt", current };
-  // Members log the history ID, and messages show it beside the name, so either selects a history.
+  // `name` may be the name of the backup series, or the history ID that the cluster's members print in their logs.
   const chosen = current.find(({ history, historyId }) =>
     [undefined, history, idToHex(historyId ?? 0n)].includes(name),
   );
@@ -137,8 +149,8 @@ export function chooseForRestore<H extends SavedHistory>(histories: readonly H[]
 }
 
 /**
- * Returns the source that a restored cluster records: the current history that the cluster would replace, and where
- * that history's log ends now.
+ * Finds the backup of the cluster that a restore would replace, and returns where its change log ends now. The restored
+ * cluster stores the result. If that log grows later, the original cluster is still running.
  */
 export function sourceOf(
   restored: string,
@@ -152,7 +164,7 @@ export function sourceOf(
   return original && observeLog(original, nowMs);
 }
 
-/** Returns all records of replaced histories, the oldest first. */
+/** Collects the entries of `lineage.replaced` from all of `histories`, oldest first. */
 export function replacedIn(histories: readonly SavedHistory[]): ReplacedHistory[] {
   return histories.toReversed().flatMap(({ lineage }) => lineage?.replaced ?? []);
 }
@@ -169,8 +181,9 @@ function notReplaced<H extends SavedHistory>(histories: readonly H[]): H[] {
 }
 
 /**
- * Whether the named history is replaced by a later history that has no lineage. If the later history has merely lost
- * its lineage, it may come from a test restore, so it does not replace a history that was written concurrently.
+ * Returns true if a later history (series of backup files) has no `lineage`, and so replaces all earlier histories. The
+ * exception is a later history that has merely lost its `backup.json`. It may come from a test restore, so it does not
+ * replace a history that was still being written when it began.
  */
 function isReplacedImplicitly(name: string, histories: readonly SavedHistory[]): boolean {
   const at = histories.findIndex(({ history }) => history === name);
@@ -190,7 +203,10 @@ export function lineageToJson({ parent, replaced }: Lineage): object {
   return { parent, replaced: replaced.map((one) => ({ ...one, historyId: hexOf(one.historyId) })) };
 }
 
-/** Parses a lineage. Unreadable records are dropped, so their histories stay current and an operator must choose. */
+/**
+ * Parses the `lineage` field of `backup.json`. An unreadable entry of `replaced` is dropped. The backup that it named
+ * then no longer counts as replaced, so an operator must choose which backup to restore.
+ */
 export function lineageFromJson(json: unknown): Lineage {
   const { parent, replaced } = fieldsOf(json);
   const records = (Array.isArray(replaced) ? replaced : []).flatMap((one: unknown) => {

@@ -51,7 +51,9 @@ export type ObservedCluster = {
   readonly hasStartedEmpty?: boolean | undefined;
   /** When the cluster was restored or started with --force-new-cluster, by a member's clock. */
   readonly copiedMs?: number | undefined;
-  /** If the cluster was restored from a backup: where the original's log ended at that time. */
+  /**
+   * If the cluster was restored from a backup, this says where the original cluster's change log ended at that time.
+   */
   readonly source?: LogObservation | undefined;
   /**
    * A lower bound for the revision at which an etcd cluster started. If the cluster started empty, writes never raise
@@ -59,31 +61,39 @@ export type ObservedCluster = {
    */
   readonly minStartRevision?: number | undefined;
   /**
-   * Names a history whose last saved change is also in the cluster. A history is compared with the cluster only if
-   * `needsComparison` returns true for it.
+   * The name of a backup series whose last saved change is also in the cluster. Only series for which `needsComparison`
+   * returns true are compared with the cluster.
    */
   readonly matches?: string | undefined;
 };
 
 export type WriterVerdict =
   | { readonly kind: "continue"; readonly history: string }
-  /** Begin a new history, once the writer of the history named in `awaits` has stopped or fallen silent. */
+  /** Begin a new series of backup files. First wait until no process writes to the series named in `awaits`. */
   | { readonly kind: "begin"; readonly lineage: Lineage; readonly awaits: string | undefined }
-  /** The cluster is a copy, and the cluster of the history `original` has answered since. */
+  /**
+   * The cluster is refused, because it is a copy and its original kept running. `original` names the original's backup.
+   */
   | { readonly kind: "fork"; readonly original: string }
   | { readonly kind: "dismissed" | "unrelated" | "empty" };
 
 export type WriterAdmissionOptions = {
   readonly writeIntervalMs: number;
-  /** The value of --take-over counts only while it names the newest history, so it works once. */
+  /**
+   * The flag --take-over. It applies only if it names the newest backup series. A take-over begins a newer series, so a
+   * flag that is left in place has no further effect.
+   */
   readonly takeOver?: string | undefined;
 };
 
 /** A cluster in which nothing has been written has this revision. */
 const EMPTY_REVISION = 1;
-/** A history inherits at most this many records of replaced ones. */
+/** A new backup series copies at most this many entries from its predecessor's list of replaced series. */
 const MAX_INHERITED = 64;
-/** Begins a history that replaces no other. The cluster is backed up, but an operator must choose what to restore. */
+/**
+ * The verdict that begins a new backup series without replacing any existing series. The cluster is backed up, but an
+ * operator must choose which series to restore.
+ */
 const BEGIN_BESIDE: WriterVerdict = { kind: "begin", lineage: { parent: undefined, replaced: [] }, awaits: undefined };
 
 type Situation = {
@@ -93,21 +103,24 @@ type Situation = {
 };
 
 /**
- * The finding that a cluster lacks the backup's data. Only a restore can raise the cluster's `minStartRevision` above
- * `maxStartRevision`.
+ * Records that a cluster has lost the data that is in the backup. If the cluster later proves to have started above
+ * `maxStartRevision`, it has been restored since.
  */
 type DataLoss = { readonly maxStartRevision: number };
 
 /** Holds what one writer process has learned about the cluster at its endpoints. */
 export class WriterAdmission {
   readonly #options: WriterAdmissionOptions;
-  /** The cluster at the last call of `judge`. If its IDs change, all findings except `#followed` are reset. */
+  /** The cluster at the last call of `judge`. If its IDs change, the fields below are reset, except `#followed`. */
   #cluster: ObservedCluster | undefined;
-  /** The cluster has the IDs of these histories, but not their data. */
+  /** The names of the backup series that have the cluster's IDs, but whose data differs from the cluster's. */
   readonly #diverged = new Set<string>();
-  /** Where the original's log ended when this process first saw a copy that has no source. */
+  /**
+   * Where the original cluster's change log ended when this process first saw a copy of that cluster. It is used if the
+   * copy has no such record of its own (`ObservedCluster.source`).
+   */
   #firstObservation: LogObservation | undefined;
-  /** The history to which this process has last saved changes. Its cluster was at these endpoints then. */
+  /** The name of the backup series to which this process last saved changes from its endpoints. */
   #followed: string | undefined;
   /** Set while the cluster is refused because it has restarted without its data. */
   #loss: DataLoss | undefined;
@@ -116,31 +129,32 @@ export class WriterAdmission {
     this.#options = options;
   }
 
-  /** Notes that this process has saved changes to the history. */
+  /** Records that this process has saved changes to the named backup series. */
   followed(history: string): void {
     this.#followed = history;
     this.#firstObservation = undefined;
   }
 
-  /** Notes that the cluster turned out not to continue the history's log. */
+  /** Records that the cluster's data has turned out to differ from the named backup series. */
   diverged(history: string): void {
     this.#diverged.add(history);
   }
 
   /**
-   * Whether the caller must compare the history with the cluster's data to fill in `matches`. This is needed if the
-   * history has lost its IDs, or if an etcd cluster that was found empty may have been restored since.
+   * Returns true if IDs cannot show whether this backup belongs to the cluster, so that the caller must compare their
+   * data and set `ObservedCluster.matches`. That is the case if the backup has lost its `backup.json`, or if an etcd
+   * cluster that was found empty may have been restored since.
    */
   needsComparison({ isAnonymous }: SavedHistory): boolean {
     return isAnonymous === true || (this.#loss !== undefined && this.#cluster?.hasStartedEmpty === undefined);
   }
 
   /**
-   * Decides whether the cluster may be backed up, and into which history.
+   * Decides whether the cluster may be backed up, and into which history (series of backup files).
    * @param histories At least one history, newest first.
    */
   judge(cluster: ObservedCluster, histories: readonly SavedHistory[], nowMs: number): WriterVerdict {
-    // The endpoints now lead to another cluster, so the findings about the last one no longer apply.
+    // The endpoints now lead to another cluster, so forget what was learned about the previous cluster.
     if (this.#cluster !== undefined && !hasSameIds(cluster, this.#cluster)) {
       this.#diverged.clear();
       this.#loss = undefined;
@@ -149,28 +163,30 @@ export class WriterAdmission {
     this.#cluster = cluster;
     const situation = { cluster, histories, nowMs };
     const candidates = histories.filter((one) => mayBeOwn(cluster, one));
-    // Revisions never go back, so a cluster that is behind a history with its IDs has other data.
+    // Revisions never decrease. So if the cluster is behind a backup, it has other data, even though the IDs match.
     for (const one of candidates) if (cluster.revision < one.lastRevision) this.#diverged.add(one.history);
     const own = candidates.find(({ history }) => !this.#diverged.has(history));
     if (this.#options.takeOver === histories[0]?.history) return takeOver(own, situation);
     if (own !== undefined && own === candidates[0]) return resume(own, situation);
     const verdict = this.#judgeWithoutHistory(candidates[0], situation);
-    // If a copy with the same IDs has begun a history, the original looks like a fork of that copy.
+    // A copy of this cluster with the same IDs may have begun a newer backup series. This cluster is then wrongly
+    // judged a fork of that copy, so let it resume its own series.
     return verdict.kind === "fork" && own !== undefined ? resume(own, situation) : verdict;
   }
 
   /**
-   * Judges a cluster that cannot simply continue a history.
+   * Decides on a cluster whose changes cannot simply be appended to an existing history (series of backup files).
    * @param withSameIds The newest history with the cluster's IDs, if there is one. The cluster has diverged from it.
    */
   #judgeWithoutHistory(withSameIds: SavedHistory | undefined, situation: Situation): WriterVerdict {
     const { cluster, histories } = situation;
     const { historyId, source } = cluster;
-    // A copy of the volumes has the original's history ID, which says nothing about when it was copied.
+    // The same history ID with other data means that the cluster runs on a copy of the original's volumes. The time of
+    // that copy is unknown, so watch whether the original's backup still grows.
     if (historyId !== undefined && withSameIds?.historyId === historyId)
       return this.#judgeByWatching(withSameIds, situation);
     const records = replacedIn(histories);
-    // The cluster was replaced, and has returned after the retention removed its history.
+    // Check for a cluster that was replaced by a restore, and has returned after its own backup files expired.
     const removed = records.findLast((one) => historyId !== undefined && one.historyId === historyId);
     if (removed !== undefined) return isDismissed(removed.history, histories) ? { kind: "dismissed" } : BEGIN_BESIDE;
     const isFromHere = [...histories, ...records].some(({ history }) => history === source?.history);
@@ -179,42 +195,50 @@ export class WriterAdmission {
       : this.#judgeWithoutSource(situation);
   }
 
-  /** Judges an etcd, a forced cluster, or one that was restored from a snapshot or from another location. */
+  /**
+   * Decides on a cluster that has no record of being restored from this backup location. It may run etcd, have used
+   * --force-new-cluster, or have been restored from a snapshot file or another location.
+   */
   #judgeWithoutSource(situation: Situation): WriterVerdict {
     const { cluster, histories } = situation;
     const current = currentHistories(histories);
     const related = (one: SavedHistory): boolean => isRelated(cluster, one);
     const followed = current.find(({ history }) => history === this.#followed);
     const original = followed ?? current.findLast(related) ?? current[0] ?? histories[0]!;
-    // It is unknown which cluster wrote `original`, so back this cluster up without replacing that history.
+    // It is unknown which cluster wrote `original`, so back this cluster up without replacing those files.
     if (original.isAnonymous === true && cluster.revision >= original.lastRevision) return BEGIN_BESIDE;
     // A cluster that shares no ID, peer URL or endpoint with the backup was probably reached by mistake.
     if (this.#followed === undefined && !histories.some(related)) return { kind: "unrelated" };
     this.#loss = dataLossOf(situation, this.#loss);
     if (this.#loss !== undefined) return { kind: "empty" };
-    // If the original still ran after this copy was made, the copy is a drill and not a recovery. This test compares
-    // two clocks, so it is skipped if this process has itself seen the copy replace the original.
+    // If the original cluster still ran after this copy was made, the copy is a test and not a recovery. This check
+    // compares two hosts' clocks, so it is skipped if this process saw the copy replace the original at its endpoints.
     const originalRanAfterCopy = cluster.copiedMs !== undefined && original.answeredMs > cluster.copiedMs;
     if (followed === undefined && originalRanAfterCopy) return { kind: "fork", original: original.history };
     return this.#judgeByWatching(original, situation);
   }
 
-  /** Judges a copy of unknown age. It is a fork if the original's log grows from now on. */
+  /**
+   * Decides on a cluster that was copied at an unknown time. It is refused if the original's backup grows from now on.
+   */
   #judgeByWatching(original: SavedHistory, situation: Situation): WriterVerdict {
     this.#firstObservation ??= observeLog(original, situation.nowMs);
     return this.#judgeCopy(this.#firstObservation, situation);
   }
 
-  /** A copy replaces its original, unless the original's log has grown since `source` was observed. */
+  /**
+   * Decides on a copy of a cluster. The copy's backup replaces the original's, unless the original's change log has
+   * grown since `source` was recorded, which shows that the original still runs.
+   */
   #judgeCopy(source: LogObservation, { histories, nowMs }: Situation): WriterVerdict {
     const name = source.history;
     if (isDismissed(name, histories)) return { kind: "dismissed" };
     const known = [...histories, ...replacedIn(histories).reverse()].filter(({ history }) => history === name);
     const id = known.find(({ historyId }) => historyId !== undefined)?.historyId;
-    // The original may have moved on to another history, as it does for new encryption keys.
+    // The original cluster may now be saved in a newer backup series, for example after a change of encryption keys.
     const latest = histories.find(({ historyId }) => id !== undefined && historyId === id);
-    // If this process wrote the original's log until the copy appeared, any late upload came from this process. Setting
-    // `seenMs` to infinity then turns off the comparison of clocks.
+    // If this process itself backed up the original cluster, a small growth of that log is its own delayed upload. An
+    // infinite `seenMs` makes `hasAnsweredSince` ignore such growth.
     const observation = this.#followed === name ? { ...source, seenMs: Infinity } : source;
     // An upload that was under way during the restore does not show that the original still runs.
     const lateMs = LATE_UPLOAD_MS + this.#options.writeIntervalMs;
@@ -225,17 +249,17 @@ export class WriterAdmission {
   }
 }
 
-/** Returns the verdict for a history that continues `parent`. It replaces no other current history. */
+/** Returns the verdict that begins a new backup series as the successor of `parent`. Competing series stay valid. */
 export function beginAfter(parent: SavedHistory, nowMs: number): Extract<WriterVerdict, { readonly kind: "begin" }> {
   const replaced = [...replacedIn([parent]).slice(-MAX_INHERITED), recordOf(parent, nowMs)];
   return { kind: "begin", lineage: { parent: parent.history, replaced }, awaits: parent.history };
 }
 
-/** Continues the cluster's own history, or begins a successor if that history cannot take more changes. */
+/** Continues the cluster's own backup series, or begins a successor if that series cannot take more changes. */
 function resume(own: SavedHistory, { cluster, histories, nowMs }: Situation): WriterVerdict {
   if (isDismissed(own.history, histories)) return { kind: "dismissed" };
-  // A history that release 0.2.0 has replaced shares its lock with the replacement. That lock may never be released, so
-  // do not wait for it.
+  // Release 0.2.0 has replaced this backup series, and uses one lock for the old and the new series. That lock may
+  // never be released, so begin a successor without waiting for it.
   if (standingOf(own.history, histories) === "ended") return { ...beginAfter(own, nowMs), awaits: undefined };
   if (own.isAnonymous === true) return beginAfter({ ...own, historyId: cluster.historyId }, nowMs);
   return { kind: "continue", history: own.history };
@@ -252,7 +276,10 @@ function recordOf(history: SavedHistory, nowMs: number): ReplacedHistory {
   return { ...observeLog(history, nowMs), historyId: history.historyId, isDismissed: false };
 }
 
-/** A restored cluster never continues the history that it was restored from, even if it has the same IDs. */
+/**
+ * Returns true if `saved` may be this cluster's own backup. The backup from which the cluster was restored never
+ * counts, even if it has the same IDs.
+ */
 function mayBeOwn(cluster: ObservedCluster, saved: SavedHistory): boolean {
   if (cluster.source?.history === saved.history) return false;
   return saved.isAnonymous === true ? cluster.matches === saved.history : hasSameIds(cluster, saved);
@@ -279,12 +306,12 @@ function dataLossOf({ cluster, histories }: Situation, earlier: DataLoss | undef
   const { revision, hasStartedEmpty, matches, minStartRevision = 0 } = cluster;
   const firsts = histories.flatMap(({ firstRevision }) => firstRevision ?? []);
   if (firsts.length === 0 || hasStartedEmpty === false) return undefined;
-  // A backup that began with its cluster includes the empty revision, so the comparison with `firsts` below would miss
-  // an empty cluster.
+  // If the backup began while its cluster was still empty, its oldest revision is `EMPTY_REVISION`. The comparison with
+  // `firsts` below would then miss an empty cluster, so check for that case here.
   const lacksAllWrites = revision === EMPTY_REVISION && histories.some(({ lastRevision }) => lastRevision > revision);
   if (hasStartedEmpty === true || lacksAllWrites) return { maxStartRevision: 0 };
-  // The cluster may have been restored from a snapshot that is too old. Set the bound so that a later call does not
-  // mistake that restore for a recovery.
+  // The cluster is behind everything in the backup. If it was restored from an outdated snapshot, remember its
+  // revision, so that a later call does not mistake that same restore for a recovery of the data.
   if (revision < Math.min(...firsts)) return { maxStartRevision: minStartRevision > 0 ? revision : 0 };
   if (earlier === undefined || matches !== undefined) return undefined;
   return minStartRevision > earlier.maxStartRevision ? undefined : earlier;

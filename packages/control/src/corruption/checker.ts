@@ -49,7 +49,7 @@ export class CorruptionChecker {
   readonly #repair: CorruptionCheckerOptions["repair"];
   /** Cancels the timer of each kind of check that is turned on. */
   readonly #timers: Cancel[] = [];
-  /** A check of either kind is in progress. One that becomes due meanwhile is skipped. */
+  /** True while a periodic check or a compaction hash check runs. Any check that becomes due meanwhile is skipped. */
   #isChecking = false;
   /** After `stop`, the responses of peers are dropped. */
   #isStopped = false;
@@ -60,7 +60,7 @@ export class CorruptionChecker {
 
   /** Starts checking. */
   constructor(options: CorruptionCheckerOptions, deps: CheckerDeps) {
-    // After a stop the store may be closed, so a check that waits for a peer never continues.
+    // Drop the responses of peers after `stop`, because the check would continue on a store that may be closed.
     this.#deps = { ...deps, get: (request, done) => deps.get(request, (reply) => this.#isStopped || done(reply)) };
     const { alwaysHashedBytes = ALWAYS_HASHED_BYTES } = options;
     this.#mixed = new MixedChecker(this.#deps, () => this.#chooseHashing(alwaysHashedBytes), options.mixedPace);
@@ -99,8 +99,8 @@ export class CorruptionChecker {
   }
 
   /**
-   * Whether this member runs the checks. Normally the leader does. In a mixed cluster the Quorate member with the
-   * lowest ID does, because the leader may be an etcd whose checks are turned off.
+   * True if this member runs the checks. Normally the leader does. If some members run etcd, the Quorate member with
+   * the lowest ID does, because the leader may be an etcd whose checks are turned off.
    */
   get #isInCharge(): boolean {
     const { kinds } = this.#mixed;
@@ -147,14 +147,15 @@ export class CorruptionChecker {
 
   /** Compares `own` with the peers' hashes, and handles a mismatch. Calls back with true if no hash was missing. */
   #compare(own: HashResult, done: (isComplete: boolean) => void): void {
-    // If no key is left, the hash depends on how far a member has compacted.
+    // Skip the comparison if the store was compacted and has no keys. The hash then includes compacted rows that are
+    // not deleted yet, so healthy members can have different hashes.
     if (!own.isComparable) return done(false);
     compareHashes(this.#deps, own, HASH_TIMEOUT_MS, (comparison) => this.#judge(comparison, revisionToAsk(own), done));
   }
 
   /**
    * Handles the result of a comparison. A mismatch may lead to a repair or to the CORRUPT alarm.
-   * @param asked The revision at which blamed members can repeat the comparison.
+   * @param asked The revision at which members with differing data can repeat the comparison.
    */
   #judge(comparison: Comparison, asked: number, done: (isComplete: boolean) => void): void {
     const { server, logger } = this.#deps;
@@ -163,7 +164,8 @@ export class CorruptionChecker {
     if (corrupt.length === 0) {
       if (isComplete && hashes.size > 1) logger.info("successfully checked hash on whole cluster", { revision });
     } else if (![...hashes.keys()].every((id) => this.#mixed.kinds.kindOf(id) === "quorate")) {
-      // Some versions of etcd keep a wrong hash of a compaction that a restart interrupted.
+      // Some versions of etcd store a wrong hash for a compaction that a restart interrupted. So raise no alarm yet,
+      // and let `MixedChecker` compare freshly computed hashes.
       this.#mixed.checkSoon();
       return done(false);
     } else if (corrupt.includes(WHOLE_CLUSTER) && !comparison.hasAllVoters) {
@@ -190,7 +192,7 @@ export class CorruptionChecker {
   }
 
   /**
-   * Asks the blamed members to repair themselves, or raises the CORRUPT alarm if they cannot.
+   * Asks the members whose data differs (`blamed`) to repair themselves, or raises the CORRUPT alarm if they cannot.
    * @param revision The revision at which the blamed members can repeat the comparison.
    */
   #blame(blamed: readonly bigint[], comparison: Comparison, revision: number, done: () => void): void {

@@ -21,12 +21,12 @@ export type CheckerDeps = { readonly server: EtcdServer; readonly get: PeerGet; 
 
 export type Comparison = {
   readonly revision: number;
-  /** Holds the hash of each member that has a comparable one, including this member. */
+  /** The hash of each member that could hash the same rows as this member, including this member's own hash. */
   readonly hashes: MemberHashes;
   readonly hasAllVoters: boolean;
   /** Every voter and every connected learner has a hash. */
   readonly isComplete: boolean;
-  /** The longest time that a peer took. */
+  /** The longest time that a peer took to return its hash. */
   readonly slowestMs: number;
 };
 
@@ -35,7 +35,7 @@ export type Mismatch = Pick<Comparison, "revision" | "hashes"> & {
   readonly kindOf?: (id: bigint) => string | undefined;
 };
 
-/** A peer that has not reached the revision is asked this often, with this pause. */
+/** How often, and with what pause, a hash request is sent to a peer that has not reached the revision yet. */
 const BEHIND = { attempts: 5, pauseMs: 200 } as const;
 
 const REPLACE =
@@ -45,7 +45,10 @@ const CHOOSE =
   "no majority of members has the same data: restore a backup, as in docs/guides/recover.md; " +
   "keep all old data directories, which may be the only copies of the latest writes";
 
-/** Asks one peer at a time, because etcd serves no requests while it reads all its data. `own` must be comparable. */
+/**
+ * Collects the peers' hashes of the rows that `own` covers. It asks one peer at a time, because etcd serves no requests
+ * while it hashes. The caller must have checked `isComparable` of its own hash.
+ */
 export function compareHashes(
   { server, get }: CheckerDeps,
   own: Omit<HashResult, "isComparable">,
@@ -163,7 +166,7 @@ export function raiseAlarms(
   gather(corrupt, propose, (results) => done(results.every(Boolean)));
 }
 
-/** Names each hash by its member's id, name and kind. */
+/** Returns log fields that list each hash with its member's ID, name and implementation (etcd or Quorate). */
 export function describeMismatch(server: EtcdServer, { revision, hashes, kindOf }: Mismatch): LogFields {
   const { members } = server.machine.parts.cluster;
   const label = (id: bigint): string => [idToHex(id), members.get(id)?.name, kindOf?.(id)].filter(Boolean).join(" ");

@@ -18,11 +18,11 @@ const PAUSE_FACTOR = 10;
 
 /**
  * Handles hashes that differ.
- * @param revision The revision at which the blamed members can repeat the comparison.
+ * @param revision The revision at which the members with differing data can repeat the comparison.
  */
 type Judge = (comparison: Comparison, revision: number, done: () => void) => void;
 
-/** How a peer's digest relates to this member's, at the newest compaction that both have. */
+/** The result of comparing a peer's data checksum (digest) with this member's, at their newest common compaction. */
 type Match = {
   readonly id: bigint;
   /** The peer's current revision. */
@@ -37,7 +37,10 @@ export class DigestCheck {
   readonly #judge: Judge;
   /** The newest compaction revisions that have been logged as checked, and as equal on all members. */
   readonly #logged = { checked: -1, equal: -1 };
-  /** A hash reads all data, so these differences are not examined again until `untilMs`. */
+  /**
+   * The digest differences that last triggered a full hash comparison. Hashing reads all data, so the same differences
+   * trigger no further comparison before `untilMs`.
+   */
   #examined: { readonly differences: string; readonly untilMs: number } | undefined;
 
   constructor(deps: CheckerDeps, judge: Judge) {
@@ -88,7 +91,7 @@ export class DigestCheck {
     };
     logger.warn("found different digests; comparing hashes of all data", fields);
     const { currentRev, compactRev } = server.machine.parts.store;
-    // A member that has missed a write may never reach this member's revision.
+    // Compare at the lowest revision of all members, because a member that has missed a write may never reach ours.
     const common = Math.min(currentRev, ...matches.map(({ revision }) => revision));
     const revision = common > compactRev ? common : 0;
     const compared = (comparison: Comparison | undefined): void => {

@@ -1,4 +1,7 @@
-/** The peer endpoint at which a member reports the digests of its last compactions. etcd and Quorate 0.2.0 lack it. */
+/**
+ * The peer endpoint at which a member reports digests: checksums of its data at its last compactions. etcd and Quorate
+ * 0.2.0 lack this endpoint.
+ */
 import type { EtcdServer } from "@quorate/api";
 import { idToHex } from "@quorate/base";
 import type { CompactionDigest } from "@quorate/mvcc";
@@ -22,7 +25,7 @@ export function digestReportOf({ clusterId, machine }: Pick<EtcdServer, "cluster
   return { clusterId: idToHex(clusterId), revision: currentRev, compactions: compactionDigests };
 }
 
-/** Asks a peer for its report. A member of another cluster counts as silent. */
+/** Requests a peer's data checksums. A response from a member of another cluster gives "silent", like no response. */
 export function requestDigests(
   deps: CheckerDeps,
   peer: PeerAddress,

@@ -15,13 +15,13 @@ import { corruptMembers, type MemberHashes, WHOLE_CLUSTER } from "./verdict.ts";
 
 /** Rows hashed in one turn of the event loop. */
 const HASH_SLICE = 5_000;
-/** The quick check reads at most this much, in about a tenth of a second. */
+/** The quick check is skipped for a database above this size, which takes about a tenth of a second to hash. */
 const QUICK_BYTES = 8 * 1024 * 1024;
 const QUICK_TIMEOUT_MS = 1_000;
 
 export type InitialCheck = {
   readonly extent: "quick" | "full";
-  /** Whether members repair a divergence. */
+  /** True if a member whose data differs from the majority's repairs itself by copying a peer's data. */
   readonly repairs?: boolean;
   readonly memberId: bigint;
   readonly clusterId: bigint;
@@ -41,7 +41,9 @@ export type InitialMismatch = {
   readonly isRepairable: boolean;
 };
 
-/** Calls back with undefined if the member may start, or with `failed` if its data cannot be read. */
+/**
+ * Calls `done` with the mismatch, or with undefined if the member may start. Calls `failed` if its data is unreadable.
+ */
 export function initialCheck(
   check: InitialCheck,
   done: (mismatch: InitialMismatch | undefined) => void,
@@ -109,7 +111,7 @@ function ownFields({ revision, compactRevision, hash }: HashResult): LogFields {
   };
 }
 
-/** True only if the same history, compacted at the same revision, has a different hash. */
+/** Returns true if the peer has a different hash although both members are compacted at the same revision. */
 function isMismatch(own: HashResult, theirs: PeerHash, logger: Log, fields: LogFields): boolean {
   switch (theirs.kind) {
     case "unknown":

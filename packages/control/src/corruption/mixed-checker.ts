@@ -27,11 +27,11 @@ export type MixedPace = {
 };
 
 const DEFAULT_PACE: MixedPace = { pollMs: 1_000, pauseMs: 2_000, pauseFactor: 100 };
-/** Every member hashes at least this fast. A response that took longer waited for something else. */
+/** The lowest plausible hashing speed. It caps the measured hashing time, which can include unrelated waiting. */
 const BYTES_PER_MS = 20 * 1024;
-/** Longer than any member needs for a database of the largest size. */
+/** The timeout of a hash request. It is longer than any member needs to hash a database of the largest size. */
 const TIMEOUT_MS = 60_000;
-/** The maximum number of comparisons in a round that has found a mismatch. */
+/** The maximum number of comparisons that try to confirm one mismatch. */
 const MAX_ATTEMPTS = 10;
 const RETRY_MS = 100;
 /**
@@ -49,7 +49,7 @@ export class MixedChecker {
   #cancel: Cancel | undefined;
   /** After `stop`, no timer is set. */
   #isStopped = false;
-  /** No round compares before this time. It is 0 if the next poll should compare. */
+  /** The earliest time of the next comparison. It is 0 if the next poll should compare. */
   #dueMs = 0;
   /**
    * The revision to compare next, which was the current revision at the last comparison. Every member that keeps up has
@@ -57,7 +57,7 @@ export class MixedChecker {
    * mismatch is being confirmed.
    */
   #revision = -1;
-  /** Set while the cluster is mixed, and afterwards until a complete comparison has found equal data. */
+  /** True while some members run etcd, and afterwards until a comparison of all members has found equal data. */
   #needsCheck = false;
   /** All members have had the same data at this revision since `sinceMs`. */
   #unchanged: { readonly revision: number; readonly sinceMs: number; dueMs: number } | undefined;
@@ -146,7 +146,7 @@ export class MixedChecker {
         return this.#endRound();
       }
       const corrupt = corruptMembers(hashes, server.machine.parts.cluster.list());
-      // A connected voter that had no hash may still decide whose data is right.
+      // No hash has a majority yet. Retry if a connected voter has not sent its hash, since it may complete a majority.
       if (corrupt.includes(WHOLE_CLUSTER) && this.#lacksConnectedVoter(hashes) && attempt < MAX_ATTEMPTS)
         return this.#retry(found.hashes, attempt);
       raiseAlarms(this.#deps, corrupt, { ...found, hashes }, (isRaised) => {
@@ -163,7 +163,10 @@ export class MixedChecker {
     this.#endRound();
   }
 
-  /** Calls back with undefined unless the hashes are certain to cover the same rows. An error ends the round. */
+  /**
+   * Collects the members' hashes. Calls back with undefined unless they are certain to cover the same rows. After an
+   * error it does not call back, and schedules the next poll instead.
+   */
   #compare(done: (found: Mismatch | undefined) => void): void {
     const { server, logger } = this.#deps;
     const { currentRev, compactRev } = server.machine.parts.store;
@@ -171,7 +174,7 @@ export class MixedChecker {
     const startedMs = server.now();
     this.#dueMs = startedMs + this.#pace.pauseMs;
     this.#revision = revision;
-    // For a compacted revision a member may return a stored hash instead of reading its data.
+    // Skip a compacted revision, for which a member may return a stored hash instead of hashing its data.
     if (revision <= compactRev) return done(undefined);
     hashKv(
       server,
@@ -185,7 +188,8 @@ export class MixedChecker {
   }
 
   #compareWith(own: HashKvResult, ownMs: number, done: (found: Mismatch | undefined) => void): void {
-    // If no key is left, the hash depends on how far a member has compacted.
+    // Skip the comparison if hashing failed, or if the store was compacted and has no keys. The hash of such a store
+    // includes compacted rows that are not deleted yet, so healthy members can have different hashes.
     if (own.kind === "failed" || !own.isComparable) return done(undefined);
     const { server, logger } = this.#deps;
     const revision = this.#revision;
@@ -199,7 +203,8 @@ export class MixedChecker {
         if (isComplete) this.#foundEqual(revision);
         return done(found);
       }
-      // A peer may have applied a compaction of this revision before this member did.
+      // The hashes may differ only because a peer has applied a compaction that this member has not. So catch up with a
+      // linearizable read, and report the mismatch only if the compacted revision is unchanged.
       server.confirmRead((failure) => {
         const isCertain = failure === undefined && server.machine.parts.store.compactRev === own.compactRevision;
         done(isCertain ? found : undefined);

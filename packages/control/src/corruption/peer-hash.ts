@@ -101,7 +101,7 @@ export function parsePeerHash(status: number, body: string): PeerHash {
   return { kind: "hashed", hash: number(hash), compactRevision: number(compactRevision), revision: number(revision) };
 }
 
-/** Go omits fields that are 0. */
+/** Returns 0 for a missing field, because etcd's JSON omits fields that are 0. */
 function number(value: unknown): number {
   return typeof value === "number" ? value : 0;
 }

@@ -17,7 +17,7 @@ type Known = {
   readonly id: bigint;
   readonly kind: MemberKind;
   readonly hasDigests: boolean;
-  /** When the connection began on which the peer was identified. */
+  /** The start time of the connection on which the peer was identified. A new time means that it has reconnected. */
   readonly activeSince: number;
 };
 
@@ -32,7 +32,9 @@ export class PeerKinds {
     this.#deps = deps;
   }
 
-  /** Asks the peers that have connected since the last call. Calls back with true if one is new or has a new kind. */
+  /**
+   * Finds out whether newly connected peers run etcd or Quorate. Calls back with true if any result is new or changed.
+   */
   refresh(done: (hasChanged: boolean) => void): void {
     const { server } = this.#deps;
     const peers = comparedMembers(server).filter(({ id }) => id !== server.memberId);
@@ -58,7 +60,7 @@ export class PeerKinds {
     return this.#known.some(({ kind }) => kind === "etcd");
   }
 
-  /** Whether the cluster has a member without digests, even one that is down: an etcd, or Quorate up to 0.2. */
+  /** True if any member, even a stopped one, cannot report data checksums (digests): etcd, or Quorate up to 0.2. */
   get lacksDigests(): boolean {
     return this.#known.some(({ hasDigests }) => !hasDigests);
   }
@@ -81,7 +83,7 @@ export class PeerKinds {
     const before = this.#known.find((peer) => peer.id === id);
     const activeSince = server.activeSince(id);
     if (activeSince === undefined || activeSince === before?.activeSince) return done(before);
-    // etcd has no such endpoint.
+    // Request an endpoint that only Quorate serves. A peer that returns no valid report runs etcd.
     const path = `${PROGRESS_REPORT_PATH}${idToHex(server.memberId)}`;
     requestPeer(get, { id, peerUrls }, { path }, (response) => {
       if (response === undefined) return done(before);

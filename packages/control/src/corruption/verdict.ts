@@ -31,8 +31,9 @@ export function areSame(hashes: MemberHashes): boolean {
 }
 
 /**
- * Returns the hashes of a second comparison for the members that agreed with `comparer` both times, or differed both
- * times. Returns undefined if that is inconclusive, because a member that differed has no hash now.
+ * Checks a mismatch against a second comparison. Returns the second hashes of the members whose result was the same
+ * both times: equal to the hash of the member `comparer`, or different from it. Returns undefined if no mismatch is
+ * confirmed, but a member that differed the first time is missing from `second`.
  */
 export function confirmedHashes(first: MemberHashes, second: MemberHashes, comparer: bigint): MemberHashes | undefined {
   const differs = (hashes: MemberHashes, id: bigint): boolean => hashes.get(id) !== hashes.get(comparer);

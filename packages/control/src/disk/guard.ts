@@ -1,6 +1,6 @@
 /**
- * Runs the full-disk policy of a member: measures its disks, polls the peers' /version for theirs, and acts on both.
- * The leader's regular poll for versions is the same request, so it also learns when a majority is low on space.
+ * Measures a member's free disk space, learns from /version whether its peers are low on space, and passes both to
+ * `DiskPolicy`. The leader polls /version regularly anyway, so it also notices when a majority is low on space.
  */
 import type { Cancel, Timers } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
@@ -9,7 +9,9 @@ import { gather } from "../gather.ts";
 import { DiskMonitor, type DiskMonitorDeps } from "./monitor.ts";
 import { type DiskActions, DiskPolicy } from "./policy.ts";
 
-/** The interval between measurements. Members write far too slowly to use up the reserve within this time. */
+/**
+ * The interval between measurements. A member writes too slowly to fill a disk that had enough space within this time.
+ */
 const MEASURE_MS = 1_000;
 
 type PeerVersion = { readonly server: string; readonly isDiskLow: boolean };
@@ -30,7 +32,7 @@ export class DiskGuard {
   readonly #policy: DiskPolicy;
   /** The responses to the last poll, by member ID. A member that did not respond has undefined. */
   #responses: ReadonlyMap<bigint, PeerVersion | undefined> = new Map();
-  /** At the last poll a peer was low on space, and the reachable voters with space were no majority. */
+  /** True if, at the last poll, a peer was low on disk space and no majority of the voters reported enough space. */
   #isClusterLow = false;
   /** Cancels the timer. It is undefined before `start`. */
   #cancel: Cancel | undefined;
@@ -68,7 +70,7 @@ export class DiskGuard {
     return this.#policy.state === "away";
   }
 
-  /** Whether a member has enough disk space. For a peer, the result is from the last poll. */
+  /** Returns true if a member has enough disk space. For a peer, the result is from the last poll. */
   hasSpace(id: bigint): boolean {
     return id === this.#deps.memberId ? this.monitor.level === "enough" : this.#responses.get(id)?.isDiskLow === false;
   }

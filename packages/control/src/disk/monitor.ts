@@ -19,7 +19,7 @@ export type DiskMonitorDeps = {
   readonly dirs: readonly string[];
   /** With less than this free, a disk is low. */
   readonly lowBytes: number;
-  /** Gives Infinity if the file system has no usable figure. */
+  /** Measures the free space in `dir`. Calls back with Infinity if the file system does not report it. */
   readonly freeBytes: (dir: string, done: (bytes: number) => void, failed: (error: unknown) => void) => void;
   readonly logger: Log;
 };
@@ -39,7 +39,9 @@ export class DiskMonitor {
   readonly #unreadable = new Set<string>();
   /** The entry of `#latest` with the least free space, as of the last complete measurement. */
   #fullest: Measurement | undefined;
-  /** A measurement is in progress. At most one is, so a hung file system does not pile up calls. */
+  /**
+   * True while a measurement runs. No second measurement starts then, so calls to a hung file system do not pile up.
+   */
   #isMeasuring = false;
 
   constructor(deps: DiskMonitorDeps) {
@@ -94,7 +96,9 @@ export class DiskMonitor {
     freeBytes(dir, measured, failed);
   }
 
-  /** Drops the last measurement of a directory that can no longer be measured, so that it restricts nothing. */
+  /**
+   * Drops the last measurement of a directory that can no longer be measured, so that a stale value blocks no writes.
+   */
   #forget(dir: string, error: unknown): void {
     if (!this.#unreadable.has(dir))
       this.#deps.logger.warn("cannot measure free disk space", { dir, error: messageOf(error) });

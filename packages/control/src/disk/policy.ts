@@ -36,7 +36,7 @@ export class DiskPolicy {
   #state: DiskSpace = "enough";
   /** The result of the last completed update. It is true only in the states "low" and "full". */
   #refusesGrowth = false;
-  /** An update is waiting for the peers, for a transfer, or for the clients' calls to end. */
+  /** True while `update` waits for the peers' responses, for a leadership transfer, or for client calls to end. */
   #isActing = false;
 
   constructor(deps: DiskPolicyDeps) {
@@ -62,8 +62,8 @@ export class DiskPolicy {
     const { checkMajority, isLeader, transferLeadership } = this.#deps;
     checkMajority((hasSpace) => {
       if (!hasSpace) return this.#finish(level, true);
-      // Enter "low" before the transfer, so that two members that are low on space do not pass leadership back and
-      // forth.
+      // A member in the state "low" avoids becoming the leader. Enter that state first, so that two members that are
+      // low on space do not pass the leadership back and forth.
       if (this.#state === "enough") this.#enter("low");
       if (isLeader()) transferLeadership(() => this.#stepAside(level));
       else this.#stepAside(level);

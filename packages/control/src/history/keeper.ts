@@ -48,7 +48,7 @@ export type HistoryKeeperDeps = {
   >;
   readonly name: string;
   readonly dataDir: string;
-  /** The members according to the flags, for as long as the backend lists none. */
+  /** The members according to the flags. They are used until the backend has a member list. */
   readonly firstMembers: readonly ClusterMember[];
   /** The member's durable log, as it grows. */
   readonly log: LogBounds;
@@ -61,37 +61,43 @@ export type HistoryKeeperDeps = {
   readonly get: PeerGet;
   readonly timers: Pick<Timers, "every">;
   readonly logger: Log;
-  /** Called when the member must exit because its peers hold another history. */
+  /** Called when the member must exit because its peers' data has another origin, such as a later restore. */
   readonly onRefused: (refusal: StartError) => void;
 };
 
 /**
- * What the keeper is doing. At most one survey runs at a time.
- *
- *     stopped    before `start` and after `stop`, when late callbacks do nothing
- *     idle       waiting until a survey is due
- *     surveying  asking the peers for their records
- *     claiming   surveying, with the right to take or draw an ID at the end. The keeper drops back to "surveying" if
- *                its linearizable read fails, or if it yields to another member's claim
+ * What the keeper is doing. At most one round of requests to the peers (a survey) runs at a time.
+ * - `stopped`: before `start` and after `stop`. Late callbacks do nothing.
+ * - `idle`: waiting until a survey is due.
+ * - `surveying`: asking the peers for their history records.
+ * - `claiming`: surveying in order to adopt a peer's history ID or to generate a new ID. The state falls back to
+ *   "surveying" if the linearizable read fails, or if a member with a lower ID is claiming too.
  */
 type State = "stopped" | "idle" | "surveying" | "claiming";
 
 export class HistoryKeeper implements HistoryView {
   readonly #deps: HistoryKeeperDeps;
-  /** Whether the log began with a restore. etcd's restore tools write no history record, so only the log shows it. */
+  /**
+   * True if the raft log began with a restore. etcd's restore tools write no `history.json`, so only the log shows it.
+   */
   readonly #hasRestoredLog: boolean;
   readonly #own: OwnHistory;
   readonly #schedule = new SurveySchedule();
   #state: State = "stopped";
-  /** No history ID is expected soon, because a claim has failed, a peer does not support IDs, or saving has failed. */
+  /**
+   * True if no history ID is expected soon, because a peer is unreachable or does not support IDs, or a save failed.
+   */
   #hasGivenUp = false;
-  /** The ID, or the kind of record, that each peer showed last. */
+  /** The history ID that each peer last sent, or the `kind` of its record if it had no ID. Used to notice changes. */
   readonly #peerLabels = new Map<bigint, string>();
-  /** The member's own data shows that it has published its name and client URLs. It never becomes false again. */
+  /** True once this member has applied the entry that publishes its name and client URLs. It is never reset. */
   #hasServed = false;
-  /** The conflict that the last survey found, or "", so that it is not logged twice in a row. */
+  /** The last logged message about peers with conflicting data, or "", so that it is not logged twice in a row. */
   #loggedConflict = "";
-  /** Another history has a leader at the URLs of the peers. Only a leader of this member's history clears it. */
+  /**
+   * True if another cluster, such as a restored copy, runs with a leader at the peers' URLs. It is cleared only when
+   * this member's own cluster has a leader again.
+   */
   #isSuperseded = false;
   #cancelTimer: Cancel = () => {};
 
@@ -112,8 +118,8 @@ export class HistoryKeeper implements HistoryView {
   }
 
   /**
-   * The history ID for clients. It is 0 until a majority of the voters has stored the ID, because until then the ID
-   * could be lost and replaced by a new one.
+   * The ID of the cluster's data (history ID) as reported to clients. It is 0 until a majority of the voters has stored
+   * the ID, because until then the ID could be lost and replaced.
    */
   get id(): bigint {
     const { history } = this.label;
@@ -170,8 +176,8 @@ export class HistoryKeeper implements HistoryView {
   }
 
   /**
-   * Claims a history ID as soon as the member has published its attributes, so that a new cluster has its ID before it
-   * has data.
+   * Starts to agree on a history ID with the peers as soon as this member has published its name and client URLs, so
+   * that a new cluster has its ID before it has data.
    */
   afterStep(): void {
     if (this.#hasServed) return;
@@ -182,7 +188,7 @@ export class HistoryKeeper implements HistoryView {
   }
 
   /**
-   * Whether to serve a peer's request.
+   * Returns false if a peer's request must be refused because the peer's data has another origin, such as a restore.
    * @param header The request's `HISTORY_HEADER`. etcd and earlier releases do not send it.
    */
   admits(header: string | undefined): boolean {
@@ -190,7 +196,7 @@ export class HistoryKeeper implements HistoryView {
     if (label === undefined) return true;
     this.#note(label);
     if (!conflicts(this.label, label) || this.#wasRemovedWhileClaiming(label)) return true;
-    // The last survey may have missed this conflicting peer, so schedule another.
+    // The last poll of the peers' history records may have missed this conflicting peer, so schedule another poll.
     this.#schedule.surveyAfterPause(this.#deps.server.now());
     return false;
   }
@@ -214,9 +220,9 @@ export class HistoryKeeper implements HistoryView {
   }
 
   /**
-   * Whether the label is from a member that was removed while it claimed an ID. Later claims skip removed members, so
-   * it can have an ID that no other member shares. It still belongs to this history, and its requests must reach the
-   * transport, which tells it that it was removed.
+   * Returns true if the sender was removed from the cluster while it generated a history ID after an upgrade. The
+   * remaining members then chose another ID, although their data has the same origin. The sender's requests must still
+   * reach the raft transport, which tells it that it was removed.
    */
   #wasRemovedWhileClaiming({ clusterId, memberId, history }: HistoryLabel): boolean {
     const own = this.label.history;
@@ -225,7 +231,10 @@ export class HistoryKeeper implements HistoryView {
     return history.holders.length === 0 && this.#deps.server.machine.parts.cluster.removed.has(memberId);
   }
 
-  /** Resolves concurrent claims in favor of the lower member ID. Returns true if the requesting peer must yield. */
+  /**
+   * If this member and the requesting peer are both about to choose a history ID, only the member with the lower member
+   * ID may continue. Returns true if the peer must yield.
+   */
   #resolveClaims({ label, isClaiming }: HistoryRequest): boolean {
     if (!isClaiming || this.#state !== "claiming") return false;
     if (this.label.memberId < label.memberId) return true;
@@ -234,20 +243,21 @@ export class HistoryKeeper implements HistoryView {
   }
 
   /**
-   * Whether a requesting peer without a history ID must have served in another history: its own data says that it has
-   * served, but this member's data says that it has not.
+   * Returns true if a requesting peer without a history ID must have got its data from another cluster. That is so if
+   * the peer says that it has published its name and client URLs, but this member's data has no record of that.
    */
   #hasServedElsewhere({ label, hasServed }: HistoryRequest): boolean {
     const { history, clusterId } = this.label;
     if (!hasServed || label.clusterId !== clusterId || label.history.kind === "known") return false;
-    // After an upgrade, missing attributes prove nothing, because old versions of etcd left them out of the backend.
+    // In an upgraded cluster, a member may have run even if the backend lacks its name and client URLs, because old
+    // versions of etcd did not store them there.
     if (history.kind !== "known" || history.origin === "upgrade") return false;
     const { members, removed } = this.#deps.server.machine.parts.cluster;
     const listed = members.get(label.memberId);
     return listed === undefined ? !removed.has(label.memberId) : !isStarted(listed);
   }
 
-  /** A peer that shows a new label is surveyed at once. */
+  /** Remembers the history ID that a peer has sent. If it has changed, requests all peers' history records at once. */
   #note({ memberId, history }: HistoryLabel): void {
     const state = history.kind === "known" ? idToHex(history.id) : history.kind;
     if (this.#peerLabels.get(memberId) === state || !this.#members.some(({ id }) => id === memberId)) return;
@@ -351,12 +361,15 @@ export class HistoryKeeper implements HistoryView {
     return { origin: "upgrade", since: date(), id: newId(), ...(!this.#hasRestoredLog && { isContinued: true }) };
   }
 
-  /** Records which peers have stored the history ID. Returns true if no survey is needed until a peer reconnects. */
+  /**
+   * Records which peers have stored the history ID. Returns true if no peer needs to be asked again until it
+   * reconnects.
+   */
   #noteHolders(replies: readonly HistoryReply[]): boolean {
     const { history } = this.label;
     if (history.kind !== "known") return false;
-    // A peer that now runs etcd or an earlier release stops counting as a holder, because it may come back with a new
-    // data directory that has no ID.
+    // A peer that now runs etcd or an earlier release no longer counts as having stored the ID, because it may come
+    // back with a new data directory that has no ID.
     const holds = ({ peer, report }: HistoryReply): boolean =>
       report === "silent" ? history.holders.includes(peer.id) : report !== "unsupported" && report.isStored;
     const holders = replies.filter(holds).map(({ peer }) => peer.id);
@@ -365,7 +378,9 @@ export class HistoryKeeper implements HistoryView {
     return replies.every((reply) => holds(reply) || reply.report === "unsupported" || !isStarted(reply.peer));
   }
 
-  /** Writes the history record if it has changed. A failed write is retried after a later survey. */
+  /**
+   * Writes the history record to disk if it has changed. A failed write is retried after the next poll of the peers.
+   */
   #save(): void {
     const record = this.#own.beginWrite();
     if (record === undefined) return;
@@ -375,7 +390,7 @@ export class HistoryKeeper implements HistoryView {
       this.#own.endWrite(record, isSaved);
       this.#hasGivenUp ||= !isSaved;
       if (!isSaved) return this.#schedule.surveyAfterPause(this.#deps.server.now());
-      // The survey tells the peers of the new ID.
+      // The history ID is on disk for the first time. Poll the peers now, because the request tells them the ID.
       if (isFirst) this.#schedule.surveyNow();
       this.#save();
       this.#tick();
@@ -383,8 +398,8 @@ export class HistoryKeeper implements HistoryView {
   }
 
   /**
-   * Marks this member as superseded by the history of `peers`. Its data is stale even if those peers stop, so it serves
-   * again only when its own history has a leader.
+   * Records that `peers` run a cluster that has replaced this member's cluster, for example after a restore. This
+   * member's data stays stale even if they stop, so it serves keys again only when its own cluster has a leader.
    */
   #noteSuperseding(peers: readonly ForeignPeer[]): void {
     if (peers.length === 0 || this.#isSuperseded) return;

@@ -10,7 +10,7 @@ import { idFromHex, idToHex } from "@quorate/base";
 import { fieldsOf } from "../repair/json-fields.ts";
 import { type HistoryRecord, historyFromJson, historyToJson, type KnownHistory } from "./record.ts";
 
-/** The request header that carries the sender's label. etcd and earlier releases neither send nor read it. */
+/** The request header that carries the sender's `HistoryLabel`. etcd and earlier releases neither send nor read it. */
 export const HISTORY_HEADER = "x-quorate-history";
 
 export type HistoryLabel = { readonly clusterId: bigint; readonly memberId: bigint; readonly history: HistoryRecord };
@@ -28,14 +28,20 @@ export function parseLabel(text: unknown): HistoryLabel | undefined {
   return { clusterId, memberId, history };
 }
 
-/** Whether two members of one cluster ID hold different histories. Another cluster ID is refused elsewhere. */
+/**
+ * Returns true if two members have the same cluster ID, but their data comes from different bootstraps, restores or
+ * uses of --force-new-cluster. Different cluster IDs are refused elsewhere.
+ */
 export function conflicts(a: HistoryLabel, b: HistoryLabel): boolean {
   if (a.clusterId !== b.clusterId) return false;
   if (a.history.kind === "known" && b.history.kind === "known") return a.history.id !== b.history.id;
   return beganDifferently(a.history, b.history) || lacksStoredId(a, b) || lacksStoredId(b, a);
 }
 
-/** Whether the first label has no history ID, although the second label says that the same member has stored it. */
+/**
+ * Returns true if the first member has no history ID, although the second member has seen it store one. The first
+ * member's data directory must then have been replaced.
+ */
 export function lacksStoredId({ memberId, history }: HistoryLabel, { history: peer }: HistoryLabel): boolean {
   const isWithoutId = history.kind === "new" || history.kind === "unmarked";
   return isWithoutId && peer.kind === "known" && peer.holders.includes(memberId);
@@ -47,23 +53,23 @@ function beganDifferently(a: HistoryRecord, b: HistoryRecord): boolean {
 }
 
 /**
- * Whether the peer may still be waiting for this member's history ID. If a member fails right after it generates the
- * ID, its peers stay without an ID until it returns.
+ * Returns true if the peer may still be waiting for this member's history ID. If a member fails right after it
+ * generates the ID, its peers stay without an ID until it returns.
  */
 function waitsForId(peer: HistoryRecord | undefined, { origin, holders }: KnownHistory): boolean {
   if (holders.length > 0) return false;
   return peer?.kind === "new" ? peer.origin === origin : peer?.kind === "unmarked" && origin === "upgrade";
 }
 
-/** Returns the revision at which the history began: 0 for an empty start, or undefined if it is unknown. */
+/** Returns the revision with which the cluster's data began: 0 for an empty start, or undefined if it is unknown. */
 function firstRevision(record: HistoryRecord): number | undefined {
   if (record.kind === "learning" || record.kind === "unmarked") return undefined;
   return record.origin === "bootstrap" ? 0 : record.revision;
 }
 
 /**
- * Whether a repair may replace the data of `own` with the data of `source`. A repair discards data, so this test is
- * stricter than `conflicts`.
+ * Returns true if a repair may replace the data of `own` with the data of `source`. A repair discards data, so this
+ * test is stricter than `conflicts`.
  * @param source Undefined if the source runs an earlier release.
  * @param hasServedThere Whether the source's data shows that this member has served in the source's cluster.
  */
@@ -72,8 +78,8 @@ export function mayCopyFrom(own: HistoryLabel, source: HistoryLabel | undefined,
   const theirs = source?.history;
   if (own.history.kind === "known")
     return theirs?.kind === "known" || (hasServedThere && waitsForId(theirs, own.history));
-  // A directory without a history record may hold the real data of a cluster that has since restarted empty. So it
-  // accepts a source with an ID only if that ID came from an upgrade.
+  // A directory from etcd or an earlier release ("unmarked") may hold the real data of a cluster that has since
+  // restarted empty. So a source with a history ID may overwrite it only if the source got that ID in an upgrade.
   if (own.history.kind !== "unmarked" || theirs?.kind !== "known") return true;
   return theirs.origin === "upgrade";
 }

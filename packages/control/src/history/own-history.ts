@@ -13,7 +13,7 @@ import { formatLabel, type HistoryLabel } from "./label.ts";
 import type { HistoryRecord, KnownHistory } from "./record.ts";
 
 type Stage = "missing" | "known" | "stored" | "confirmed";
-/** At most one write is in progress, so an older record never overwrites a newer one. */
+/** Whether the record on disk is up to date. Only one write runs at a time, so writes cannot be reordered. */
 type DiskState = "current" | "outdated" | "writing";
 
 export class OwnHistory {
@@ -23,9 +23,7 @@ export class OwnHistory {
   /** This is always `formatLabel(#label)`. It is cached because every request to a peer carries it. */
   #header: string;
 
-  /**
-   * @param label The member's label, with the history record that is on disk.
-   */
+  /** @param label The member's IDs, and the history record that was read from its disk. */
   constructor(label: HistoryLabel) {
     this.#stage = label.history.kind === "known" ? "stored" : "missing";
     this.#label = label;
@@ -48,7 +46,9 @@ export class OwnHistory {
     return this.#header;
   }
 
-  /** Sets the first record with an ID, or updates the list of the peers that hold that ID. */
+  /**
+   * Replaces the record, either to set the history ID for the first time or to update which peers have stored the ID.
+   */
   set(history: KnownHistory): void {
     const old = this.#label.history;
     assert(old.kind !== "known" || old.id === history.id, "a member never replaces its history ID");
@@ -70,7 +70,9 @@ export class OwnHistory {
     if (isSaved && this.#stage === "known") this.#stage = "stored";
   }
 
-  /** Confirms a stored ID if a majority of the voters holds it. It stays confirmed when the membership changes. */
+  /**
+   * Marks the history ID as confirmed if a majority of the voters has stored it. Membership changes do not undo that.
+   */
   confirmAmong(members: readonly ClusterMember[]): void {
     const { history, memberId } = this.#label;
     assert(this.#stage === "stored" && history.kind === "known", "only a stored ID can be confirmed");

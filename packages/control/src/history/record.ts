@@ -1,27 +1,30 @@
-/** Defines the record of which history a data directory holds, and its JSON format. See docs/adr/0008. */
+/**
+ * Defines the record of which history a data directory holds, and its JSON format. A history is the life of a cluster's
+ * data from one bootstrap, restore or --force-new-cluster to the next. See docs/adr/0008.
+ */
 import { crc32c, idFromHex, idToHex } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";
 import { type LogObservation, observationFromJson } from "../backup/lineage.ts";
 import { fieldsOf, textsOf, wholeOf } from "../repair/json-fields.ts";
 
-/** How a history began. `upgrade` means that the cluster was already running etcd or an earlier release. */
+/** The events that give a cluster's data a new ID. In an `upgrade`, the data comes from etcd or an earlier release. */
 const ORIGINS = ["bootstrap", "restore", "force-new-cluster", "upgrade"] as const;
 export type HistoryOrigin = (typeof ORIGINS)[number];
 
-/** How and when a history began. */
+/** How and when the cluster's data originated: by a bootstrap, a restore, --force-new-cluster or an upgrade. */
 export type Beginning = {
   readonly origin: HistoryOrigin;
-  /** When the history began, as ISO 8601. Members base no decision on this time. */
+  /** The time of the event in `origin`, as ISO 8601. Members base no decision on this time. */
   readonly since: string;
-  /** The revision that a restore began with. */
+  /** The revision at which the restored cluster started. */
   readonly revision?: number | undefined;
-  /** The time of the state that --restore-from restored, in milliseconds since 1970. */
+  /** After --restore-from, the time up to which the backup had the cluster's data, in milliseconds since 1970. */
   readonly savedMs?: number | undefined;
   /** The backup that was restored, and where its log ended at that time. */
   readonly source?: LogObservation | undefined;
   /**
-   * Set if the ID was generated in an upgrade and the log showed no restore. The same data may have had another ID
-   * before.
+   * True if the history ID was given to existing data in an upgrade, and the raft log showed no restore. Clients may
+   * know the same data under an earlier ID.
    */
   readonly isContinued?: true | undefined;
 };
@@ -47,7 +50,7 @@ export type HistoryRecord =
 export const LEARNING: HistoryRecord = { kind: "learning" };
 export const UNMARKED: HistoryRecord = { kind: "unmarked" };
 
-/** Returns the history that --force-new-cluster begins. It has only one member, so its ID needs no agreement. */
+/** Returns the history record after --force-new-cluster. The cluster has one member, so the ID needs no agreement. */
 export function forcedHistory(id: bigint, since: string): KnownHistory {
   return { kind: "known", id, origin: "force-new-cluster", since, holders: [] };
 }

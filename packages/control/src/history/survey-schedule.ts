@@ -1,32 +1,38 @@
 /**
- * Decides when a member next surveys its peers for their history records. A healthy cluster should need no requests, so
- * a survey is due only after a change, after a survey that left a question open, or while there is no leader.
+ * Decides when a member next requests its peers' history records (a survey). A healthy cluster should need no requests,
+ * so a survey is due only after a change, after an incomplete survey, or while there is no leader.
  */
 
-/** The keeper checks the schedule at this interval, which is also the shortest pause between surveys. */
+/** `HistoryKeeper` checks the schedule at this interval. It is also the shortest pause between polls of the peers. */
 export const TICK_MS = 100;
-/** The pause between surveys that change nothing doubles up to this limit. */
+/** While polling the peers brings no change, the pause between polls doubles up to this limit. */
 const MAX_PAUSE_MS = 60_000;
-/** Without a leader, a member surveys this often, since its cluster may have been restored or forced without it. */
+/**
+ * A member without a leader polls its peers this often, because they may have formed a new cluster without it, by a
+ * restore or with --force-new-cluster.
+ */
 const LEADERLESS_PAUSE_MS = 3_000;
 
-/** A "poll" is due only for lack of a leader. It does not lengthen the pause between "scheduled" surveys. */
+/**
+ * Why the peers are asked for their history records. "scheduled" follows a change or an incomplete result, and has a
+ * back-off. "poll" repeats while there is no leader, and does not lengthen that back-off.
+ */
 export type SurveyReason = "scheduled" | "poll";
 
-/** A change in any of these facts calls for a survey at once. */
+/** When any of these facts changes, the member asks its peers for their history records at once. */
 export type ClusterFacts = {
-  /** The member lacks a history ID, and knows a leader that can confirm its claim. */
+  /** True if the member has no history ID yet and knows a leader, without which it cannot obtain an ID. */
   readonly wantsClaim: boolean;
-  /** Maps each member that has published itself to the time at which it connected, or to 0 if it is not connected. */
+  /** Maps each member that has ever started to the time at which it connected, or to 0 if it is not connected. */
   readonly connections: ReadonlyMap<bigint, number>;
 };
 
 export class SurveySchedule {
-  /** The time of the next scheduled survey. It is 0 for "at once", and infinity if no survey is scheduled. */
+  /** When the peers are next asked for their records. It is 0 for "at once", and infinity if nothing is scheduled. */
   #dueMs = 0;
-  /** The time at which the member polls, unless it has a leader or finishes a survey before then. */
+  /** When the peers are next asked because there is no leader. It keeps being postponed while there is a leader. */
   #pollMs = LEADERLESS_PAUSE_MS;
-  /** The pause before an incomplete survey is repeated, between `TICK_MS` and `MAX_PAUSE_MS`. */
+  /** The pause before the peers are asked again after an incomplete result, between `TICK_MS` and `MAX_PAUSE_MS`. */
   #pauseMs = TICK_MS;
   #facts: ClusterFacts = { wantsClaim: false, connections: new Map() };
 
@@ -48,7 +54,7 @@ export class SurveySchedule {
     this.#pollMs = nowMs + LEADERLESS_PAUSE_MS;
   }
 
-  /** If a survey is due, returns the reason. The caller must then run the survey and call `finish`. */
+  /** If it is time to ask the peers, returns the reason. The caller must then ask them and call `finish`. */
   takeDue(nowMs: number): SurveyReason | undefined {
     if (nowMs < Math.min(this.#dueMs, this.#pollMs)) return undefined;
     const reason = nowMs < this.#dueMs ? "poll" : "scheduled";

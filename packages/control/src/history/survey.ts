@@ -30,9 +30,9 @@ const MAX_TEXT = 256;
 
 export type HistoryRequest = {
   readonly label: HistoryLabel;
-  /** According to the caller's data, the caller has published its attributes. */
+  /** True if the caller's own data shows that it has published its name and client URLs to the cluster. */
   readonly hasServed: boolean;
-  /** The caller is claiming: it is about to adopt or generate a history ID. */
+  /** True if the caller has no history ID, and is about to adopt a peer's ID or generate a new ID. */
   readonly isClaiming: boolean;
 };
 
@@ -42,29 +42,31 @@ export type HistoryReport = {
   readonly dataDir: string;
   /** The responder's history ID is on its disk. */
   readonly isStored: boolean;
-  /** The responder is also claiming a history ID and has precedence, so the caller must yield. */
+  /**
+   * True if the responder is also about to choose a history ID and has the lower member ID, so the caller must wait.
+   */
   readonly isBusy: boolean;
   /**
-   * The caller's data comes from another history: the caller says that it has served, but the responder has confirmed
-   * with a linearizable read that it never served in the responder's history. Sent as `isStranger`.
+   * True if the caller's data must come from another cluster: the caller says that it has run as a member, but a
+   * linearizable read shows that it never ran in the responder's cluster. Sent as `isStranger`.
    */
   readonly callerServedElsewhere: boolean;
   /** The member is in contact with a leader. Release 0.2.0 does not report this. */
   readonly hasLeader: boolean;
-  /** The peer URLs of all members of its cluster. Release 0.2.0 does not report them. */
+  /** The peer URLs of all members of the responder's cluster. Release 0.2.0 does not report them. */
   readonly peerUrls: readonly string[];
 };
 
-/** One peer's result in a survey. `unsupported` means that the peer runs etcd or an earlier release. */
+/** One peer's response to `HISTORY_PATH`. `unsupported` means that the peer runs etcd or an earlier release. */
 export type HistoryReply = {
   readonly peer: ClusterMember;
   readonly report: HistoryReport | "unsupported" | "silent";
-  /** The report of a member with another cluster ID, which has responded at the URL of the silent peer. */
+  /** Set if a member of another cluster responded at the peer's URL. This is its report, and `report` is "silent". */
   readonly occupant?: HistoryReport | undefined;
 };
 export type ForeignPeer = { readonly peer: ClusterMember; readonly report: HistoryReport };
 
-/** The member that runs a survey, with the facts needed to compare its history with its peers'. */
+/** Describes the local member, for checking that its data has the same origin as its peers' data. */
 export type Surveyor = {
   readonly label: HistoryLabel;
   readonly dataDir: string;
@@ -76,7 +78,10 @@ export type Surveyor = {
   readonly hasLeader?: boolean;
 };
 
-/** Whether the endpoint also serves members of another history. Only the endpoints that report the history do. */
+/**
+ * Returns true if the endpoint also serves peers whose data has another origin, such as a different restore. Only the
+ * endpoints from which a peer learns of that conflict do.
+ */
 export function isOpenToOtherHistories(path: string): boolean {
   return path === HISTORY_PATH || path === REPAIR_PATH;
 }
@@ -104,8 +109,8 @@ export function survey(own: Surveyor, get: PeerGet, isClaiming: boolean, done: (
 }
 
 /**
- * Whether the report counts for `peer`. If another member has taken over the peer's URL, its report counts only if it
- * shows a conflicting history.
+ * Returns true if the report should be used as the response of `peer`. If another member has taken over the peer's URL,
+ * its report is used only if its data has another origin than this member's.
  */
 function isAbout(peer: ClusterMember, own: HistoryLabel, { label }: HistoryReport): boolean {
   return (label.clusterId === own.clusterId && label.memberId === peer.id) || conflicts(own, label);
@@ -120,7 +125,7 @@ export function foreignPeers(own: HistoryLabel, replies: readonly HistoryReply[]
   });
 }
 
-/** Whether the member, or a peer that has the same history ID, is in contact with a leader. */
+/** Returns true if the member, or a peer that has the same history ID, is in contact with a leader. */
 export function historyHasLeader(
   { label: { history }, hasLeader }: Surveyor,
   replies: readonly HistoryReply[],
@@ -134,9 +139,9 @@ export function historyHasLeader(
 }
 
 /**
- * Returns the members of another history that has replaced this member's history. They respond at the URLs of this
- * member's peers, and have a leader while this member has none. An unrelated cluster that merely reuses a peer's
- * address does not count.
+ * Returns the members of a cluster that has replaced this member's cluster, for example after a restore. They respond
+ * at the URLs of this member's peers, and have a leader while this member has none. An unrelated cluster that merely
+ * reuses a peer's address does not count.
  */
 export function supersedingPeers(own: Surveyor, replies: readonly HistoryReply[]): ForeignPeer[] {
   if (historyHasLeader(own, replies)) return [];
@@ -162,16 +167,18 @@ function listsUrlOf({ label, members }: Surveyor, { peerUrls }: HistoryReport): 
 }
 
 /**
- * Returns why the member must exit, or undefined if it may keep running and refuse peers of other histories. A stray
- * member must not stop a healthy cluster, so a member with data runs while its own history can have a quorum.
+ * Decides what a member does if some peers' data has another origin, such as a different restore. Returns the error
+ * with which it must exit, or undefined if it keeps running and only refuses those peers. A stray peer must not stop a
+ * healthy cluster, so a member with data runs as long as the remaining voters can form a quorum.
  */
 export function refusalOf(own: Surveyor, replies: readonly HistoryReply[]): StartError | undefined {
-  // A leader proves that this history has a quorum, whatever the survey found. This holds only if the member has a
-  // history ID, because otherwise the leader may belong to another history.
+  // A leader proves that this member's cluster has a quorum, so the member keeps running. It needs a history ID for
+  // that conclusion, because otherwise it could be following a leader whose data has another origin.
   if (historyHasLeader(own, replies) && own.label.history.kind === "known") return undefined;
   const superseding = supersedingPeers(own, replies);
   if (isReplica(own) && superseding.length > 0) return otherHistory(own, superseding);
-  // A restore from a backup changes the cluster ID. Such a cluster counts only if it expects a member at this URL.
+  // A restore from a backup changes the cluster ID. So a peer with another cluster ID is a conflict too, but only if
+  // its cluster lists a member at this member's URL.
   const restored = superseding.filter(
     ({ report }) => !own.isBlank && report.label.clusterId !== own.label.clusterId && listsUrlOf(own, report),
   );
@@ -186,7 +193,7 @@ function refusalBeside(own: Surveyor, foreign: readonly ForeignPeer[]): StartErr
     const hasRun = foreign.some(({ report }) => lacksStoredId(label, report.label));
     return hasRun ? alreadyBootstrapped(label.memberId) : othersWereRestored();
   }
-  // A peer that has lost its disk exits by itself, and will be replaced.
+  // Ignore conflicting peers that have merely lost their disks. They exit by themselves, and will be replaced.
   const staying = foreign.filter(({ report: { label: theirs } }) =>
     history.kind === "known" ? theirs.history.kind === "known" : !isEmptyStart(theirs.history),
   );
@@ -223,7 +230,9 @@ function isEmptyStart(history: HistoryRecord): boolean {
   return history.kind === "new" && history.origin === "bootstrap";
 }
 
-/** Checks a member that has a log, before it starts. */
+/**
+ * Checks before a restart that the member's data has the same origin as its peers'. An error means that it must exit.
+ */
 export function checkHistory(own: Surveyor, get: PeerGet, done: (refusal: StartError | undefined) => void): void {
   survey(own, get, false, (replies) => done(refusalOf(own, replies)));
 }

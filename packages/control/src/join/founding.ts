@@ -18,7 +18,10 @@ import type { PeerResponse } from "../ports.ts";
 import { isDenied, type JoinRuntime } from "./ports.ts";
 import { retryPause } from "./retry.ts";
 
-/** The peer endpoint of a member that is still deciding. The path ends with the cluster ID and the sender's ID. */
+/**
+ * The peer endpoint of a member that is still deciding whether to bootstrap or to join. The path ends with the cluster
+ * ID and the sender's ID.
+ */
 const FOUNDING_PATH = "/quorate/founding/";
 
 export type FoundingVerdict = "bootstrap" | "join";
@@ -28,7 +31,7 @@ export type FoundingDeps = JoinRuntime & LostDiskDeps & { readonly clusterId: bi
 
 export class Founding {
   readonly #deps: FoundingDeps;
-  /** The peers that have not yet shown that they have no data. The set only shrinks. */
+  /** The peers that may still have data. A peer is removed for good once it has shown that it is empty. */
   readonly #unconfirmed: Set<PeerAddress>;
 
   constructor(deps: FoundingDeps) {
@@ -53,7 +56,8 @@ export class Founding {
       yield* waitForAll<PeerAddress, void>([...this.#unconfirmed], (peer, asked) => this.#ask(peer, asked));
       const running = yield* wait<readonly bigint[] | undefined>((done) => findCluster(this.#deps.call, done));
       const isNew = this.#unconfirmed.size === 0;
-      // The others may have elected a leader already.
+      // A running cluster may be the new cluster that the other initial members have just bootstrapped. If all of them
+      // were empty and it lists this member, bootstrap too.
       if (running !== undefined) return isNew && running.includes(this.#deps.id) ? "bootstrap" : "join";
       if (isNew) return "bootstrap";
       const urls = [...this.#unconfirmed].flatMap(({ peerUrls }) => peerUrls).join(", ");
@@ -69,7 +73,7 @@ export class Founding {
     };
     requestPeer(get, peer, { path: this.#pathFrom(id) }, (waiting) => {
       if (waiting?.status === 200) return finish(true);
-      // The peer may have bootstrapped before this process started, so check whether its log is still blank.
+      // The peer may have bootstrapped already. It still counts as empty if its log has no entry from a leader.
       const path = `${PROGRESS_REPORT_PATH}${idToHex(id)}`;
       requestPeer(get, peer, { path }, (response) => finish(showsBlankLog(response, members.length)));
     });
@@ -81,7 +85,7 @@ export class Founding {
 }
 
 /**
- * Whether a peer's progress report shows only the bootstrap entries (one per initial member), and no vote or
+ * Returns true if a peer's progress report shows only the bootstrap entries (one per initial member), and no vote or
  * acknowledgement from this member.
  */
 export function showsBlankLog(response: PeerResponse | undefined, members: number): boolean {

@@ -31,7 +31,7 @@ const NEEDS_ROOT = "--join needs root's rights: set --join-user and ETCD_JOIN_PA
 const DENIED_PAUSE_MS = 10_000;
 /**
  * The pause after an addition was refused for too many learners. Even a refused addition enters the log, and while it
- * is pending raft drops other membership changes, such as the removal that would free a slot.
+ * is pending raft drops other membership changes, such as the removal that would make room for this learner.
  */
 const LEARNER_LIMIT_PAUSE_MS = 60_000;
 const CATCH_UP_POLL_MS = 100;
@@ -67,7 +67,7 @@ export function join(
 
 type JoinEnd = Admission | { readonly error: unknown };
 
-/** A part of a join. It returns undefined if the join continues with a new member list. */
+/** One step of a join. It returns the join's result, or undefined if the join must list the members and try again. */
 type Attempt = Task<JoinEnd | undefined>;
 
 class Join {
@@ -75,11 +75,14 @@ class Join {
   readonly #deps: JoinDeps;
   readonly #pause: RetryPause;
   /**
-   * When each member was first probed. A response from a predecessor ends the join, so a predecessor has been silent
-   * since this time.
+   * When each member was first probed. For the member that is to be replaced, this is the start of its silence, because
+   * any response from it makes the join fail.
    */
   readonly #probedSinceMs = new Map<bigint, number>();
-  /** When each member last responded. A learner that was started without --join does not renew its lease. */
+  /**
+   * When each member last responded. A joining learner normally shows that it is alive by renewing a lease, but after a
+   * restart without --join only its responses show that.
+   */
   readonly #respondedMs = new Map<bigint, number>();
   /** The IDs of the learners in the last list, joined into one string for comparison. */
   #learners = "";
@@ -102,11 +105,13 @@ class Join {
   *#attempt(): Attempt {
     const list = yield* callCluster(this.#deps, ClusterService.memberList, { linearizable: true });
     if (list.error !== undefined) {
-      // No member is probed while the list is unavailable, so this time must not count as silence.
+      // A member is replaced only after it has ignored probes for a while. No probes are sent without a member list, so
+      // restart that wait.
       this.#probedSinceMs.clear();
       return yield* this.#callFailed("nothing is changed until a member with a quorum responds", list.error);
     }
-    // Other read replicas have no bearing on a join, and a frozen one would delay each step.
+    // Ignore read replicas, unless this member replaces one. They do not affect a join, and probing a hung replica
+    // would delay each step.
     const members = list.value.members
       .map(fromWire)
       .filter((one) => !one.isReplica || isPredecessor(this.#options, one));
@@ -174,7 +179,7 @@ class Join {
     if (header === undefined || member === undefined) return refusal("the response to MemberAdd has no ids");
     if (!isReplica) {
       const error = yield* wait<CallError | undefined>((done) => grantLearnerLease(member.ID, this.#deps, done));
-      // The join works without the lease, which `finishJoin` grants later.
+      // The lease only lets other joins detect that this join was abandoned. Continue; `finishJoin` grants it later.
       if (error !== undefined) logger.warn("cannot mark this learner as joining yet", { error: error.message });
     }
     const role = isReplica ? "read replica" : "learner";
@@ -186,7 +191,7 @@ class Join {
     const state = "this member is not added yet";
     if (this.#options.isReplica === true) {
       if (error.message.includes(NO_REPLICA_SUPPORT)) return refusal(error.message);
-      // A member that does not know replicas finds no URLs in the request.
+      // A server without support for read replicas sees only the empty `peerURLs`, and responds with this error.
       if (error.message.includes("member URLs are invalid"))
         return refusal(`a member at the endpoints of --join ${NO_REPLICA_SUPPORT}: upgrade all members first`);
     }
@@ -233,8 +238,8 @@ function* promote(member: JoinedMember, lease: HeldLease, deps: JoinRuntime): Ta
   const { memberId: id } = member;
   const pause = retryPause(deps, "waiting to be promoted");
   for (;;) {
-    // The member publishes its attributes through the log. Once that entry is applied, so are all entries from before
-    // its start.
+    // At startup, a member publishes its name and client URLs through the raft log. Once it has applied that entry, it
+    // has caught up with all earlier entries, and can ask to be promoted.
     const own = member.raft.isPublished ? member.machine.parts.cluster.members.get(id) : undefined;
     if (own !== undefined && !own.isLearner) break;
     const error = own && (yield* callCluster(deps, ClusterService.memberPromote, { ID: id })).error;

@@ -11,7 +11,9 @@ import { assert, type Cancel } from "@quorate/base";
 import { LeaseService } from "@quorate/proto";
 import { type CallError, isDenied, type JoinRuntime } from "./ports.ts";
 
-/** The TTL is one year. It also distinguishes this lease from a client's lease with the same ID. */
+/**
+ * The TTL of the lease that marks a joining learner. The value tells it apart from a client's lease with the same ID.
+ */
 export const LEARNER_LEASE_SECONDS: number = 365 * 24 * 3_600;
 const RENEW_MS = 1_000;
 /** The pause after the cluster refuses a call, for example during an alarm or for invalid credentials. */
@@ -23,7 +25,7 @@ export function grantLearnerLease(memberId: bigint, { call }: Calls, done: (erro
   call(LeaseService.leaseGrant, { ID: leaseIdOf(memberId), TTL: LEARNER_LEASE_SECONDS }, ({ error }) => done(error));
 }
 
-/** A lease that stays behind does no harm, so a failure is ignored. */
+/** Revokes the lease that marks a learner as joining. A failure is ignored, because a leftover lease does no harm. */
 export function revokeLearnerLease(memberId: bigint, { call }: Calls, done: () => void): void {
   call(LeaseService.leaseRevoke, { ID: leaseIdOf(memberId) }, () => done());
 }
@@ -33,7 +35,7 @@ export function askIdleMs(memberId: bigint, { call }: Calls, done: (idleMs: numb
   call(LeaseService.leaseTimeToLive, { ID: leaseIdOf(memberId), keys: false }, (result) => {
     if (result.error !== undefined) return done(undefined);
     const { TTL, grantedTTL } = result.value;
-    // The remaining TTL is rounded down.
+    // The server rounds the remaining TTL down, so subtract a second to avoid overestimating the idle time.
     done(TTL > 0 && grantedTTL === LEARNER_LEASE_SECONDS ? Math.max(0, grantedTTL - TTL - 1) * 1_000 : undefined);
   });
 }
@@ -44,13 +46,13 @@ export type HeldLease = {
   readonly release: (done: () => void) => void;
 };
 
-/** Renews the lease, and grants it if it is missing. */
+/** Keeps renewing the lease that shows that this learner is still joining, and grants the lease if it is missing. */
 export function holdLearnerLease(memberId: bigint, deps: JoinRuntime): HeldLease {
   /** Renewals continue until `cancel` or `release`. */
   let isHeld = true;
-  /** A renewal or a grant is in progress. At most one is. */
+  /** True while a renewal or a grant is in progress. Only one such call runs at a time. */
   let isCalling = false;
-  /** Runs when the last call has ended, because a revocation must not overtake a grant. */
+  /** After `release`, this revokes the lease once the call in progress ends, so that it cannot overtake a grant. */
   let afterCall = (): void => {};
   const next = (pauseMs: number): void => {
     isCalling = false;

@@ -12,7 +12,7 @@ import type { JoinRuntime } from "./ports.ts";
 /** Matches POD.SERVICE.NAMESPACE.svc, with or without a scheme and the cluster's domain. */
 const POD_NAME = /^(?:\w+:\/\/)?[^./]+\.([^.]+\.[^.]+)\.svc(?:[.:]|$)/;
 
-/** Returns a message if `peerUrls` are pods of another Service than the endpoints name, and otherwise undefined. */
+/** Returns an error message if `peerUrls` and `endpoints` name pods of different Kubernetes Services. */
 export function describeNeighbour(endpoints: readonly string[], peerUrls: readonly string[]): string | undefined {
   const wanted = endpoints.flatMap((endpoint) => serviceOf(endpoint) ?? []);
   const found = peerUrls.map(serviceOf);
@@ -22,8 +22,8 @@ export function describeNeighbour(endpoints: readonly string[], peerUrls: readon
 }
 
 /**
- * Wraps `call` so that a member list from a neighbouring cluster becomes an Unavailable error. That is enough to
- * protect the neighbour, because a join lists the members before every change.
+ * Wraps `call` so that a member list from the cluster of another Kubernetes Service becomes an Unavailable error. That
+ * is enough to protect the other cluster, because a join lists the members before every change.
  * @param redial Closes the connection, so that the names are resolved again.
  */
 export function withoutNeighbours(

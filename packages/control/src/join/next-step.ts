@@ -2,13 +2,16 @@
  * Chooses the next membership change for a member without data, from the cluster's current members. It keeps no record
  * of earlier steps, so an interrupted join continues wherever the cluster is.
  *
- * The predecessor is removed last, when nothing is known to block the addition.
- * An id that is already listed is never reused: a process that had it may have voted or acknowledged entries.
+ * The member that is being replaced (the predecessor) is removed last, when nothing is known to block the addition. An
+ * id that is already listed is never reused: a process that had it may have voted or acknowledged entries.
  */
 import { idToHex } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
 
-/** A member at another address must be silent for this long, so that a quick restart is not taken for its death. */
+/**
+ * A member is removed only after it has not responded for this long, so that a quick restart is not mistaken for its
+ * death. There is no wait if the joining member has the same peer URL.
+ */
 const SILENCE_MS = 5_000;
 
 export type Joiner = {
@@ -107,7 +110,7 @@ function objectionToRemoving(
     return "is a voter, which a read replica does not replace: remove it first, or choose another name and peer URL";
   if (joiner.isReplica !== true && member.isReplica === true)
     return "is a read replica: add --replica, or remove it first if this member is to be a voter";
-  // A learner that never started is what an interrupted join leaves behind.
+  // A learner without a name has never started. An interrupted join left it, so it is removed even without --replace.
   if (joiner.replaces || (member.name === "" && member.isLearner)) return undefined;
   return "is already in the cluster, and this directory does not have its data: add --replace if that data is lost";
 }

@@ -14,12 +14,12 @@ export type JoinRuntime = Pick<Runtime, "now" | "logger"> & {
   readonly call: <Req, Res>(method: Method<Req, Res>, request: Req, done: (result: CallResult<Res>) => void) => void;
 };
 
-/** Whether the cluster has rejected the credentials. */
+/** Returns true if the cluster has rejected the credentials. */
 export function isDenied({ reason }: CallError): boolean {
   return reason === "AuthFailed" || reason === "Unauthenticated" || reason === "PermissionDenied";
 }
 
-/** Calls the cluster, as a step of a task. */
+/** Sends a request to the cluster, for use with `yield*` in a `Task` generator. */
 export function callCluster<Req, Res>(
   { call }: JoinRuntime,
   method: Method<Req, Res>,

@@ -1,6 +1,6 @@
 /**
- * Confirms a member's removal before it gives up its data. The peer protocol reports a removal by an HTTP status alone,
- * which a proxy between the members can send too, and to all of them at once.
+ * Confirms that a member was removed before it gives up its data. The peer protocol reports a removal only by an HTTP
+ * status. A faulty proxy could send that status too, even to all members at once.
  */
 import { ClusterService } from "@quorate/proto";
 import type { JoinRuntime } from "./ports.ts";

@@ -11,7 +11,7 @@ import type { ClusterMember } from "@quorate/machine";
 
 type Listed = Pick<ClusterMember, "id" | "name" | "peerUrls" | "isLearner" | "isReplica">;
 
-/** The members from `NAME-0` up to, but not including, `NAME-size` stay. */
+/** The desired set of members. Those named `NAME-0` to `NAME-(size - 1)` stay, and higher numbers are removed. */
 export type MemberSet = {
   readonly name: string;
   readonly size: number;
@@ -33,7 +33,7 @@ export type ShrinkStep<M> =
   | { readonly kind: "transfer"; readonly to: M }
   | { readonly kind: "remove"; readonly member: M; readonly through: M };
 
-/** Takes the statuses of the members that have responded. Returns undefined if the leader is not among them. */
+/** Builds the view from the statuses of the responding members. Returns undefined if the leader has not responded. */
 export function shrinkViewOf<M>(
   members: readonly M[],
   statuses: readonly { readonly memberId: bigint; readonly leader: bigint | undefined }[],
@@ -51,11 +51,11 @@ export function surplusOf<M extends Listed>(set: MemberSet, members: readonly M[
 export function nextShrinkStep<M extends Listed>(set: MemberSet, view: ShrinkView<M>): ShrinkStep<M> {
   const { members, healthy, leader } = view;
   const surplus = surplusOf(set, members);
-  // Members that are down go first, because the quorum may depend on the others until then.
+  // Remove unhealthy members first. While they count as voters, the quorum may need the healthy surplus members.
   const member = surplus.find(({ id }) => !healthy.has(id)) ?? surplus[0];
   if (member === undefined) return { kind: "done" };
   if (set.ofReplicas) {
-    // No quorum depends on a replica, so the health of those that stay does not matter.
+    // Read replicas do not vote, so a replica can be removed without checking the health of the remaining replicas.
     const through = members.find(({ id }) => id === leader);
     return through ? { kind: "remove", member, through } : { kind: "refuse", reason: "there is no leader" };
   }
@@ -69,7 +69,7 @@ export function nextShrinkStep<M extends Listed>(set: MemberSet, view: ShrinkVie
   const [first] = staying;
   if (first === undefined) return { kind: "refuse", reason: "at least one member must stay" };
   if (surplus.some(({ id }) => id === leader)) return { kind: "transfer", to: first };
-  // Members may have failed since the list was read.
+  // Check that the remaining voters have a healthy majority, because members may have failed since they were listed.
   const voters = members.filter((one) => one !== member && !one.isLearner);
   if (2 * voters.filter(({ id }) => healthy.has(id)).length <= voters.length)
     return { kind: "refuse", reason: "too few of the other voters are healthy for a quorum" };

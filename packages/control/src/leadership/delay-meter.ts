@@ -10,7 +10,7 @@ import { type Delays, type LeaderPolicyOptions, SIGNALS, type Signal } from "./o
 
 const KEPT_VALUES = 10;
 const SUSTAINED_VALUES = 7;
-/** Values expire after this many slots. An idle disk yields no new values that would replace them. */
+/** An average is dropped after this many slots (averaging intervals), since an idle disk yields none to replace it. */
 const EXPIRY_SLOTS = 60;
 
 export const NO_DELAYS: Delays = { loop: 0, wal: 0, commit: 0, apply: 0 };
@@ -19,20 +19,22 @@ export const NO_DELAYS: Delays = { loop: 0, wal: 0, commit: 0, apply: 0 };
 export type PendingWork = {
   readonly commitIndex: number;
   readonly appliedIndex: number;
-  /** How long the WAL has had appends without finishing one. */
+  /** How long writes to the WAL have been pending without any of them finishing. */
   readonly logWaitMs: number;
-  /** When the backend's commit in progress began; undefined without one. */
+  /** When the running backend commit began, or undefined if no commit is running. */
   readonly commitStartedMs: number | undefined;
 };
 
 class Series {
-  /** The sum of the open slot's durations, each multiplied by its weight. */
+  /** The weighted sum of the durations measured in the current slot (one averaging interval). */
   #sum = 0;
-  /** The sum of those weights. It is 0 if nothing has finished in the open slot. */
+  /** The sum of the weights in `#sum`. It is 0 if no operation has finished in the current interval. */
   #weight = 0;
-  /** The longest wait of unfinished work in the open slot. Without it, a hung disk would yield no value. */
+  /**
+   * The longest wait of an unfinished operation in the current interval. Without it, a hung disk would show no delay.
+   */
   #atLeastMs = 0;
-  /** The values of closed slots, oldest first. There are at most `KEPT_VALUES`. */
+  /** The average delay in each past slot (averaging interval), oldest first. There are at most `KEPT_VALUES`. */
   #values: { readonly slot: number; readonly ms: number }[] = [];
 
   add(ms: number, weight: number): void {
@@ -40,7 +42,7 @@ class Series {
     this.#weight += weight;
   }
 
-  /** Sets a lower bound for the value of this slot. */
+  /** Makes the delay that is recorded for the current averaging interval at least `ms`. */
   raise(ms: number): void {
     this.#atLeastMs = Math.max(this.#atLeastMs, ms);
   }
@@ -49,7 +51,7 @@ class Series {
     this.#sum = this.#weight = this.#atLeastMs = 0;
   }
 
-  /** Ends a slot. Returns the kept values, largest first. */
+  /** Ends the current slot (averaging interval). Returns the average delays of the recent slots, largest first. */
   close(slot: number): number[] {
     const meanMs = this.#weight > 0 ? this.#sum / this.#weight : 0;
     if (this.#weight > 0 || this.#atLeastMs > 0) this.#values.push({ slot, ms: Math.max(meanMs, this.#atLeastMs) });
@@ -60,11 +62,14 @@ class Series {
 }
 
 export class DelayMeter {
-  /** For each signal, the delay reached in seven of the last ten values. It decides whether this member is slow. */
+  /**
+   * For each kind of delay, the value reached in seven of the last ten averaging intervals. It decides whether this
+   * member is slow.
+   */
   sustained: Delays = NO_DELAYS;
   /**
-   * For each signal, the delay reached in the worst quarter of the values, which is never below `sustained`. Peers
-   * compare their own delays with it.
+   * For each kind of delay, the value reached in the worst quarter of the recent averaging intervals. It is never below
+   * `sustained`. Peers compare their own delays with it.
    */
   recent: Delays = NO_DELAYS;
   readonly #options: Pick<LeaderPolicyOptions, "tickMs" | "slotMs" | "floorsMs">;
@@ -96,13 +101,16 @@ export class DelayMeter {
     this.#series.commit.add(ms, 1);
   }
 
-  /** Forgets the disk's delays of the current slot, because the member itself keeps the disk busy. */
+  /** Discards the disk delays of the current averaging interval. Used while a defragmentation keeps the disk busy. */
   excuseDisk(): void {
     this.#series.wal.discardSlot();
     this.#series.commit.discardSlot();
   }
 
-  /** Samples the work in progress. Returns true if a slot is over; `closeSlot` must follow. */
+  /**
+   * Samples the work in progress. Returns true if an averaging interval has ended; the caller must then call
+   * `closeSlot`.
+   */
   tick(nowMs: number, work: PendingWork): boolean {
     const { tickMs, slotMs, floorsMs } = this.#options;
     const { loop, wal, commit, apply } = this.#series;
@@ -110,7 +118,7 @@ export class DelayMeter {
     this.#tickedMs = nowMs;
     // Weight the delay by the elapsed time, because a request is more likely to arrive during a long stall.
     loop.add(Math.max(0, nowMs - beforeMs - tickMs), nowMs - beforeMs);
-    // Unfinished operations count only once they have taken as long as the signal's floor.
+    // An unfinished disk operation counts only once it has taken long enough to be considered slow (`floorsMs`).
     if (work.logWaitMs >= floorsMs.wal) wal.raise(work.logWaitMs);
     const commitMs = nowMs - (work.commitStartedMs ?? nowMs);
     if (commitMs >= floorsMs.commit) commit.raise(commitMs);
@@ -120,7 +128,7 @@ export class DelayMeter {
     return Math.floor(nowMs / slotMs) > Math.floor(beforeMs / slotMs);
   }
 
-  /** Ends the current slot, and recomputes `sustained` and `recent`. */
+  /** Ends the current slot (averaging interval), and recomputes `sustained` and `recent`. */
   closeSlot(nowMs: number): void {
     const slot = Math.floor(nowMs / this.#options.slotMs);
     const sustained = { ...NO_DELAYS };

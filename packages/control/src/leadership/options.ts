@@ -1,24 +1,27 @@
-/** The thresholds and times of the leader policy. docs/adr/0010 gives the reasons. */
+/** The thresholds and intervals for automatic leadership transfers. docs/adr/0010 gives the reasons. */
 
-/** The delays that a member measures. The first slow signal is blamed, because it can make later ones look slow. */
+/**
+ * The delays that a member measures: event loop, WAL sync, backend commit, and applying entries. If several are high,
+ * the first in this list is reported as the cause, because it can inflate the later delays.
+ */
 export const SIGNALS = ["loop", "wal", "commit", "apply"] as const;
 export type Signal = (typeof SIGNALS)[number];
 
-/** Milliseconds for each signal. */
+/** The duration in milliseconds of each kind of delay. */
 export type Delays = Readonly<Record<Signal, number>>;
 
 export type LeaderTuning = {
-  /** Delays are averaged over slots of this length. It is also the interval of requests to the peers. */
+  /** The length of a slot, the interval over which delays are averaged. Peers are polled at most once per slot. */
   readonly slotMs: number;
-  /** A delay below its floor is never slow, however fast the peers are. */
+  /** The minimum for each kind of delay to count as slow, however fast the peers are. */
   readonly floorsMs: Delays;
-  /** How long a leader must have led before it transfers, and how long its target must have been connected. */
+  /** Before a leadership transfer, the leader must have led, and the target must have been connected, for this long. */
   readonly stableMs: number;
   /** The pause after a first automatic transfer. */
   readonly firstBackoffMs: number;
   /** The pause after a second automatic transfer. Further transfers double it. */
   readonly longBackoffMs: number;
-  /** How long an operator's transfer outweighs priorities. */
+  /** After an operator has moved the leadership, `--leader-priority` causes no transfer for this long. */
   readonly manualHoldMs: number;
 };
 

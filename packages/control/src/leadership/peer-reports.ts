@@ -1,11 +1,11 @@
-/** Requests the reports of the other voters, one request at a time for each, and keeps the last response. */
+/** Polls the other voters for their delays and their fitness to lead, and keeps each voter's last response. */
 import { assert } from "@quorate/base";
 import type { LeaderPolicyDeps } from "./ports.ts";
 import { type LeadershipReport, parseReport } from "./report.ts";
 
-/** A report counts as evidence for this many slots. */
+/** A peer's report is used in decisions for this many polling intervals (`slotMs`). */
 const FRESH_SLOTS = 3;
-/** Decisions wait at most this many slots for a peer's response. */
+/** A decision waits for a peer's response for at most this many polling intervals (`slotMs`). */
 const PATIENCE_SLOTS = 2;
 
 type PeerState = {
@@ -15,7 +15,7 @@ type PeerState = {
   last?: {
     readonly report: LeadershipReport | undefined;
     readonly receivedMs: number;
-    /** The term and the connection at the time of the request. */
+    /** The raft term when the request was sent. `activeSince` identifies the connection to the peer at that time. */
     readonly term: number;
     readonly activeSince: number;
   };
@@ -83,7 +83,8 @@ export class PeerReports {
       peer.requestedMs = member.now();
       due.push([id, peer, activeSince]);
     }
-    // Send only after all requests are marked as open, so that even a synchronous response waits for the others.
+    // Mark all requests as pending before sending any. Otherwise a synchronous response could trigger a decision that
+    // does not wait for the other peers.
     for (const request of due) this.#request(...request);
   }
 

@@ -29,10 +29,15 @@ import { shouldStepDown } from "./step-down.ts";
 import { type LeaderView, targetsForPriority, targetsForSlowness } from "./target.ts";
 import { TransferHistory, type TransferReason } from "./transfer-history.ts";
 
-/** A failed transfer holds writes for an election timeout, so the pause before the next doubles, from 2 to 64 slots. */
+/**
+ * A failed leadership transfer blocks writes for an election timeout. So the pause before a retry doubles with each
+ * failure, from 2 to 64 times `slotMs`.
+ */
 const MAX_RETRY_DOUBLINGS = 6;
 
-/** The last transfer that this member started in its term. A slow member may see it succeed after it has timed out. */
+/**
+ * A leadership transfer that this member has started. On a slow member, it may still succeed after it has timed out.
+ */
 type Attempt = {
   readonly reason: Exclude<TransferReason, "stall">;
   readonly target: bigint;
@@ -55,13 +60,16 @@ export class LeaderPolicy {
   readonly #deps: LeaderPolicyDeps;
   readonly #peers: PeerReports;
   readonly #history: TransferHistory;
-  /** Why this member is much slower than its peers, as of the last comparison. It is undefined if it is not. */
+  /** The delay in which this member was much slower than its peers at the last comparison, or undefined if none. */
   #finding: Finding | undefined;
-  /** The term in which this member leads, since when, and whether it was slow then. */
+  /** While this member leads: its term, when it became the leader, and whether it was already slow at that time. */
   #tenure: { readonly term: number; readonly sinceMs: number; readonly wasSlow: boolean } | undefined;
   /** The last transfer that this member has started. It is cleared when that term is over. */
   #attempt: Attempt | undefined;
-  /** The commit index at the end of each of the last two slots. A transfer's target must have reached `slotBefore`. */
+  /**
+   * The commit index at the end of each of the last two measuring intervals (slots). A peer must have reached the older
+   * index, `slotBefore`, to be given the leadership.
+   */
   #committed = { lastSlot: 0, slotBefore: 0 };
   /** When this member last stepped down because it could not commit. */
   #steppedDownMs = Number.NEGATIVE_INFINITY;
@@ -101,7 +109,7 @@ export class LeaderPolicy {
     return this.#deps.member.now() - this.#steppedDownMs < this.#options.longBackoffMs;
   }
 
-  /** The field `leadership` of this member's status. */
+  /** Returns what this member tells its peers about its fitness to lead. */
   report(): LeadershipReport {
     const { member, canLead, isDefragmenting } = this.#deps;
     this.#settleAttempt();
@@ -144,7 +152,7 @@ export class LeaderPolicy {
     if (isSlotOver) this.#endSlot(nowMs);
   }
 
-  /** The member is about to stop: it starts no more transfers, and is no target for one. */
+  /** Called before shutdown. The member then starts no automatic transfers, and tells its peers that it cannot lead. */
   stop(): void {
     this.#isStopped = true;
   }
@@ -220,7 +228,8 @@ export class LeaderPolicy {
       voters: member.raft.confState.voters,
       reaches: this.#stableVoters(),
       settledIndex: this.#committed.slotBefore,
-      // A healthy leader uses its sustained delays, so that a short stall does not make a slow peer look acceptable.
+      // A target must not be much slower than these delays. A healthy leader gives its long-term delays, so that a
+      // short stall of its own does not make a slow peer look acceptable.
       delaysMs: this.#finding === undefined ? this.meter.sustained : this.meter.recent,
       floorsMs: this.#options.floorsMs,
     };
@@ -253,7 +262,9 @@ export class LeaderPolicy {
     });
   }
 
-  /** Records the attempt as a transfer once its term is over. */
+  /**
+   * Ends the pending transfer attempt once the raft term has changed. If that happened in time, it counts as a success.
+   */
   #settleAttempt(): void {
     const { member, logger } = this.#deps;
     const attempt = this.#attempt;

@@ -3,7 +3,7 @@ import type { ClusterPort, Log } from "../ports.ts";
 import type { ProgressMonitor } from "../progress/monitor.ts";
 import type { PendingWork } from "./delay-meter.ts";
 
-/** The part of a served member that the policy reads. */
+/** The parts of a running member that the leadership policy reads. */
 export type PolicyMember = {
   readonly memberId: bigint;
   readonly raft: PendingWork & {

@@ -4,7 +4,7 @@ import type { PeerResponse } from "../ports.ts";
 import { type Delays, SIGNALS } from "./options.ts";
 import { type RecentTransfers, TRANSFER_KINDS } from "./transfer-history.ts";
 
-/** Sent as JSON. */
+/** A member's fitness to lead, which it sends to its peers as JSON. */
 export type LeadershipReport = {
   readonly priority: number;
   /** The member has disk space, has not found itself slow, and is not stopping, defragmenting or being repaired. */

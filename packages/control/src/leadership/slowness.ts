@@ -7,7 +7,9 @@ import { type Delays, SIGNALS, type Signal } from "./options.ts";
 
 /** A member is much slower than another if its delay is this many times as long. */
 const SLOW_RATIO = 4;
-/** A new leader's delay may exceed the floor only if it is below this multiple of the old leader's delay. */
+/**
+ * A peer with a delay that could count as slow may take over only if it is below this multiple of the leader's delay.
+ */
 const TOLERATED_RATIO = 2;
 
 export const SLOW_CAUSES = ["disk", "event_loop", "apply"] as const;
@@ -24,7 +26,10 @@ export function isAboveFloor(delays: Delays, floorsMs: Delays): boolean {
   return SIGNALS.some((signal) => delays[signal] >= floorsMs[signal]);
 }
 
-/** Returns the first signal in which `own` is above the floor, and much slower than at least half of the peers. */
+/**
+ * Returns the first kind of delay in which this member is slow. Its delay must reach the minimum in `floorsMs`, and be
+ * at least `SLOW_RATIO` times the peers' median.
+ */
 export function findSlowness(own: Delays, peers: readonly Delays[], floorsMs: Delays): Finding | undefined {
   for (const signal of SIGNALS) {
     const ownMs = own[signal];
@@ -36,19 +41,22 @@ export function findSlowness(own: Delays, peers: readonly Delays[], floorsMs: De
   return undefined;
 }
 
-/** Whether a peer is much faster than this member in the signal in which this member is slow. */
+/** Returns true if the peer is much faster in the kind of delay in which this member was found to be slow. */
 export function isMuchFaster(peer: Delays, { signal, ownMs }: Finding): boolean {
   return ownMs >= SLOW_RATIO * comparableMs(peer, signal);
 }
 
-/** Whether each of the peer's delays is below the floor, or below `TOLERATED_RATIO` times the leader's delay. */
+/**
+ * Returns true if each of the peer's delays is below `floorsMs`, or below `TOLERATED_RATIO` times the leader's delay.
+ */
 export function isNoWorse(peer: Delays, leader: Delays, floorsMs: Delays): boolean {
   return SIGNALS.every((signal) => peer[signal] < Math.max(floorsMs[signal], TOLERATED_RATIO * leader[signal]));
 }
 
 /**
- * Returns the peer's delay for a comparison in `signal`. A stalled event loop or a slow WAL also inflates later
- * signals, but not equally on all members, so the largest of these delays is used.
+ * Returns the peer's delay to compare with this member's delay of the kind `signal`. A stalled event loop or a slow WAL
+ * also inflates the commit and apply delays, but not equally on all members. So the result is the largest of the peer's
+ * delays that could have contributed.
  */
 function comparableMs(peer: Delays, signal: Signal): number {
   return signal === "loop" ? peer.loop : Math.max(peer.loop, peer.wal, peer[signal]);

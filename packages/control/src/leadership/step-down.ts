@@ -22,8 +22,9 @@ export function shouldStepDown(voters: number, responding: readonly RespondingVo
   const isQuorum = (count: number): boolean => 2 * count > voters;
   const mayAccept = responding.filter(({ isStuck, report }) => !isStuck || report?.isStarved !== true);
   if (isQuorum(1 + mayAccept.length)) return false;
-  // Step down only if a follower can reach a quorum without this leader, which has the longest log and so votes for
-  // nobody. If this leader were elected again, it could not commit in its new term, and reads would fail too.
+  // Step down only if some follower is connected to a quorum without this leader. This leader has the longest log, so
+  // it would vote for no follower. If it were re-elected, it could not commit in its new term, and reads would fail
+  // too.
   return responding.some(({ report }) =>
     isQuorum(1 + responding.filter(({ id }) => report?.reaches.includes(idToHex(id))).length),
   );

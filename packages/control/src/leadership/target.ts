@@ -10,7 +10,7 @@ import type { Delays } from "./options.ts";
 import type { LeadershipReport } from "./report.ts";
 import { type Finding, isMuchFaster, isNoWorse } from "./slowness.ts";
 
-/** Another voter, with the end of its log as the leader knows it. */
+/** A voter that could take over the leadership. `match` is the last log index that the leader knows it to have. */
 export type Candidate = { readonly id: bigint; readonly match: number; readonly report: LeadershipReport };
 
 export type LeaderView = {
@@ -25,7 +25,9 @@ export type LeaderView = {
   readonly floorsMs: Delays;
 };
 
-/** The targets for a slow leader, best first. Each must have a quorum that does not depend on that leader. */
+/**
+ * Returns the peers that can replace a slow leader, best first. Each must be connected to a quorum without that leader.
+ */
 export function targetsForSlowness(leader: LeaderView, finding: Finding, candidates: readonly Candidate[]): bigint[] {
   const others = leader.voters.filter((id) => id !== leader.id);
   const isBetter = (candidate: Candidate): boolean =>

@@ -12,13 +12,16 @@ export const TRANSFER_REASONS = ["slow", "priority", "stall"] as const;
 export type TransferReason = (typeof TRANSFER_REASONS)[number];
 
 /**
- * The kinds of transfer that have a back-off. Stepping down in a stall is recorded as "slow", so that it shares that
- * back-off and earlier releases understand it.
+ * The kinds of leadership transfer that have a back-off. A leader that steps down because it cannot commit records that
+ * as "slow", so that the same back-off applies and earlier releases understand the report.
  */
 export const TRANSFER_KINDS = ["slow", "priority", "manual"] as const;
 export type TransferKind = (typeof TRANSFER_KINDS)[number];
 
-/** For each kind, the number of transfers in a row and the age of the last. Ages need no common clock. */
+/**
+ * For each kind of leadership transfer, how many happened in a row, and how long ago the last one was. Members send an
+ * age instead of a time, because their clocks differ.
+ */
 export type RecentTransfers = { [Kind in TransferKind]?: { readonly count: number; readonly agoMs: number } };
 
 type Streak = { readonly count: number; readonly lastMs: number };
@@ -29,7 +32,7 @@ const MAX_DOUBLINGS = 2;
 export class TransferHistory {
   readonly #tuning: LeaderTuning;
   /**
-   * For each kind, the transfers in a row and the time of the last. An entry may have expired, which `#streak` checks.
+   * For each kind of transfer, how many happened in a row, and when. Read it through `#streak`, which checks expiry.
    */
   readonly #streaks: Record<TransferKind, Streak> = { slow: NO_STREAK, priority: NO_STREAK, manual: NO_STREAK };
 
@@ -68,15 +71,16 @@ export class TransferHistory {
   }
 
   /**
-   * Whether the back-off allows a slow leader to transfer its leadership now.
+   * Returns true if the back-off allows a slow leader to transfer its leadership now.
    * @param wasSlowBefore The member was already slow when it became leader, so an operator may have chosen it
-   *   knowingly.
+   * knowingly.
    */
   allowsSlow(nowMs: number, wasSlowBefore: boolean): boolean {
     const { firstBackoffMs, longBackoffMs } = this.#tuning;
     if (wasSlowBefore && nowMs - this.#streaks.manual.lastMs < 2 * firstBackoffMs) return false;
     const { count, lastMs } = this.#streak("slow", nowMs);
-    // A recent transfer for priority never delays the first transfer for slowness, but lengthens later back-offs.
+    // A recent transfer to a member with a higher priority adds one step to the back-off. It does not delay the first
+    // transfer away from a slow leader.
     const extra = count > 0 && nowMs - this.#streaks.priority.lastMs < longBackoffMs ? 1 : 0;
     return nowMs - lastMs >= this.#backoffMs(count + extra);
   }
@@ -88,15 +92,18 @@ export class TransferHistory {
   }
 
   /**
-   * Whether a slow leader was replaced recently. Priorities are then ignored, because that member may look healthy as a
-   * follower and would get the leadership back.
+   * Returns true if a slow leader was replaced recently. Priorities are then ignored, because that member may look
+   * healthy as a follower and would get the leadership back.
    */
   isAfterSlowness(nowMs: number): boolean {
     const { count, lastMs } = this.#streak("slow", nowMs);
     return nowMs - lastMs < this.#backoffMs(count + 1);
   }
 
-  /** Returns the current run of transfers of this kind. It expires after twice the next longer back-off. */
+  /**
+   * Returns how many transfers of this kind happened in a row. The count is forgotten after a quiet period, which is
+   * twice the back-off that one more transfer would cause.
+   */
   #streak(kind: TransferKind, nowMs: number): Streak {
     const streak = this.#streaks[kind];
     return nowMs - streak.lastMs < 2 * this.#backoffMs(streak.count + 1) ? streak : NO_STREAK;

@@ -16,9 +16,15 @@ import type { Message } from "@quorate/proto";
 const MAX_WAITING = 1_000;
 
 export type BlankLogGateDeps = {
-  /** Asks one peer. Calls back with undefined if it has no objection or does not respond. */
+  /**
+   * Asks a peer whether this member has run before. Calls back with an error if so, and otherwise (or without a
+   * response) with undefined.
+   */
   readonly check: (id: bigint, done: (refusal: StartError | undefined) => void) => void;
-  /** Whether this process may have published its client URLs. If so, a peer that lists them proves no earlier run. */
+  /**
+   * Returns true if this process may already have published the member's client URLs. A peer that lists those URLs is
+   * then no evidence that the member ran before and lost its disk.
+   */
   readonly mayHavePublished: () => boolean;
   /** Called when a peer knows this member from an earlier run. The member must stop. */
   readonly onRefused: (refusal: StartError) => void;
@@ -29,7 +35,7 @@ type Deliver = (message: Message) => boolean;
 
 export class BlankLogGate {
   readonly #deps: BlankLogGateDeps;
-  /** The verdict on each sender, or the deliveries that wait for it. */
+  /** For each sender, whether its messages are accepted, or the queue of its messages while it is being checked. */
   readonly #senders = new Map<bigint, "accepted" | "refused" | (() => void)[]>();
   /** The total length of the queues in `#senders`. It is at most `MAX_WAITING`. */
   #waiting = 0;

@@ -32,7 +32,7 @@ export type LostDiskDeps = {
   readonly get: PeerGet;
 };
 
-/** The part of a member's start that the check of a restart reads. */
+/** The stored state of a restarting member that `checkRestart` reads. */
 export type RestartedLog = Pick<MemberStart, "confState"> & {
   readonly log: RaftStorage;
   readonly backend: { readonly committed: { readonly index: number } };
@@ -40,7 +40,7 @@ export type RestartedLog = Pick<MemberStart, "confState"> & {
 
 type Verdict = (refusal: StartError | undefined) => void;
 type Reports = ReadonlyMap<bigint, PeerProgressReport>;
-/** The members that each responder lists. */
+/** Maps the ID of each responding peer to the member list that it returned. */
 type Lists = ReadonlyMap<bigint, readonly ClusterMember[]>;
 
 /**
@@ -72,7 +72,9 @@ export function checkRestart(deps: LostDiskDeps, start: RestartedLog, dataDir: s
 }
 
 /**
- * Returns the gate through which the member must receive its messages, or undefined if its log is not blank.
+ * A member whose log has no entry from a leader may have lost its disk. For such a member, this returns a gate that
+ * holds each peer's raft messages until the peer has been asked whether the member ran before. Otherwise it returns
+ * undefined.
  * @param clusterVersion Returns the cluster version that the running member has applied.
  * @param onRefused Called if the member must stop.
  */
@@ -99,8 +101,8 @@ export function blankLogGateOf(
 }
 
 /**
- * Whether the log has no entry from a leader: at most the initial members, which each founder writes in term 1. Such
- * a member has not learned the cluster version, so it has never published its client URLs.
+ * Returns true if the log has no entry from a leader. It may have the entries of term 1, which a bootstrapping member
+ * writes itself. Such a member has not learned the cluster version, so it has never published its client URLs.
  */
 export function isBlankLog(log: LogBounds): boolean {
   return log.term(log.lastIndex()) <= 1;
@@ -114,7 +116,8 @@ function findRegression(id: bigint, { log, confState, backend }: RestartedLog, r
   const lost = check(confState.voters);
   const applied = backend.committed.index;
   if (lost === undefined || applied === lastIndex) return lost;
-  // The backend lags behind the log, so a leader may have counted its last quorum in a later configuration.
+  // The check above used the voters in the backend, which lags behind the log. As the leader, this member may have
+  // committed with the quorum of a later configuration, so accept the log if it passes with any of those.
   let members = membershipAfter(confState, []);
   for (const entry of log.entries(applied + 1, lastIndex + 1, Number.POSITIVE_INFINITY)) {
     members = membershipAfter(members, [entry]);
@@ -193,7 +196,7 @@ function askPeers(deps: LostDiskDeps, asksMembers: boolean, done: (lists: Lists,
   });
 }
 
-/** Whether a peer lists the member with client URLs, which means that it has served before. */
+/** Returns true if a peer lists the member with client URLs, which means that it has served before. */
 function isPublished(memberId: bigint, lists: Lists): boolean {
   return [...lists.values()].flat().some(({ id, clientUrls }) => id === memberId && clientUrls.length > 0);
 }

@@ -8,7 +8,10 @@ import { idFromHex, idToHex } from "@quorate/base";
 import { type Message, MessageType } from "@quorate/proto";
 import type { Storage as RaftStorage } from "@quorate/raft";
 
-/** Peer endpoint that returns the report on the member whose hex id follows. etcd has no endpoint of this name. */
+/**
+ * The peer endpoint that reports the votes and acknowledgements received from a member. That member's hexadecimal ID is
+ * appended to the path. etcd lacks this endpoint.
+ */
 export const PROGRESS_REPORT_PATH = "/quorate/promises/";
 
 /** Senders beyond this number are not tracked. */
@@ -22,11 +25,17 @@ type PeerAcks = {
   /** The peer's latest acknowledgement of entries, which are therefore on its disk. */
   acknowledgedTerm: number;
   acknowledgedIndex: number;
-  /** The highest commit index that the peer sent as the leader. The quorum need not have included its own disk. */
+  /**
+   * The highest commit index that the peer sent as the leader. A leader can commit entries that are not on its own disk
+   * yet.
+   */
   ledCommit: number;
 };
 
-/** The response to a starting member: what was received from it, and two facts about the responder's own log. */
+/**
+ * Tells a starting member which votes and acknowledgements the responder has from it, and describes the responder's
+ * log.
+ */
 export type PeerProgressReport = Readonly<PeerAcks> & {
   readonly lastIndex: number;
   /** The responder's log starts after a snapshot that was restored from a file. */
@@ -51,7 +60,10 @@ export class PeerAckTracker {
   /** What each sender has sent since this process started. Terms and `ledCommit` never decrease. */
   readonly #peers = new Map<bigint, PeerAcks>();
   readonly #log: LogBounds;
-  /** Whether the log looked restored at startup. Later, compaction can also leave a log that starts in term 1. */
+  /**
+   * True if the log began with a restored snapshot at startup. It is checked then, because a later compaction can make
+   * an ordinary log look the same.
+   */
   readonly #startedRestored: boolean;
 
   /**
@@ -111,7 +123,10 @@ export class PeerAckTracker {
   }
 }
 
-/** Members take no snapshot in term 1, which has no leader, so a snapshot of that term comes from a restore. */
+/**
+ * Returns true if the log starts after a snapshot of term 1, which indicates a restore. Term 1 has no leader, so
+ * members take no snapshot in it.
+ */
 export function startsInTermOne(log: LogBounds): boolean {
   const snapshotIndex = log.firstIndex() - 1;
   return snapshotIndex > 0 && log.term(snapshotIndex) === 1;

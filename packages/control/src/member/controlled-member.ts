@@ -34,28 +34,33 @@ import { ServingPolicy } from "../serving/policy.ts";
 import type { ControlOptions, ControlPorts, OptionalPolicy } from "./ports.ts";
 import { TickTimers } from "./tick-timers.ts";
 
-/** How long a nearby peer may take to respond to a forwarded request, or to one for its status. */
+/** The time limits for forwarded requests and status requests to a peer. They are extended for distant peers. */
 const PEER_LIMITS = { connectMs: 5_000, timeoutMs: 5_000 };
 
 type Backend = HostBackend & EtcdServer["backend"];
 type Respond = (response: PeerResponse | undefined) => void;
 
-/** `I` is the type of the image of a backend, which a snapshot carries. */
+/**
+ * A member with its operational policies. `B` is its backend, and `I` is the copy of a backend that a snapshot sends.
+ */
 export abstract class ControlledMember<B extends Backend, I> extends ServedMember<B, I> implements EtcdServer {
   readonly clusterId: bigint;
   readonly version: string;
   readonly limits: ServiceLimits;
   readonly timers: Timers;
   readonly signedTokens: EtcdServer["signedTokens"];
-  /** Runs periodic work with the tick, so that an idle process wakes only once in an interval. */
+  /** Timers that run on the raft tick, so that an idle process wakes only once per heartbeat interval. */
   readonly housekeeping: TickTimers;
   /** Refuses writes before the disk is full. */
   readonly diskGuard: DiskGuard;
-  /** Refuses peers of another history. It exists even if that policy is off, because repairs need its label. */
+  /**
+   * Refuses peers whose data has another origin, such as a different restore. It exists even if that check is turned
+   * off, because repairs need its record of this member's origin.
+   */
   readonly historyKeeper: HistoryKeeper;
-  /** The history keeper, unless it is turned off. */
+  /** The same object as `historyKeeper`, or undefined if its checks are turned off. */
   readonly history: HistoryKeeper | undefined;
-  /** Guards the memory, defragments, and advises on retention. */
+  /** Refuses writes when memory is low, defragments automatically, and warns if nothing compacts old revisions. */
   readonly controller: Controller;
   /** Detects stalls in storing, committing and applying entries. */
   readonly progress: ProgressMonitor;
@@ -67,7 +72,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
   readonly noSpace: NoSpaceDisarmer;
   /** Begins the repair of a damaged backend, and helps peers with theirs. */
   readonly repairMonitor: RepairMonitor;
-  /** Notified when a transfer that the member itself began has succeeded. */
+  /** Called when a leadership transfer has succeeded that the member, and not an operator, started. */
   onTransferred: ((target: bigint) => void) | undefined = undefined;
   readonly #options: ControlOptions;
   readonly #ports: ControlPorts;
@@ -108,9 +113,9 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
   abstract hashBackend(...callbacks: Parameters<EtcdServer["hashBackend"]>): void;
 
   /**
-   * Starts the host and the policies.
+   * Starts the host, which runs raft and the storage, and then the policies.
    * @param events The process's own handlers. `events.afterStep` runs after the policies' work for a step. The other
-   *   handlers override the defaults.
+   * handlers override the defaults.
    */
   protected startPolicies(events: Omit<HostEvents, "askVersions"> & Partial<HostEvents>): void {
     assert(this.#stopPolling === undefined, "a member starts once");
@@ -239,7 +244,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
     });
   }
 
-  /** If this member is the leader, tries its successors until one takes over. */
+  /** If this member is the leader, tries to transfer the leadership to each connected voter until one takes over. */
   #handOver(done: () => void): void {
     const observer = this.#ports.observeHandOver?.();
     const member = {
@@ -260,7 +265,10 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
     return this.#options.off?.[policy] !== true;
   }
 
-  /** The only voter campaigns at once. Others skip most of their first election timeout (etcd: advanceTicks). */
+  /**
+   * Shortens the wait for the first election. If this member is the only voter, it campaigns at once. Otherwise it may
+   * skip most of its first election timeout, as with etcd's advanceTicks.
+   */
   #hastenElection(): void {
     const { foundsAlone, advancesTicks, electionTicks } = this.#options;
     const { voters } = this.raft.confState;

@@ -1,6 +1,6 @@
 /**
- * Writes the part of a member's report from which its problems are diagnosed. `status`, the dashboard and the simulator
- * all read this one report. It fits into one packet, so that it also arrives where large packets are lost.
+ * Builds the report from which `quorate status`, the dashboard and the simulator diagnose a member's problems. The
+ * report fits into one packet, so that it also arrives over a network that drops large packets.
  */
 import type { EtcdServer } from "@quorate/api";
 import type { Waiter } from "@quorate/host";

@@ -1,4 +1,4 @@
-/** Runs housekeeping with a member's tick instead of on timers of its own, each of which would wake the process. */
+/** Runs periodic work on the member's raft tick. Separate timers would each wake an idle process. */
 import type { Timers } from "@quorate/base";
 
 type Repeat = { readonly wake: () => void; readonly ticks: number; left: number };
@@ -20,7 +20,7 @@ export class TickTimers implements Pick<Timers, "every"> {
   every(ms: number, wake: () => void): () => void {
     const ticks = ms / this.#tickMs;
     if (!Number.isInteger(ticks)) return this.#timers.every(ms, wake);
-    // The current tick has partly passed.
+    // Add one tick, because part of the current tick has already passed and the first call must not come early.
     const repeat = { wake, ticks, left: ticks + 1 };
     this.#repeats.add(repeat);
     return () => void this.#repeats.delete(repeat);

@@ -23,11 +23,12 @@ import type { Log, PeerResponse } from "../ports.ts";
 import { parseSpaceReply, type SpaceReply, type SpaceReport, WELL_BELOW_SHARE } from "./space-report.ts";
 
 /**
- * The wait before the alarm is disarmed. Tools that free space and then disarm the alarm expect it to be still raised.
+ * How long there must be enough space before the NOSPACE alarm is disarmed. The delay is for tools that free space and
+ * then disarm the alarm themselves, and expect to find it still raised.
  */
 const SETTLE_MS = 10_000;
 const POLLS_PER_SETTLING = 10;
-/** The wait doubles with each recent disarming, at most this many times. */
+/** The wait before disarming doubles each time that the alarm was disarmed recently, at most this many times. */
 const MAX_DOUBLINGS = 5;
 const RECENT_MS = 3_600_000;
 
@@ -45,9 +46,12 @@ export class NoSpaceDisarmer {
   readonly #isOn: boolean;
   readonly #settleMs: number;
   readonly #deps: NoSpaceDeps;
-  /** The cause of the alarm that names this member. An alarm from before this process started counts as "byQuota". */
+  /**
+   * Whether this member's NOSPACE alarm was raised by its quota or by an operator. An alarm from before this process
+   * started counts as "byQuota".
+   */
   #ownAlarm: "none" | "byQuota" | "byHand" = "byQuota";
-  /** A poll is waiting for responses. At most one is. */
+  /** True while a poll of the members' database sizes waits for responses. Only one poll runs at a time. */
   #isPolling = false;
   /** The time since which no poll has found a reason to keep the alarm. */
   #clearSinceMs: number | undefined;
@@ -87,7 +91,10 @@ export class NoSpaceDisarmer {
     this.#cancel = undefined;
   }
 
-  /** Notes the cause of this member's alarm when it is applied, before anything can free space. */
+  /**
+   * Decides whether a new NOSPACE alarm for this member came from its quota or from an operator. It runs right after
+   * entries are applied, because the decision needs the database size before any space is freed.
+   */
   afterStep(): void {
     const { server } = this.#deps;
     const { alarms } = server.machine.parts;

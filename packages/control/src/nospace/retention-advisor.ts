@@ -13,13 +13,13 @@ export type RetentionPort = { readonly store: () => Store; readonly quotaBytes: 
 type Deps = Pick<Runtime, "now" | "logger"> & { readonly backend: Pick<BackendPort, "size"> };
 
 const HOUR_MS = 3_600_000;
-/** After this long without a compaction, nobody is assumed to compact. Periodic compaction may pause for an hour. */
+/** After this long without a compaction, assume that nothing compacts. Periodic compactions can be an hour apart. */
 const UNATTENDED_MS = 2 * HOUR_MS;
 /** The estimate and the warning are repeated after an hour, or when the database grows by this share of the quota. */
 const GROWTH_PART = 0.05;
 /**
- * Old revisions must exceed this share of the used size for a warning. Rows can take twice their size on disk, so they
- * may then fill half of the database.
+ * The warning needs old revisions to exceed this share of the used size. The share is low because rows can take twice
+ * their size on disk, so a quarter may fill half of the database.
  */
 const MIN_OBSOLETE_PART = 0.25;
 const WARNING =
@@ -30,9 +30,12 @@ export class RetentionAdvisor {
   readonly #deps: Deps;
   /** The highest compacted revision, and when this process first saw it. */
   #compaction = { revision: 0, seenMs: Number.NEGATIVE_INFINITY };
-  /** The estimate in progress, if there is one. */
+  /** The running estimate of how much space old revisions take, if any. */
   #sample: HistorySample | undefined;
-  /** The result of the last estimate, with its time and the used size then. A compaction or enough space clears it. */
+  /**
+   * The result of the last estimate of the old revisions' size. It is cleared by a compaction, or when the database is
+   * less than half full.
+   */
   #verdict: { readonly needsRetention: boolean; readonly atMs: number; readonly usedBytes: number } | undefined;
 
   constructor(port: RetentionPort, deps: Deps) {
@@ -64,7 +67,7 @@ export class RetentionAdvisor {
   }
 
   /**
-   * Advances the sample, and returns whether old revisions dominate. Returns undefined until the sample is complete.
+   * Samples some more of the store. Returns true if most of its data is old revisions, or undefined until it is done.
    */
   #isMostlyHistory(store: Store, usedBytes: number): boolean | undefined {
     this.#sample ??= new HistorySample();

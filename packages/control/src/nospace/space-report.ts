@@ -10,7 +10,7 @@ export const SPACE_PATH = "/quorate/space";
 /** A database is "well below" its quota up to this share. During a NOSPACE alarm, a larger file is defragmented. */
 export const WELL_BELOW_SHARE = 0.7;
 
-/** Sent as JSON. */
+/** The JSON body of a response from `SPACE_PATH`. */
 export type SpaceReport = {
   /** The member's database takes at most `WELL_BELOW_SHARE` of the member's own quota. */
   readonly isWellBelowQuota: boolean;

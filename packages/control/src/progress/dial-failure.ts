@@ -1,4 +1,4 @@
-/** Reduces the error of a dial to a fixed word, which a member may report to a caller without a login. */
+/** Maps the error from connecting to a peer to a fixed keyword, which is safe to show to unauthenticated callers. */
 
 /** Patterns of error messages. The first pattern that matches gives the result. */
 const FAILURES = [

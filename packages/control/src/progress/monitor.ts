@@ -39,7 +39,7 @@ type Timing = { readonly tickMs: number; readonly electionTicks: number };
 /** Counters that are sampled at each tick. A change in a counter means progress. */
 type Sample = Readonly<Record<"stored" | "committed" | "applied" | "proposals" | "partialBytes", number>>;
 
-/** How long work must wait without progress to be a stall. */
+/** Returns how long pending work must make no progress before the member reports a stall. */
 export function stallLimitMs({ tickMs, electionTicks }: Timing): number {
   return Math.max(MIN_STALL_MS, STALL_ELECTIONS * electionTicks * tickMs);
 }
@@ -52,9 +52,11 @@ export class ProgressMonitor {
   /** The number of ticks so far. All times are in ticks, so a pause of this process does not count. */
   #now = 0;
   #last: Sample = { stored: 0, committed: 0, applied: 0, proposals: 0, partialBytes: 0 };
-  /** For how many ticks in a row each stage has had work without progress. */
+  /** For each stage of a request (see `STALLS`), how many ticks in a row it has had pending work without progress. */
   readonly #waited: Record<Stall, number> = { disk: 0, commit: 0, append: 0, apply: 0, read: 0, write: 0 };
-  /** For how many ticks in a row this member could have stored entries, and received no part of any. */
+  /**
+   * For how many ticks in a row this follower was ready to store entries, but received no entry data from the leader.
+   */
   #starvedTicks = 0;
   /** The last tick at which part of a message from the leader had newly arrived. */
   #receivedPartAt = Number.NEGATIVE_INFINITY;

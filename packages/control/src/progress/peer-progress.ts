@@ -8,9 +8,9 @@ import { dialFailureOf } from "./dial-failure.ts";
 import type { ProgressDeps } from "./ports.ts";
 
 type Peer = {
-  /** Ticks in a row at which the last dial had failed. */
+  /** For how many ticks in a row the latest attempt to connect to the peer had failed. */
   undialledTicks: number;
-  /** Ticks in a row at which raft had no recent response. It is 0 unless this member leads. */
+  /** For how many ticks in a row raft has considered the peer inactive. It is 0 unless this member is the leader. */
   silentTicks: number;
   /** Ticks in a row at which the peer responded and lacked entries, but accepted none. */
   stuckTicks: number;
@@ -53,7 +53,7 @@ export class PeerProgress {
     for (const [id, { listedAt }] of this.#peers) if (listedAt !== now) this.#peers.delete(id);
   }
 
-  /** Whether the peer answers the heartbeats of this leader. */
+  /** Returns true if the peer answers the heartbeats of this leader. */
   responds(id: bigint): boolean {
     const peer = this.#peers.get(id);
     return peer !== undefined && peer.silentTicks < this.#limits.electionTicks;
@@ -63,7 +63,7 @@ export class PeerProgress {
     const { stallTicks, electionTicks } = this.#limits;
     const peer = this.#peers.get(id);
     if (peer === undefined) return "";
-    // Raft calls a peer active for up to an election timeout after its last response.
+    // Add an election timeout, because raft still considers a peer active for up to that long after its last response.
     if (peer.silentTicks + electionTicks >= stallTicks) return "silent";
     if (peer.needsSnapshot) return "snapshot";
     return peer.stuckTicks >= stallTicks ? "stuck" : "";

@@ -5,7 +5,7 @@ import type { Log } from "../ports.ts";
 
 /** What the transport knows of the connections with one peer. */
 export type PeerLink = {
-  /** Grows while a large message or a snapshot is arriving. */
+  /** A byte counter that grows while a large message or a snapshot is arriving from the peer. */
   readonly partialBytes: number;
   /** Why the last dial has failed. It is undefined if that dial succeeded. */
   readonly dialError?: string | undefined;

@@ -52,25 +52,26 @@ export class RepairMonitor {
   readonly mode: RepairMode;
   readonly #deps: RepairMonitorDeps;
   /**
-   * The state machine in which damage was found. A snapshot from the leader replaces the machine, and so the damage.
+   * The state machine in which damage was found. A snapshot from the leader installs a new state machine, so the member
+   * is damaged only while this is still `server.machine`.
    */
   #damaged: Machine | undefined;
   /** `deps.begin` has been called. It stays true, because the repaired member gets a new monitor. */
   #hasBegun = false;
   /** After `stop`, no repair begins and the responses of peers are dropped. */
   #isStopped = false;
-  /** A comparison is in progress, or is waiting to be repeated. Further requests for one are ignored. */
+  /** True while a hash comparison with the peers runs or waits for a retry. Calls of `check` are ignored meanwhile. */
   #isChecking = false;
   /** Cancels the latest timer for repeating a comparison. */
   #cancelCheck: Cancel | undefined;
-  /** Cancels the latest timer for looking for a source again. */
+  /** Cancels the timer for the next search for a healthy peer to copy from. */
   #cancelWait: Cancel | undefined;
   /** When each member was last sent a snapshot. */
   readonly #sentMs = new Map<bigint, number>();
 
   constructor(mode: RepairMode, deps: RepairMonitorDeps) {
     this.mode = mode;
-    // After a stop the store may be closed, so nothing that waits for a peer continues.
+    // Drop the responses of peers after `stop`, because their handlers would use a store that may be closed.
     this.#deps = { ...deps, get: (request, done) => deps.get(request, (reply) => this.#isStopped || done(reply)) };
   }
 
@@ -92,7 +93,8 @@ export class RepairMonitor {
     const { server, logger } = this.#deps;
     const isNew = this.#damaged !== server.machine;
     this.#damaged = server.machine;
-    // In a new cluster the peers may not have served yet. A member that can still run waits for them.
+    // A repair needs a peer to copy from. After fatal damage, only peers that have already started count. Otherwise any
+    // listed peer counts, because this member can keep running until that peer starts.
     const hasPeers = isFatal ? this.#peers.length > 0 : server.machine.parts.cluster.members.size > 1;
     if (this.mode === "off" || !hasPeers) return this.#hasBegun;
     if (isFatal) this.#begin({ cause: "damage", reason: messageOf(error) }, error);
@@ -110,7 +112,10 @@ export class RepairMonitor {
     this.#check(revision, 1);
   }
 
-  /** Repeats an incomplete comparison: the member that asked for it may still be starting. */
+  /**
+   * Compares hashes with the peers. It retries if a hash is missing, because the peer that requested the check may
+   * still be starting.
+   */
   #check(revision: number, attempt: number): void {
     const { server, logger } = this.#deps;
     assert(this.mode === "all", "only a member that repairs divergence checks itself");
@@ -136,7 +141,8 @@ export class RepairMonitor {
     if (![REPAIR_PATH, CHECK_PATH, SNAPSHOT_REQUEST_PATH].includes(path)) return refusal(404, "unknown path");
     if (method !== (path === REPAIR_PATH ? "GET" : "POST")) return refusal(405, "method not allowed");
     if (path === REPAIR_PATH) {
-      // Commit the backend now. To be a source, its stored index must reach the start of the damaged member's log.
+      // The caller may want to copy this member's backend, which it can use only if the backend's committed index
+      // reaches the start of the caller's log. So commit the backend now.
       this.#deps.server.backend.requestCommit();
       return stateResponse(this.#state);
     }
@@ -197,7 +203,9 @@ export class RepairMonitor {
     return ACCEPTED;
   }
 
-  /** Begins the repair once a source is available and no other voter is repairing, so that the quorum is kept. */
+  /**
+   * Begins the repair once there is a healthy peer to copy from and, to keep the quorum, no other voter is repairing.
+   */
   #awaitSource(error: unknown): void {
     const { server, get, history } = this.#deps;
     if (this.#isStopped || this.#damaged !== server.machine) return;

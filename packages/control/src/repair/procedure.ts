@@ -26,7 +26,10 @@ import { post, type RepairState, SNAPSHOT_REQUEST_PATH } from "./protocol.ts";
 import { type Found, findSource } from "./source.ts";
 import { hardStateWith, peerUrlsInLog, restartedLogOf, type StoredLog } from "./stored-log.ts";
 
-/** How long a member looks for a source, in election timeouts. After an outage its peers may still be starting. */
+/**
+ * How long a member looks for a healthy peer to copy from, in election timeouts. After an outage, its peers may still
+ * be starting.
+ */
 const PATIENCE = 15;
 /** The pause between two attempts, in election timeouts. */
 const RETRY = 0.5;
@@ -43,14 +46,14 @@ export type RepairFiles = {
   readonly receive: (from: bigint, done: (snapshot: Snapshot | undefined) => void) => () => void;
   /** Moves the backend and all files derived from it aside, so that a restart does not use them. */
   readonly setAside: (done: () => void) => void;
-  /** Makes the received image the backend. */
+  /** Installs the received snapshot's database as the member's backend. */
   readonly install: (snapshot: SnapshotMetadata, done: () => void) => void;
 };
 
 export type RepairDeps = {
   readonly id: bigint;
   readonly clusterId: bigint;
-  /** The member's history record. A source must hold the same history. */
+  /** Identifies the origin of the member's data. The repair copies only from a peer whose data has the same origin. */
   readonly history: HistoryRecord;
   /** Used only in messages. */
   readonly dataDir: string;
@@ -105,7 +108,10 @@ function* repair(deps: RepairDeps, seeds: Seeds): Task<RepairEnd> {
   }
 }
 
-/** Searches until there is a source, waiting cannot help, or `PATIENCE` has passed since the first search failed. */
+/**
+ * Searches for a healthy peer to copy from. Gives up if waiting cannot help, or `PATIENCE` election timeouts after the
+ * first search failed.
+ */
 function* awaitSource(deps: RepairDeps, seeds: Seeds): Task<Found> {
   const { id, clusterId, history, stored, get, now, electionMs, logger } = deps;
   const label = { clusterId, memberId: id, history };
@@ -163,7 +169,9 @@ function pause({ timers, electionMs }: RepairDeps): Task<void> {
   return wait((wake) => timers.after(RETRY * electionMs, wake));
 }
 
-/** A backend from before this index would leave a gap before the first entry of the log. */
+/**
+ * Returns the index after which the log starts. An older backend is unusable, since the entries in between are gone.
+ */
 function logStartOf({ snapshot }: StoredLog): number {
   return snapshot?.metadata.index ?? 0;
 }

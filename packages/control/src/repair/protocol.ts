@@ -24,22 +24,24 @@ const REPAIR_TERM = 1;
 /** A `damaged` member still runs, but its data is known or suspected to be wrong. */
 const HEALTH = ["healthy", "damaged", "repairing"] as const;
 
-/** Release 0.2.0 does not say which members are learners, so all that it lists count as voters. */
+/** A member as a peer lists it. Release 0.2.0 omits `isLearner`, so all members in its lists count as voters. */
 export type ListedMember = PeerAddress & { readonly isLearner: boolean };
 
 export type RepairState = {
   readonly clusterId: bigint;
   readonly id: bigint;
-  /** `foreign` is never sent. The caller sets it if the member may hold another history. */
+  /**
+   * `foreign` is never sent. The caller sets it if the member's data may have another origin, such as a later restore.
+   */
   readonly health: (typeof HEALTH)[number] | "foreign";
-  /** The member's history record. Earlier releases and members under repair omit it. */
+  /** Identifies the origin of the member's data. Earlier releases and members under repair omit it. */
   readonly history?: HistoryRecord | undefined;
   readonly repairsDivergence: boolean;
   readonly term: number;
   /** The index of the member's last backend commit. A snapshot from the member has at least this index. */
   readonly storedIndex: number;
   readonly sizeBytes: number;
-  /** Lists the members that have ever served; the others have no data to compare. */
+  /** The members that have ever published their client URLs. The other members have no data to compare. */
   readonly members: readonly ListedMember[];
 };
 
@@ -52,7 +54,9 @@ export type RepairHttpResponse = { readonly status: number; readonly body: strin
 export type Asker = {
   readonly get: PeerGet;
   readonly clusterId: bigint;
-  /** Set by a member that looks for a source. */
+  /**
+   * The origin of the caller's data. Set when it looks for a peer to copy from, to rule out peers of another origin.
+   */
   readonly label?: HistoryLabel;
 };
 
@@ -100,7 +104,7 @@ export function post(
   requestPeer(asker.get, peer, { method: "POST", path, body }, (response) => done(response?.status === 202));
 }
 
-/** Builds the message for a repair's snapshot. The host adds the snapshot when it takes the backend's image. */
+/** Builds the raft message for a repair's snapshot. The snapshot itself is attached later, when the message is sent. */
 export function repairSnapshotMessage(from: bigint, to: bigint): Message {
   return newMessage({ type: MessageType.MsgSnap, from, to, term: REPAIR_TERM });
 }

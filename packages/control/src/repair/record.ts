@@ -64,7 +64,7 @@ export function backoffMs(record: RepairRecord, nowMs: number, electionMs: numbe
   const { recent, lastEndedMs } = repairStatusOf(record, nowMs);
   if (recent === 0) return 0;
   const pauseMs = Math.min(2 ** (recent - 1), MAX_BACKOFF) * electionMs;
-  // The clock may have been set back.
+  // Count a negative elapsed time as 0, because the clock may have been set back.
   return Math.max(0, pauseMs - Math.max(0, nowMs - lastEndedMs));
 }
 

@@ -1,20 +1,25 @@
 /**
- * Decides between a repair and the CORRUPT alarm for members whose data differs from a majority's. Nobody is ordered to
- * repair: a blamed member is asked to compare again, and stops only if it reaches the same verdict.
+ * Decides between a repair and the CORRUPT alarm for members whose data differs from a majority's. Such a member is not
+ * ordered to repair itself. It is asked to repeat the comparison, and begins a repair only if it finds the same
+ * mismatch.
  */
 import { gather } from "../gather.ts";
 import type { PeerAddress } from "../peer-request.ts";
 import { type Asker, CHECK_PATH, type ListedMember, post } from "./protocol.ts";
 import { askPeers, type PeerState } from "./source.ts";
 
-/** `undecided`: a blamed member does not respond, as when it has just stopped for its repair. */
+/**
+ * What to do about members whose data differs. It is `undecided` if such a member or a voter does not respond, for
+ * example because it has just stopped for its repair.
+ */
 export type Remedy = "repair" | "alarm" | "undecided";
 
 /**
  * @param peers The members that were compared, except this member.
  */
 export function remedyFor(blamed: readonly bigint[], peers: readonly PeerState[]): Remedy {
-  // If some members run another implementation, the mismatch may come from a bug that the majority shares.
+  // If some members run etcd or an earlier release, the mismatch may come from a bug that the majority shares. A repair
+  // could then overwrite the correct data, so raise the alarm instead.
   if (peers.some(({ reply }) => reply === "unsupported")) return "alarm";
   const replies = peers.filter(({ id }) => blamed.includes(id)).map(({ reply }) => reply);
   if (replies.some((reply) => typeof reply === "object" && !reply.repairsDivergence)) return "alarm";
@@ -22,7 +27,10 @@ export function remedyFor(blamed: readonly bigint[], peers: readonly PeerState[]
   return awaited.some(({ reply }) => reply === "silent") ? "undecided" : "repair";
 }
 
-/** Chooses the remedy. If it is a repair, asks the blamed peers to compare their data at `revision`. */
+/**
+ * Chooses between a repair and the CORRUPT alarm. For a repair, it asks the peers whose data differs (`blamed`) to
+ * repeat the comparison at `revision`.
+ */
 export function refer(
   asker: Asker,
   { blamed, peers, revision }: { blamed: readonly bigint[]; peers: readonly ListedMember[]; revision: number },

@@ -17,7 +17,7 @@ import {
   type StateReply,
 } from "./protocol.ts";
 
-/** How a peer's data compares with the data of a candidate source. The candidate counts as agreeing with itself. */
+/** How a peer's data compares with the data of the member that a repair might copy. That member itself "agrees". */
 export type Opinion = "agrees" | "differs" | "damaged" | "unknown";
 
 export type PeerState = ListedMember & { readonly reply: StateReply };
@@ -33,26 +33,27 @@ export type Search = Required<Asker> & {
 
 export type Found =
   | { readonly kind: "source"; readonly source: RepairState & PeerAddress; readonly peers: readonly PeerAddress[] }
-  /** No source was found. `isFinal` means that waiting will not help. */
+  /** No peer to copy from was found. `isFinal` means that waiting will not help. */
   | { readonly kind: "none"; readonly why: string; readonly isFinal: boolean };
 
 type PeerOpinion = { readonly isLearner: boolean; readonly opinion: Opinion };
 
 /**
- * Whether a candidate's data may be copied.
- * @param opinions The opinions of all members except the damaged member, which counts as a voter that differs.
+ * Returns true if enough members confirm a peer's data for a repair to copy it.
+ * @param opinions How each member's data compares with that peer's. The member under repair is not listed, and counts
+ * as a voter that differs.
  */
 export function isTrusted(opinions: readonly PeerOpinion[]): boolean {
   const votes = opinions.filter(({ isLearner }) => !isLearner);
   const agreeing = votes.filter(({ opinion }) => opinion === "agrees").length;
   if (2 * agreeing > votes.length + 1) return true;
-  // A silent learner matters only if no voter has good data.
+  // Ignore learners whose data could not be compared, provided that at least one voter has the data to be copied.
   const counted = opinions.filter(({ isLearner, opinion }) => !(isLearner && opinion === "unknown" && agreeing > 0));
   const sound = counted.filter(({ opinion }) => opinion !== "damaged");
   return sound.length > 0 && sound.every(({ opinion }) => opinion === "agrees");
 }
 
-/** Whether there will be a source if the hashes agree. */
+/** Returns true if enough peers are healthy for a repair to copy from one of them, assuming that their hashes match. */
 export function mayHaveSource(peers: readonly PeerState[]): boolean {
   const hopes = peers.map(({ isLearner, reply }) => ({ isLearner, opinion: opinionWithoutHash(reply) ?? "agrees" }));
   return peers.some(({ reply }) => isHealthy(reply)) && isTrusted(hopes);
@@ -69,7 +70,10 @@ export function askPeers(asker: Asker, peers: readonly ListedMember[], done: (re
   );
 }
 
-/** Learns the membership from the seeds, and then compares each candidate's hash with those of the other members. */
+/**
+ * Finds a peer to copy from. It gets the current member list from the known peers (`search.seeds`), and then compares
+ * each healthy peer's hash with the other members' hashes.
+ */
 export function* findSource(search: Search): Task<Found> {
   const replies = yield* waitForAll<readonly string[], StateReply>(search.seeds, (peerUrls, replied) =>
     requestState(search, { peerUrls }, replied),
@@ -103,7 +107,7 @@ function noSource({ label }: Search, replies: readonly StateReply[]): Found {
 
 /**
  * Returns the peers to compare. If a majority of the voters is healthy, learners are left out, so that a slow or
- * distant learner neither delays the repair nor becomes its source.
+ * distant learner neither delays the repair nor is copied from.
  */
 function consulted(peers: readonly PeerState[]): readonly PeerState[] {
   const voters = peers.filter(({ isLearner }) => !isLearner);
@@ -111,8 +115,8 @@ function consulted(peers: readonly PeerState[]): readonly PeerState[] {
 }
 
 /**
- * Returns the possible sources. The member that is furthest behind comes first, because all others can hash their data
- * at its revision.
+ * Returns the peers that a repair could copy from. The member that is furthest behind comes first, because all others
+ * can hash their data at its revision.
  */
 function candidatesOf(peers: readonly PeerState[], minIndex: number): (RepairState & PeerAddress)[] {
   return peers
@@ -141,8 +145,8 @@ function collectOpinions(
 }
 
 /**
- * Returns the peer's opinion, or undefined if its hash is needed. etcd and earlier releases can confirm a source with
- * their hash, although they cannot be a source.
+ * Classifies a peer by its health alone, or returns undefined if its hash must be compared. That includes etcd and
+ * earlier releases: a repair cannot copy from them, but their hashes can confirm another peer's data.
  */
 function opinionWithoutHash(reply: StateReply): Opinion | undefined {
   if (reply === "silent" || (reply !== "unsupported" && reply.health === "foreign")) return "unknown";

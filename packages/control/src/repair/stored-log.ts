@@ -34,7 +34,7 @@ export type StoredLog = {
  */
 export function peerUrlsInLog({ hardState, snapshot, entries }: StoredLog, own: bigint): string[][] | undefined {
   const committed = entries.filter(({ index }) => index <= hardState.commit);
-  // A change that is not known to be committed may or may not be in force.
+  // Membership changes after the stored commit index may or may not be committed, so include the members of both cases.
   const memberships = [committed, entries].map((some) => membershipAfter(snapshot?.metadata.confState, some));
   const ids = new Set(memberships.flatMap(({ voters, learners }) => [...voters, ...learners]));
   if (ids.delete(own) && ids.size === 0) return undefined;
@@ -55,7 +55,7 @@ export function urlsInLog({ snapshot, entries }: Pick<StoredLog, "snapshot" | "e
   return urls;
 }
 
-/** The data of a snapshot is a tree in the format of etcd's v2 store. */
+/** Reads the members' peer URLs from a raft snapshot, whose data is a JSON tree in the format of etcd's v2 store. */
 function urlsInSnapshot(snapshot: Snapshot | undefined): Map<bigint, string[]> {
   const childrenOf = (node: unknown): Readonly<Record<string, unknown>> => fieldsOf(fieldsOf(node)["Children"]);
   const root = fieldsOf(snapshot?.data && decodeUtf8(snapshot.data))["Root"];

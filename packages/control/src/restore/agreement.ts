@@ -36,7 +36,10 @@ import {
 } from "./report.ts";
 import { RestoreWorker, type WorkerDeps } from "./worker.ts";
 
-/** `install` makes the staged directory the data directory. `bootstrap` starts the member as without --restore-from. */
+/**
+ * How a member without data starts. `install`: it uses the directory into which it has restored the backup.
+ * `bootstrap`: it starts as without --restore-from. `join`: it joins a running cluster.
+ */
 export type RestoreVerdict = "install" | "bootstrap" | "join";
 
 export type RestoreDeps = Omit<JoinRuntime, "call"> &
@@ -52,7 +55,7 @@ export type RestoreDeps = Omit<JoinRuntime, "call"> &
 type Step = RestoreVerdict | { readonly waitsFor: string };
 type EmptyPeer = Extract<PeerView, { readonly kind: "empty" }>;
 
-/** The attempt ID under which this member lists the backup when no coordinator has asked for it. */
+/** The placeholder attempt ID for when this member lists the backup on its own, and not for a coordinated restore. */
 const OWN_ATTEMPT = "";
 
 export class RestoreAgreement {
@@ -60,13 +63,19 @@ export class RestoreAgreement {
   readonly #worker: RestoreWorker;
   readonly #peers: readonly PeerAddress[];
   /**
-   * The peers that have not yet shown that they hold no earlier vote from this member, under the ID derived from its
-   * flags. As in `Founding`, the set only shrinks.
+   * The peers that may remember a vote that this member cast before it lost its data. It must not bootstrap while any
+   * are left, or it could vote twice. A peer is removed for good once it has shown that it has no such vote.
    */
   readonly #unconfirmed: Set<PeerAddress>;
-  /** The coordinator's current attempt. `plan` is set once all members have listed the backup, and never changes. */
+  /**
+   * The current restore attempt, if this member coordinates the restore. `plan` is set once all members have listed the
+   * backup, and never changes.
+   */
   #attempt: { readonly id: string; readonly plan?: RestorePlan } | undefined;
-  /** A later attempt that finds the same backup point reuses this plan, so staged directories need not be rebuilt. */
+  /**
+   * The last restore plan. A later attempt reuses it if the backup is unchanged, so that members need not restore
+   * again.
+   */
   #lastPlan: RestorePlan | undefined;
 
   constructor(deps: RestoreDeps) {
@@ -111,7 +120,7 @@ export class RestoreAgreement {
   #beside(ids: readonly bigint[], views: readonly PeerView[]): Step {
     const { staged, report } = this.#worker;
     const sawNoBackup = report.listing !== undefined && report.listing.point === undefined;
-    // The others have bootstrapped, and have elected a leader already.
+    // There is no backup, and the running cluster is the one that the other initial members have just bootstrapped.
     if (sawNoBackup && this.#unconfirmed.size === 0 && ids.includes(this.#deps.id)) return "bootstrap";
     const mayBeOwn = staged !== undefined && (ids.length === 0 || ids.includes(staged.memberId));
     return mayBeOwn && !views.some(({ kind }) => kind === "running") ? waitFor(views) : "join";
@@ -120,7 +129,8 @@ export class RestoreAgreement {
   #withoutJoin(views: readonly PeerView[]): Step {
     const withData = views.filter((view) => view.kind === "running" && !view.isBlank);
     if (withData.length === 0) return this.#withoutCluster(views);
-    // This is an initial member that starts later than the others. The usual checks of a first start still follow.
+    // The running peers list this member as never started, so it is an initial member that starts late. The usual
+    // checks for a lost disk still follow.
     if (isAwaited(withData, this.#deps.id)) return "bootstrap";
     return { waitsFor: `${waitFor(withData).waitsFor}; to enter its cluster, use --join ENDPOINTS --replace` };
   }
@@ -134,7 +144,10 @@ export class RestoreAgreement {
     return coordinator === undefined ? this.#coordinate(empty) : this.#follow(coordinator);
   }
 
-  /** A peer that started empty may lack `--restore-from`, so this member checks for itself that there is no backup. */
+  /**
+   * Chooses the step when a peer has already bootstrapped an empty cluster. That peer may lack `--restore-from`, so
+   * this member bootstraps too only after it has checked that there is no backup.
+   */
   #besideBlank({ peer }: PeerView): Step {
     const known = this.#worker.report.listing;
     const listing = known ?? this.#worker.list(OWN_ATTEMPT);
@@ -153,7 +166,8 @@ export class RestoreAgreement {
 
   #coordinate(others: readonly EmptyPeer[]): Step {
     const problems = [this.#worker.report, ...others.map(({ report }) => report)].map(({ problem }) => problem);
-    // Begin a new attempt if a member could not restore the plan. The retention may have deleted one of its files.
+    // Begin a new attempt if a member's restore has failed. A backup file that the plan needs may have expired
+    // meanwhile.
     const hasFailed = problems.some((one) => one?.attempt === this.#attempt?.id);
     if (this.#attempt?.plan !== undefined && hasFailed) this.#attempt = undefined;
     this.#attempt ??= { id: this.#drawId() };
@@ -162,8 +176,8 @@ export class RestoreAgreement {
   }
 
   /**
-   * Chooses the plan once all peers have listed the backup. The coordinator lists last, and a backup only grows. So a
-   * peer that saw a later revision or another history must be reading a different backup.
+   * Chooses what to restore, once all peers have listed the backup. This member lists it last, and a backup only grows.
+   * So a peer that saw a later revision or another series of files must be reading a different backup.
    */
   #choose(attempt: string, others: readonly EmptyPeer[]): Step {
     const late = others.filter(({ report }) => report.listing?.attempt !== attempt);
@@ -214,7 +228,7 @@ function isBlank(view: PeerView): boolean {
   return view.kind === "running" && view.isBlank;
 }
 
-/** Whether running peers list this member, and all of those lists show it as never started. */
+/** Returns true if running peers list this member, and all of those lists show it as never started. */
 function isAwaited(views: readonly PeerView[], memberId: bigint | undefined): boolean {
   const listed = views.flatMap((view) => (view.kind === "running" ? view.members : []));
   const own = listed.filter(({ id }) => id === memberId);

@@ -6,7 +6,10 @@
 import { findCluster } from "../join/founding.ts";
 import { isDenied, type JoinRuntime } from "../join/ports.ts";
 
-/** Returns the runtime for the join. After `onGone`, the join gets no response and so does nothing more. */
+/**
+ * Wraps `runtime` so that a failed call checks whether the cluster still exists. If it does not, `onGone` is called
+ * instead of the call's callback, which ends the join.
+ */
 export function untilClusterIsGone(runtime: JoinRuntime, onGone: () => void): JoinRuntime {
   return {
     ...runtime,

@@ -2,12 +2,12 @@
 
 /** The newest state that a backup can restore. */
 export type BackupPoint = {
-  /** The name of the history at the backup location. */
+  /** The name of the series of backup files to restore. */
   readonly history: string;
   /** The name of the snapshot that the changes are applied to. */
   readonly snapshot: string;
   readonly revision: number;
-  /** Gives the highest revision of any file in the location, even of a newer history that has no snapshot yet. */
+  /** The highest revision in any file at the backup location, even in a newer series that has no snapshot yet. */
   readonly highestRevision: number;
 };
 
@@ -18,14 +18,17 @@ export type RestorePlan = BackupPoint & {
   readonly startRevision: number;
 };
 
-/** A complete data directory that is not in use yet. Nothing has ever run under its member id on this volume. */
+/** A data directory that has been restored from the backup, but that no member has started on yet. */
 export type Staged = { readonly planId: string; readonly memberId: bigint; readonly clusterId: bigint };
 
-/** 2026-01-01. */
+/** 2026-01-01, the time from which `startRevisionOf` counts when it derives a revision from the clock. */
 const EPOCH_MS = 1_767_225_600_000;
-/** No cluster sustains a million revisions a second. */
+/** How fast a revision that is derived from the clock grows. No cluster sustains a million revisions a second. */
 const REVISIONS_PER_MS = 1_000;
-/** A higher revision means that the clock is wrong by over a century, and would use up the safe integers. */
+/**
+ * The limit for a revision that is derived from the clock. A higher value means that the clock is wrong by over a
+ * century, and would leave too few safe integers for later revisions.
+ */
 const MAX_CLOCK_REVISION = 2 ** 52;
 /** Added to the backup's highest revision if the clock gives a revision that is too low or too high. */
 const FALLBACK_BUMP = 1_000_000_000;
@@ -44,7 +47,10 @@ export function isSamePoint(a: BackupPoint, b: BackupPoint): boolean {
   return a.history === b.history && a.snapshot === b.snapshot && a.revision === b.revision;
 }
 
-/** Whether two successive listings can come from the same backup. Undefined means that a listing found no backup. */
+/**
+ * Returns true if two successive listings can come from the same backup. Undefined means that a listing found no
+ * backup.
+ */
 export function mayFollow(earlier: BackupPoint | undefined, later: BackupPoint | undefined): boolean {
   if (earlier === undefined || later === undefined) return earlier === later;
   return earlier.history === later.history && earlier.revision <= later.revision;

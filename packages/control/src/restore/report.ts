@@ -26,11 +26,16 @@ export type Listing = { readonly attempt: string; readonly point: BackupPoint | 
 export type Problem = { readonly attempt: string; readonly text: string };
 
 export type RestoreReport = {
-  /** Only the coordinator sets `attempt` and `plan`. An attempt without a plan asks the peers to list the backup. */
+  /**
+   * Only the member that coordinates the restore sets `attempt` and `plan`. An `attempt` without a `plan` asks the
+   * peers to list the backup.
+   */
   readonly attempt: string | undefined;
   readonly plan: RestorePlan | undefined;
   readonly listing: Listing | undefined;
-  /** Identifies the member's staged directory, if it has one. The cluster ID is in hexadecimal. */
+  /**
+   * Set once the member has restored the backup into a directory that is not in use yet. `clusterId` is hexadecimal.
+   */
   readonly staged: { readonly planId: string; readonly clusterId: string } | undefined;
   readonly problem: Problem | undefined;
 };

@@ -15,19 +15,19 @@ const MAX_PAUSE_MS = 30_000;
 export type WorkResult<T> = { readonly value: T; readonly error?: undefined } | { readonly error: string };
 
 export type WorkerDeps = Pick<Runtime, "now" | "logger"> & {
-  /** The staged directory that an earlier process has left, if any. */
+  /** A directory that an earlier process restored from the backup but did not start on, if any. */
   readonly staged: Staged | undefined;
   /** Finds the newest restorable point. The value is undefined only if the location is readable and has no backup. */
   readonly findLatest: (done: (result: WorkResult<BackupPoint | undefined>) => void) => void;
-  /** Discards the staged directory, and durably stages one for the plan. */
+  /** Durably restores the plan into a directory that is not in use yet, and discards any earlier such directory. */
   readonly stage: (plan: RestorePlan, done: (result: WorkResult<Staged>) => void) => void;
 };
 
 export class RestoreWorker {
   readonly #deps: WorkerDeps;
-  /** The last successful listing, which may belong to an earlier attempt. */
+  /** The result of the last successful listing of the backup, which may belong to an earlier restore attempt. */
   #listing: Listing | undefined;
-  /** The complete restored directory. Each restore discards it, so it is undefined until that restore succeeds. */
+  /** The restored directory that is ready for use. It is undefined from the start of a restore until that succeeds. */
   #staged: Staged | undefined;
   /** The last failure. The next success clears it. */
   #problem: Problem | undefined;
@@ -52,12 +52,14 @@ export class RestoreWorker {
     return { listing: this.#listing, staged, problem: this.#problem };
   }
 
-  /** Why the result that was asked for is not there yet. */
+  /** A log message that says why `list` or `stage` has no result yet. */
   get status(): string {
     return `this member ${this.#problem?.text ?? this.#doing ?? "is not ready"}`;
   }
 
-  /** Returns the listing for this attempt, or starts to make it. */
+  /**
+   * Returns what this attempt found in the backup. If that is not known yet, starts a listing and returns undefined.
+   */
   list(attempt: string): Listing | undefined {
     if (this.#listing?.attempt === attempt) return this.#listing;
     if (!this.#begin("is listing the backup")) return undefined;
@@ -70,7 +72,7 @@ export class RestoreWorker {
     return undefined;
   }
 
-  /** Returns the directory for this plan, or starts to make it. */
+  /** Returns the directory restored for this plan. If there is none yet, starts the restore and returns undefined. */
   stage(attempt: string, plan: RestorePlan): Staged | undefined {
     if (this.#staged?.planId === plan.id) return this.#staged;
     if (!this.#begin(`is restoring ${describePoint(plan)}`)) return undefined;

@@ -7,7 +7,7 @@ import { latin1FromBytes } from "@quorate/base";
 import type { ClusterPort, PeerResponse } from "../ports.ts";
 import { fieldsOf } from "../repair/json-fields.ts";
 
-/** The field `serving` of a member's status. A member that is `lagging` still responds in time. */
+/** Tells peers whether a member can take their clients. A `lagging` member is behind, but still responds in time. */
 export type ServingReport = "current" | "lagging" | "unavailable";
 
 export type MajorityQuery = {
@@ -22,7 +22,10 @@ export function askMajority(query: MajorityQuery, done: (hasMajority: boolean) =
   const { memberId, voters, accepted, requestStatus } = query;
   const others = voters.filter((id) => id !== memberId);
   let needed = Math.floor(voters.length / 2) + 1;
-  /** How many more voters may decline. Only one of the two counters can reach its end, so `done` is called once. */
+  /**
+   * How many more voters may decline before a majority is impossible. Either `needed` reaches 0 or `spare` reaches -1,
+   * but never both, so `done` is called once.
+   */
   let spare = others.length - needed;
   if (spare < 0) return done(false);
   for (const id of others) {

@@ -43,15 +43,20 @@ import type { ClusterPort, Log } from "../ports.ts";
 import { type LagLimits, LagMeter } from "./lag-meter.ts";
 import { askMajority, type ServingReport } from "./majority.ts";
 
-/** After this many election timeouts without a leader, a member serves what it has. */
+/**
+ * After this many election timeouts without a leader, a starting member accepts clients although its data may be old.
+ */
 const LEADERLESS_ELECTIONS = 3;
-/** The limit for `#backoffTicks`, in election timeouts. The back-off doubles each time that lag closes the member. */
+/**
+ * The limit for `#backoffTicks`, in election timeouts. That wait doubles each time that the member starts to refuse
+ * clients because it lags.
+ */
 const MAX_BACKOFF_ELECTIONS = 64;
-/** The back-off starts over once the member has served for this many election timeouts. */
+/** `#backoffTicks` returns to its first step once the member has accepted clients for this many election timeouts. */
 const FORGET_ELECTIONS = 600;
 /**
- * A lagging member accepts clients again after this many surveys in a row find no serving majority. A single survey
- * could fail because of a lost request.
+ * A lagging member refuses clients only while a majority of the voters can serve them. It accepts clients again after
+ * this many polls in a row find no such majority. A single poll could fail because of a lost request.
  */
 const MAX_FAILED_SURVEYS = 2;
 
@@ -83,12 +88,15 @@ export type ServingDeps = {
 type CurrentState = {
   readonly state: ServingState;
   readonly enteredAt: number;
-  /** Surveys in a row that found no serving majority. It is 0 unless the state is "behind". */
+  /** How many polls in a row found too few other voters to serve the clients. It is 0 unless the state is "behind". */
   failedSurveys: number;
 };
 
 type StartProgress = {
-  /** The member has applied a read index and published itself. From then on it is "serving" or "behind". */
+  /**
+   * True once the member has applied a read index and published its client URLs, which ends its startup. From then on
+   * its state is "serving" or "behind".
+   */
   isOver: boolean;
   /** The number of ticks with a leader during startup. It is reset after a long time without a leader. */
   ticksWithLeader: number;
@@ -96,7 +104,7 @@ type StartProgress = {
   hasAppliedRead: boolean;
 };
 
-/** A kind of request of which at most one is in progress. */
+/** Tracks a request that is sent repeatedly, but never while the previous request is pending. */
 type Requests = {
   /** The last request has no result yet. */
   isPending: boolean;
@@ -106,7 +114,8 @@ type Requests = {
 
 type Reads = Requests & {
   /**
-   * Every read index since this tick was applied promptly. Cleared by a late or failed read, or when the member closes.
+   * The tick since which every read index has been applied promptly. It is cleared by a late or failed read, and when
+   * the member starts to refuse clients.
    */
   promptSince: number | undefined;
 };
@@ -118,18 +127,21 @@ export class ServingPolicy {
   readonly #meter: LagMeter;
   /** The number of ticks so far. All times are in ticks, so a pause of this process does not count. */
   #now = 0;
-  /** Only `#enter` replaces it, and never with "starting". */
+  /** The current serving state. Only `#enter` changes the state, and it never returns to "starting". */
   #current: CurrentState = { state: "starting", enteredAt: 0, failedSurveys: 0 };
   readonly #start: StartProgress = { isOver: false, ticksWithLeader: 0, hasAppliedRead: false };
   readonly #reads: Reads = { isPending: false, sentAt: -1, promptSince: undefined };
   readonly #surveys: Requests = { isPending: false, sentAt: Number.NEGATIVE_INFINITY };
   /** The last tick at which the member knew a leader, or 0. */
   #leaderSeenAt = 0;
-  /** The member has been "serving" since it started, so its auth state is recent enough to authorize lease renewals. */
+  /**
+   * True once this process has been in the state "serving". Its users and roles are then recent enough to authorize
+   * lease renewals, which it keeps forwarding even while it lags.
+   */
   #hasServed = false;
   /**
-   * How long the member must keep up before it accepts clients again, and how long it must serve before it refuses them
-   * again. It is 0 until the member first refuses clients because of lag.
+   * Keeps a lagging member from flapping. It must keep up with the leader for this long before it accepts clients
+   * again, and then accepts them for at least this long. It is 0 until lag first makes the member refuse clients.
    */
   #backoffTicks = 0;
   /** The member is shutting down, and the state no longer changes. */
@@ -147,7 +159,7 @@ export class ServingPolicy {
     return this.#current.state;
   }
 
-  /** Whether the member serves keys. */
+  /** True if the member accepts client requests for keys. */
   get isOpen(): boolean {
     return this.state === "serving" || this.state === "leaderless";
   }
@@ -163,8 +175,8 @@ export class ServingPolicy {
   }
 
   /**
-   * Tells peers whether this member can take their clients. It reports "unavailable" during its own survey, so that two
-   * members never both close while relying on each other.
+   * Tells peers whether this member can take their clients. It is "unavailable" while this member is asking them the
+   * same question, so that two lagging members never both refuse clients while relying on each other.
    */
   get report(): ServingReport {
     const { lag } = this.#meter;
@@ -185,7 +197,10 @@ export class ServingPolicy {
     else if (this.#wantsToClose) this.#survey(["current"], (hasMajority) => hasMajority && this.#close());
   }
 
-  /** Call it after each step of the member. It ends the start without waiting for a tick. */
+  /**
+   * Call this after each step of the member's raft loop, so that a starting member accepts clients as soon as it has
+   * caught up, and not only at the next tick.
+   */
   afterStep(): void {
     if (this.#start.isOver || this.#isStopped || !this.#hasLeader || this.#deps.isAway()) return;
     const { isPublished, isLeader } = this.#deps.member.raft;
@@ -271,7 +286,8 @@ export class ServingPolicy {
 
   /** Asks for a read index, at most once in a tick, and notes whether it is applied promptly. */
   #read(): void {
-    // A slow read counts as late only if the member also lags. Otherwise the member may just be far from the leader.
+    // A slow read counts as late only if the member also lags. Otherwise the member may just have a slow link to the
+    // leader.
     const isLate = (): boolean => this.#now - this.#reads.sentAt > this.#limits.nearTicks && this.#meter.lag !== "none";
     if (isLate()) this.#reads.promptSince = undefined;
     if (this.#reads.isPending || this.#reads.sentAt === this.#now || !this.#hasLeader) return;
@@ -284,7 +300,10 @@ export class ServingPolicy {
     });
   }
 
-  /** Asks the other voters, at most once in an election timeout. The result is dropped if the state has changed. */
+  /**
+   * Asks the other voters whether a majority can take this member's clients, at most once per election timeout. `done`
+   * is not called if this member's state changes meanwhile.
+   */
   #survey(accepted: readonly ServingReport[], done: (hasMajority: boolean) => void): void {
     if (this.#surveys.isPending || this.#now - this.#surveys.sentAt < this.#options.electionTicks) return;
     const { member, requestStatus } = this.#deps;
