@@ -12,9 +12,9 @@ export type BackupErrorCode =
   | "UnknownTime"
   /** The folder holds the changes of a different cluster. */
   | "OtherHistory"
-  /** A later history has replaced the history that is being written. */
+  /** A newer series of backup files has replaced the series that this process writes, for example after a restore. */
   | "Replaced"
-  /** A recipient or identity is invalid, missing, or not that of the backup. */
+  /** An encryption key (an age recipient or identity) is invalid, is missing, or does not match the backup. */
   | "BadKey"
   /** Another process writes to the folder, or has taken over the bucket. */
   | "Locked";

@@ -1,4 +1,7 @@
-/** Checks the recipients and reads the identities that a user gives. No message repeats a private key. */
+/**
+ * Validates the age public keys (recipients) and reads the private keys (identities) that a user gives. No error
+ * message quotes a private key.
+ */
 import { readFile } from "node:fs/promises";
 import { messageOf } from "@quorate/base";
 import { BackupError } from "../errors.ts";
@@ -43,7 +46,10 @@ export async function encryptionFor(
   return { recipients, encrypt: age.encryptTo(recipients) };
 }
 
-/** Yields warnings about risky sets of recipients. Refusing them would stop an existing backup after an upgrade. */
+/**
+ * Yields warnings about risky sets of recipients. They are not errors, so that a backup that already uses such a set
+ * keeps running after an upgrade.
+ */
 function* warningsAbout(recipients: readonly string[]): Generator<string> {
   if (recipients.every((recipient) => HARDWARE_RECIPIENT.test(recipient)))
     yield "Quorate cannot restore this backup: all recipients are hardware keys. Add one from age-keygen";

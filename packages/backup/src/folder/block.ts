@@ -16,7 +16,10 @@ import {
 import type { Extent } from "./names.ts";
 
 export type ChangeEvent =
-  /** `ttl` is the granted TTL of `kv.lease` in seconds, unless the lease had ended before the backup could ask. */
+  /**
+   * `ttl` is the granted TTL of `kv.lease` in seconds. It is undefined if the key has no lease, or if the lease had
+   * ended before the backup could look it up.
+   */
   | { readonly type: "put"; readonly kv: KeyValue; readonly ttl: number | undefined }
   | { readonly type: "delete"; readonly key: Uint8Array };
 
@@ -30,11 +33,11 @@ export type Change = {
 /** The result of a linearizable read: the cluster was at `revision` at some instant between the two times. */
 export type Mark = { readonly revision: number; readonly sentMs: number; readonly receivedMs: number };
 
-/** The unit in which the log is written. A block has at least one change or mark. */
+/** The unit in which the change log is written. At least one of `changes` and `marks` is not empty. */
 export type Block = {
   /** The revision before the block's first change. */
   readonly after: number;
-  /** The fingerprint of the last change in the log up to the end of this block; see `fingerprintOf`. */
+  /** A checksum (`fingerprintOf`) of this block's last change, or of the preceding change if the block has none. */
   readonly fingerprint: number;
   readonly changes: readonly Change[];
   readonly marks: readonly Mark[];
@@ -61,8 +64,8 @@ export function fingerprintOf({ events }: Change): number {
 }
 
 /**
- * Returns the fingerprint for an encrypted log. It is stored unencrypted, so it covers only lengths and metadata, and
- * cannot help to guess a key or value.
+ * Returns the checksum of a revision's events for an encrypted log. The checksum is stored unencrypted, so it covers
+ * only lengths and metadata, and cannot help to guess a key or value.
  */
 export function shapeFingerprintOf({ events }: Change): number {
   const shapeOf = (event: ChangeEvent): readonly (number | bigint)[] => {
@@ -158,7 +161,7 @@ export function decodeHeader(bytes: Uint8Array): BlockHeader | undefined {
 }
 
 /**
- * The extent of a segment after one more block.
+ * Returns the range of revisions and times that a log segment covers after the block is appended to it.
  * @throws Error if the block does not continue the segment.
  */
 export function extend(extent: Extent | undefined, { after, changes, marks }: Block): Extent {

@@ -15,18 +15,18 @@ export type Files = Identity & {
   readonly snapshots: readonly Snapshot[];
   readonly segments: readonly Segment[];
   readonly gaps: readonly Gap[];
-  /** The names of files of other backups. */
+  /** The names of the files in this folder that belong to other backups. */
   readonly foreign: readonly string[];
 };
 
 /** Every revision from `first` to `last` can be restored. */
 export type Range = { readonly first: number; readonly last: number; readonly fromMs: number; readonly toMs: number };
 
-/** The files of one history and the revisions that they can restore. All lists are in ascending order. */
+/** The backup files of one cluster, and the revisions that they can restore. All lists are in ascending order. */
 export type Catalog = Files &
   SavedHistory & {
     readonly ranges: readonly Range[];
-    /** Revisions after the oldest snapshot that are in no segment and in no recorded gap. */
+    /** Revisions after the oldest snapshot whose log files are lost. This excludes `gaps`, which were never saved. */
     readonly missing: readonly Span[];
   };
 
@@ -72,7 +72,7 @@ function logOf(segments: readonly Segment[]): Segment[] {
   return log;
 }
 
-/** Whether a finished segment has taken the place of an open one. */
+/** Returns true if `finished` is the completed version of the log segment `open`, and has all its revisions. */
 export function covers(finished: Segment, open: Segment): boolean {
   return finished.sequence === open.sequence && finished.after <= open.after && open.last <= finished.last;
 }

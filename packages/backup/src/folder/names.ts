@@ -6,19 +6,22 @@ import { idFromHex, idToHex } from "@quorate/base";
 import { type Lineage, lineageFromJson, lineageToJson } from "@quorate/control";
 import { BackupError } from "../errors.ts";
 
-/** Only encrypted histories use format 2, so that earlier releases can still read unencrypted histories. */
+/** Only encrypted backups use format 2, so that earlier releases can still read unencrypted backups. */
 const [CLEAR_FORMAT, FORMAT] = [1, 2];
 export const IDENTITY_NAME = "backup.json";
 
 export type Identity = {
-  /** The history's random name. It is in every file name, so backups that are copied into one folder stay distinct. */
+  /**
+   * The random name of this series of backup files. It is in every file name, so backups that are copied into one
+   * folder stay distinct.
+   */
   readonly history: string;
   readonly clusterId: bigint;
-  /** The cluster's history ID, if the cluster has reported it. */
+  /** The random ID of the cluster's data, which changes with each restore. Undefined if the cluster reported none. */
   readonly historyId?: bigint | undefined;
   /** The members' peer URLs identify the cluster after a restore, which changes its ID. */
   readonly peerUrls?: readonly string[] | undefined;
-  /** The age recipients of an encrypted history, sorted. The list is empty if they are not known. */
+  /** The public keys to which the files are encrypted, sorted. The list is empty if the keys are not known. */
   readonly recipients?: readonly string[] | undefined;
   readonly lineage?: Lineage | undefined;
   /** Set if `backup.json` is lost, and this identity was reconstructed from the file names. */
@@ -33,7 +36,7 @@ type File = { readonly name: string; readonly bytes: number };
 /** A snapshot file. The cluster had reached `revision` at `timeMs`. */
 export type Snapshot = File & { readonly revision: number; readonly timeMs: number };
 
-/** What a segment holds: revisions, and times from `fromMs` to `toMs`. */
+/** The revisions that a segment of the change log holds, and the times of its earliest and latest records. */
 export type Extent = Span & { readonly fromMs: number; readonly toMs: number };
 
 /**
@@ -43,7 +46,10 @@ export type Extent = Span & { readonly fromMs: number; readonly toMs: number };
  */
 export type Segment = File & Extent & { readonly sequence: number; readonly isOpen: boolean };
 
-/** Revisions that the cluster compacted too early, or could not send. `timeMs` is when that was noticed. */
+/**
+ * Revisions that the backup could not save, because the cluster had already compacted them or could not send them.
+ * `timeMs` is when the backup noticed the gap.
+ */
 export type Gap = Span & { readonly name: string; readonly timeMs: number };
 
 export type NamedFile = { readonly history: string } & (

@@ -1,6 +1,7 @@
 /**
- * Turns a block into the bytes of a segment, and back. An encrypted block starts with its outline in the clear: the
- * same block without events. So a writer without the private key can continue its log, and check it.
+ * Converts a block of the change log to the bytes that are stored, and back. An encrypted block starts with an
+ * unencrypted outline, which is the same block without its events. The outline lets a backup process check and continue
+ * the log without the private key.
  */
 import { promisify } from "node:util";
 import { constants, deflateRaw, inflateRaw } from "node:zlib";

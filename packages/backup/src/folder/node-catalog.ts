@@ -1,4 +1,4 @@
-/** Lists the folder of one history. It takes no lock: a running backup or a sync tool may be writing to it. */
+/** Lists the backup files in one folder. It takes no lock, so a running backup or a sync tool may be writing there. */
 import { hasCode } from "@quorate/base";
 import { BackupError } from "../errors.ts";
 import { readText } from "../store/node-open-store.ts";
@@ -18,10 +18,10 @@ import { summaryName } from "./summary.ts";
 
 export type OpenFile = { readonly name: string; readonly sequence: number; readonly bytes: number };
 
-/** A folder's files. Open segment files are listed in `open`, because their names do not give their revisions. */
+/** A folder's files. Unfinished log segments are listed separately in `open`, because their names lack revisions. */
 export type Listing = Files & { readonly open: readonly OpenFile[] };
 
-/** `damage` lists errors in open segments. The catalog includes only the valid blocks before the damage. */
+/** `damage` lists the errors in unfinished log segments. `catalog` includes only the blocks before the damage. */
 export type Scan = { readonly catalog: Catalog; readonly damage: readonly BackupError[] };
 
 const MAX_LISTINGS = 5;
@@ -64,8 +64,8 @@ export async function readIdentity(store: Store): Promise<Identity | undefined> 
 }
 
 /**
- * Reconstructs a missing `backup.json`, which a bucket's lifecycle rule may have deleted. It uses the copy in a
- * snapshot's summary, or else the file names, which are enough for a restore.
+ * Reconstructs a missing `backup.json`, which a bucket's lifecycle rule may have deleted. The summary file beside a
+ * snapshot has a copy of its fields. Without a summary, the file names give enough information for a restore.
  */
 async function recoverIdentity(store: Store, names: readonly string[]): Promise<Identity | undefined> {
   const files = names.flatMap((name) => parseName(name, 0) ?? []);
@@ -84,7 +84,7 @@ async function recoverIdentity(store: Store, names: readonly string[]): Promise<
   return { history, clusterId: 0n, recipients: snapshots.some(isEncrypted) ? [] : undefined, isAnonymous: true };
 }
 
-/** Lists the files of a history by kind. Errors of the store are not converted to `BackupError`. */
+/** Lists the backup's files, grouped by kind. Errors of the store are not converted to `BackupError`. */
 export async function listFiles(access: Access, identity: Identity): Promise<Listing> {
   const sizes = await access.store.list(isBackupFile);
   const all = [...sizes].flatMap(([name, bytes]) => {
@@ -93,7 +93,8 @@ export async function listFiles(access: Access, identity: Identity): Promise<Lis
   });
   const files = all.filter(({ history }) => history === identity.history);
   const segments = files.flatMap((file) => (file.kind === "segment" ? file.segment : []));
-  // A sync tool that deletes nothing keeps the open file of a segment that has been finished.
+  // A segment's file is renamed when it is finished. A copy of the folder that a sync tool keeps may have the file
+  // under both names, so ignore the `.open` file of a finished segment.
   const finished = new Set(segments.map(({ sequence }) => sequence));
   return {
     ...identity,

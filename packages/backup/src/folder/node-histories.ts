@@ -1,6 +1,6 @@
 /**
- * Finds the histories at the location of a backup. The first is in the location itself, and each later one in a
- * numbered folder below it.
+ * Finds the histories at a backup location. A history is a series of snapshots and changes from one cluster. The first
+ * history is stored in the location itself, and each later history in a numbered subfolder.
  */
 import { hasCode, messageOf } from "@quorate/base";
 import { readIdentityFile } from "../age/node-keys.ts";
@@ -16,7 +16,7 @@ export type ReadOptions = {
   readonly identityFile?: string | undefined;
 };
 
-/** The folder for a history. Number 1 is the backup location itself, which may not hold a history. */
+/** The folder for one series of backup files. Number 1 is the backup location itself; the others are subfolders. */
 export type HistoryFolder = { readonly number: number; readonly store: Store };
 
 export function historyFolder(root: Store, number: number): HistoryFolder {
@@ -34,8 +34,9 @@ export async function historyFolders(root: Store): Promise<HistoryFolder[]> {
 }
 
 /**
- * Scans all histories, newest first. An unreadable history is an error, unless a newer history can be restored.
- * @param known The catalog of a writer's own history, which is used instead of listing that folder again.
+ * Reads the catalog of each history (series of backup files), newest first. An unreadable history is skipped if a newer
+ * history can be restored, and is otherwise an error.
+ * @param known A catalog that the caller already has. Its folder is not listed again.
  */
 export async function scanHistories(
   { store: root, decrypt }: Access,
@@ -48,7 +49,7 @@ export async function scanHistories(
         known?.dir === store.location ? { catalog: known, damage: [] } : await scanFolder({ store, decrypt });
       if (scan !== undefined) scans.push({ ...scan, number, store });
     } catch (error) {
-      // The retention has removed the folder meanwhile.
+      // Skip a folder that a running backup has deleted as expired since the folders were listed.
       if (hasCode(error, "ENOENT") && !(await historyFolders(root)).some((one) => one.number === number)) continue;
       if (!(error instanceof BackupError && scans.some(({ catalog }) => catalog.ranges.length > 0))) throw error;
     }
@@ -65,7 +66,7 @@ export async function openAccess(location: string, { identityFile }: ReadOptions
 }
 
 /**
- * Returns the histories at the location, newest first. The list is empty if there is no backup.
+ * Returns a catalog for each series of backup files at the location, newest first, or an empty list without a backup.
  * @throws if the location cannot be read.
  */
 export async function openBackups(location: string, options: ReadOptions = {}): Promise<Catalog[]> {
@@ -73,7 +74,7 @@ export async function openBackups(location: string, options: ReadOptions = {}): 
 }
 
 /**
- * Returns the history with this name, or the newest history if no name is given.
+ * Returns the history (series of backup files) with this name, or the newest history if no name is given.
  * @throws BackupError `NotABackup`
  */
 export function chooseHistory(location: string, histories: readonly Catalog[], name?: string): Catalog {
@@ -86,7 +87,7 @@ export function chooseHistory(location: string, histories: readonly Catalog[], n
 }
 
 /**
- * Reads the catalog of the newest history.
+ * Reads the catalog of the newest series of backup files at the location.
  * @throws BackupError
  */
 export async function readCatalog(location: string, options: ReadOptions = {}): Promise<Catalog> {

@@ -1,4 +1,4 @@
-/** Reads the change log for a restore: the changes of a plan, and the revision of a time. */
+/** Reads the change log for a restore: yields the changes to replay, and finds the revision at a given time. */
 import { BackupError } from "../errors.ts";
 import type { Change } from "./block.ts";
 import { type Catalog, describeSpan, needsIdentity, type RestorePlan } from "./catalog.ts";
@@ -6,8 +6,8 @@ import { findSegments } from "./node-segment-file.ts";
 import { type RevisionAtTime, segmentsAround, TimeBounds } from "./time.ts";
 
 /**
- * Yields exactly the revisions after the plan's snapshot up to its revision, a few megabytes at a time. `onProgress`
- * gets the number of bytes of each block.
+ * Yields the changes after the plan's snapshot, up to and including `revision`, a few megabytes at a time. `onProgress`
+ * is called with the size in bytes of each block that is read.
  * @throws BackupError `Damaged`, `Missing` or `BadKey`
  */
 export async function* readChanges(

@@ -9,7 +9,7 @@ import { type Access, covers } from "./catalog.ts";
 import { type Extent, parseName, type Segment, segmentStem } from "./names.ts";
 import { unpackBlock } from "./node-block.ts";
 
-/** A block, where it ends in the file, and the segment's extent up to there. */
+/** `end` is the file offset after the block. `extent` covers the segment's revisions and times up to that offset. */
 export type ReadBlock = { readonly block: Block; readonly end: number; readonly extent: Extent };
 
 /** `last` is the last valid block of an open segment. Later bytes are an unfinished write, unless `damage` is set. */
@@ -101,7 +101,8 @@ export async function scanOpenSegment(store: Store, name: string, size: number):
     return { last, damage: undefined };
   } catch (error) {
     if (!(error instanceof BackupError)) throw error;
-    // A block is synced before the next is written, so only the last one can be torn.
+    // A crash can tear only the last block, because each block is synced before the next is written. So the invalid
+    // block counts as damage only if another block follows it.
     return { last, damage: (await hasHeader(store, name, (last?.end ?? 0) + 1, size)) ? error : undefined };
   } finally {
     await reader.close();

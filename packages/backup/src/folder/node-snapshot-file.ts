@@ -12,7 +12,7 @@ import { isEncrypted, type Snapshot } from "./names.ts";
 import { authOfSnapshot, digestProblem, revisionOfSnapshot } from "./node-snapshot-image.ts";
 import { type AuthState, decodeSummary, type Summary, summaryName } from "./summary.ts";
 
-/** Gets the number of bytes of each read, and may throw. */
+/** Called with the size in bytes of each chunk that is read. It may throw to abort the read. */
 type OnProgress = ((bytes: number) => void) | undefined;
 
 export type FetchOptions = {
@@ -23,7 +23,8 @@ export type FetchOptions = {
 };
 
 /**
- * Verifies a snapshot. Without the key, an encrypted snapshot is checked against the SHA-256 in its summary.
+ * Verifies a snapshot. Without the private key, an encrypted snapshot is only checked against the SHA-256 in the
+ * summary file beside it.
  * @throws BackupError
  */
 export async function checkSnapshot(access: Access, snapshot: Snapshot, onProgress?: OnProgress): Promise<void> {
@@ -61,7 +62,8 @@ export async function fetchSnapshot(access: Access, snapshot: Snapshot, options:
 }
 
 /**
- * Reads a snapshot's auth state. Returns undefined if the snapshot is encrypted or in a bucket, and has no summary.
+ * Reads a snapshot's auth state. For a snapshot that is encrypted or in a bucket, the state comes from the summary file
+ * beside it, and is undefined if that file is missing or damaged.
  * @throws BackupError `Damaged`
  */
 export async function readSnapshotAuth(store: Store, snapshot: Snapshot): Promise<AuthState | undefined> {
@@ -82,8 +84,8 @@ async function readSummary(store: Store, { name }: Snapshot): Promise<Summary | 
 }
 
 /**
- * Checks the stored bytes against the summary's SHA-256. The summary is missing if the writer was killed right after
- * the snapshot; then this checks only that the file is readable.
+ * Checks a snapshot against the SHA-256 in the summary file beside it. If the backup process was killed before it wrote
+ * the summary, this checks only that the snapshot is readable.
  */
 async function compareWithSummary(store: Store, snapshot: Snapshot, onProgress: OnProgress): Promise<void> {
   const summary = await readSummary(store, snapshot);

@@ -13,7 +13,7 @@ const DIGEST_BYTES = 32;
 export function revisionOfSnapshot(path: string): number {
   return withSource(path, (source) => {
     const image = new BboltImage(source);
-    // A compaction may have removed all rows of the last revisions.
+    // A compaction may have removed all rows of the newest revisions, so consider the compacted revision too.
     const meta = [...(image.bucket(bytesFromLatin1("meta"))?.pairs() ?? [])];
     const compacted = meta.find(({ key }) => equalBytes(key, META_SCHEDULED_COMPACT))?.value;
     const last = image.bucket(bytesFromLatin1("key"))?.lastKey();
@@ -21,7 +21,7 @@ export function revisionOfSnapshot(path: string): number {
   });
 }
 
-/** What AuthStatus would report for the file. */
+/** Returns whether auth is enabled in the snapshot file, and its auth revision, as etcd's AuthStatus would. */
 export function authOfSnapshot(path: string): AuthState {
   return withSource(path, (source) => {
     const rows = [...(new BboltImage(source).bucket(bytesFromLatin1("auth"))?.pairs() ?? [])];

@@ -1,4 +1,4 @@
-/** Reads every byte of a history, and finds what can be restored in spite of any damage. */
+/** Reads every byte of one series of backup files, and finds what can be restored in spite of any damage. */
 import { hasCode, messageOf } from "@quorate/base";
 import { BackupError } from "../errors.ts";
 import { type Catalog, catalogOf, describeSpan } from "./catalog.ts";
@@ -9,7 +9,7 @@ import { findSegments, type ReadBlock } from "./node-segment-file.ts";
 import { checkSnapshot } from "./node-snapshot-file.ts";
 
 export type VerifyOptions = ReadOptions & {
-  /** The name of the history to verify. Default: the newest. */
+  /** The name of the series of backup files to verify. Default: the newest. */
   readonly history?: string | undefined;
   readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
 };
@@ -18,14 +18,15 @@ export type Verification = {
   /** The catalog of the intact data. It omits damaged snapshots, and ends each damaged segment before the damage. */
   readonly catalog: Catalog;
   readonly problems: readonly string[];
-  /** All histories at the location, newest first. */
+  /** The catalogs of all series of backup files at the location, newest first. */
   readonly histories: readonly Catalog[];
 };
 
 type Reading = { readonly advance: (bytes: number) => void; readonly note: (name: string, error: unknown) => void };
 
 /**
- * Verifies every file of a history. Without an identity file, only the checksums of encrypted files are verified.
+ * Verifies every file of one backup series. Without an identity file, only the checksums of encrypted files are
+ * verified.
  * @throws BackupError `NotABackup` or `BadKey`
  */
 export async function verifyBackup(location: string, options: VerifyOptions = {}): Promise<Verification> {

@@ -17,13 +17,14 @@ export type Period = { readonly fromMs: number; readonly toMs: number };
 
 const TOLERANCE_MS = 2_000;
 /**
- * While the backup runs and the cluster responds, the log gets a mark at least this often. A longer silence ends the
- * segment.
+ * While the cluster responds, the backup records the cluster's revision in the change log at least this often. After a
+ * longer silence, the backup starts a new segment file.
  */
 export const MAX_SILENCE_MS = 15_000;
 
 /**
- * Collects bounds for the revision at a given time. Skipping blocks can make `result` throw, but never makes it wrong.
+ * Finds the revision at a given time from the blocks of the change log. If the caller leaves out blocks, `result` may
+ * throw, but never returns a wrong revision.
  */
 export class TimeBounds {
   readonly #timeMs: number;
@@ -70,8 +71,8 @@ export class TimeBounds {
 }
 
 /**
- * Returns the segments that contain `timeMs`, and their neighbours. If the clock was set back, they can be in several
- * parts of the log.
+ * Returns the segments that contain `timeMs`, and their neighbours. If the clock was set back, such segments can be in
+ * several parts of the log.
  */
 export function segmentsAround({ segments }: Catalog, timeMs: number): Segment[] {
   const isNear = (index: number): boolean =>

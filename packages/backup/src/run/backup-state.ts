@@ -30,8 +30,8 @@ export function waitsForOtherWriter(state: BackupState<unknown>): boolean {
 }
 
 /**
- * Whether a denial of access ends the backup. It does only if that access has never worked: the process has then just
- * started, and an operator is likely to see the error. Later denials are retried.
+ * Returns true if the backup should exit when the cluster or the storage denies access. It exits only if that access
+ * has never worked: the process has then just started, and an operator is likely to see the error.
  */
 export function exitsIfDenied(milestone: Milestone, by: Dependency): boolean {
   switch (milestone) {

@@ -23,7 +23,7 @@ export class TaskFailures {
   readonly #maxRetryMs: number;
   /** All failures so far. It is never reset. */
   #total = 0;
-  /** The failures of the current sequence. Each doubles the pause before the next attempt. */
+  /** The number of failures since the task last recovered. Each failure doubles the pause before the next attempt. */
   #inSequence = 0;
   /** Failures with a `StallError` since the task last worked. */
   #stalls = 0;
@@ -39,7 +39,7 @@ export class TaskFailures {
   readonly #reportedCauses = new Set<string>();
   /** A failure has been logged since the task last worked. It implies `#isFailing`. */
   #isReported = false;
-  /** The time of the last interruption. */
+  /** When `interrupted` was last called. */
   #interruptedMs = NEVER;
   /** The task was interrupted, and has not worked since. */
   #isInterrupted = false;
@@ -97,7 +97,10 @@ export class TaskFailures {
     return shouldReport;
   }
 
-  /** Messages that differ only in numbers, such as the free space, have the same cause. */
+  /**
+   * Returns true if the error should be logged, because its cause is new in this report interval. Messages that differ
+   * only in numbers, such as the free space, count as the same cause.
+   */
   #isNewCause(error: unknown, nowMs: number): boolean {
     const [causes, cause] = [this.#reportedCauses, messageOf(error).replaceAll(/[\d.]+/g, "")];
     if (nowMs - this.#reportedMs >= REPORT_INTERVAL_MS) {

@@ -18,23 +18,23 @@ export type WithTtls = { readonly changes: readonly Change[]; readonly error: Er
 type Lookup = Promise<number | undefined | Error>;
 
 /**
- * The limit on concurrent lookups; further lookups are queued. It is below the client's limit on concurrent calls,
- * which leaves capacity for the revision probes. The unwritten changes bound the length of the queue.
+ * The limit on concurrent TTL lookups. It is below the client's limit on concurrent calls, so that the backup can still
+ * poll the cluster's revision. Further lookups are queued, at most one for each put that is not yet saved.
  */
 const MAX_IN_FLIGHT = 800;
 const MAX_CACHED = 100_000;
 
 export class LeaseTtls {
   readonly #grantedTtl: GrantedTtl;
-  /** The lookup of each lease. There are at most `MAX_CACHED`. */
+  /** Maps lease IDs to their pending or finished TTL lookups. It has at most `MAX_CACHED` entries. */
   readonly #cached = new Map<bigint, Lookup>();
   /**
-   * Maps the checksum of one key of each cached lease to that lease. When the key is deleted or detached, the lease
-   * leaves the cache. This is needed because a revoked lease ID can be granted again with another TTL, and a revocation
-   * shows in the events only as the deletion of the lease's keys.
+   * Detects stale entries in `#cached`: a revoked lease ID can be granted again with another TTL. A watch shows a
+   * revocation only as the deletion of the lease's keys. So this map tracks one key of each cached lease, by the key's
+   * checksum. When that key is deleted or detached, the lease is dropped from the cache.
    */
   readonly #leaseOfKey = new Map<number, bigint>();
-  /** The lookup for each requested put with a lease. It outlasts the lease's entry in `#cached`. */
+  /** Maps each put event with a lease to its TTL lookup, even after the lease has been dropped from `#cached`. */
   readonly #ofEvent = new WeakMap<ChangeEvent, Lookup>();
   /** Lookups run in `MAX_IN_FLIGHT` sequential queues. This holds the last lookup of each queue. */
   readonly #lanes: Lookup[] = [];

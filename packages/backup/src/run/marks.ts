@@ -9,27 +9,39 @@
 import { assert } from "@quorate/base";
 import type { Mark } from "../folder/block.ts";
 
-/** The limit on marks that wait for the log. Further marks are dropped, so a restore to their times is not possible. */
+/**
+ * The limit on queued marks (timed readings of the cluster's revision). Further marks are dropped, so a restore to
+ * their times is not possible.
+ */
 const MAX_WAITING = 1_200;
-/** An idle cluster gets a mark this often. */
+/** While the cluster's revision does not change, it is recorded in the change log only this often. */
 export const IDLE_INTERVAL_MS = 5_000;
 
-/** The marks to write. Once they are written, the log is current as of `newest`, which need not be among them. */
+/**
+ * `marks` are the readings of the cluster's revision that must be written now. `newest` is the latest reading that the
+ * log has caught up with. It is left out of `marks` if it only repeats a recent reading.
+ */
 export type DueMarks<M> = { readonly marks: readonly Mark[]; readonly newest: M | undefined };
 
 export class MarkQueue<M extends Mark = Mark> {
-  /** The marks that `take` has not reached yet, oldest first. There are at most `MAX_WAITING`. */
+  /** Readings of the cluster's revision that wait until the log has that revision, oldest first. */
   readonly #waiting: M[] = [];
   /** The last mark that `take` has returned for writing. */
   #written: Mark | undefined;
-  /** The latest mark that was left out. It has the revision of `#written`, and is written when the revision changes. */
+  /**
+   * The latest mark that was not written because it repeats the revision of `#written`. It is written once the revision
+   * changes, to record how long the cluster stayed idle.
+   */
   #skipped: Mark | undefined;
 
   add(mark: M): void {
     if (this.#waiting.length < MAX_WAITING) this.#waiting.push(mark);
   }
 
-  /** Returns the marks for a block that ends at `revision`. With `isFinal`, the newest mark is always included. */
+  /**
+   * Dequeues the marks (timed readings of the cluster's revision) up to `revision`, and returns those to write. Marks
+   * that repeat a revision are thinned out, but with `isFinal` the newest is always included.
+   */
   take(revision: number, isFinal: boolean): DueMarks<M> {
     const reached = this.#waiting.splice(0, this.#waiting.findLastIndex((mark) => mark.revision <= revision) + 1);
     const marks: Mark[] = [];

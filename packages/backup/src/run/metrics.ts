@@ -18,7 +18,7 @@ export type VerifyStatus = {
 export type BackupStatus = {
   /** The newest revision that can be restored; 0 if there is none. */
   readonly revision: number;
-  /** The time since the backup was last known to be able to restore all of the cluster's data. */
+  /** How far the backup is behind: the time since it last had all of the cluster's data in restorable form. */
   readonly ageMs: number;
   /** The wall-clock time of the newest snapshot, or 0 if there is none. */
   readonly lastSnapshotMs: number;
@@ -27,14 +27,14 @@ export type BackupStatus = {
   /** How long ago a snapshot was last known to have the cluster's users and roles. */
   readonly authAgeMs: number;
   readonly bytes: number;
-  /** Gives the age of the newest gap in the folder, even if an earlier run left it. */
+  /** The time since the backup last had to skip revisions that it could not save, even in an earlier run. */
   readonly gapAgeMs: number;
   /** The number of revisions whose files are missing from the folder. */
   readonly missingRevisions: number;
   readonly damagedFiles: number;
   /** The number of tasks whose last attempt failed. */
   readonly failingTasks: number;
-  /** The number of gaps since the process started. `failures` also counts from the start. */
+  /** How often this process has had to skip revisions. Like `failures`, it counts from the start of the process. */
   readonly gaps: number;
   readonly failures: Readonly<Record<Task, number>>;
   /**
@@ -67,7 +67,7 @@ export const NOT_STARTED: BackupStatus = {
   failures: { changes: 0, snapshot: 0, retention: 0, auth: 0 },
 };
 
-/** Adds the counters of earlier histories to `status`, so that a new history does not reset them. */
+/** Adds the counters in `earlier` to `status`, so that they keep growing when a new series of backup files begins. */
 export function addCounters(status: BackupStatus, earlier: BackupStatus): BackupStatus {
   const sum = (task: Task): number => status.failures[task] + earlier.failures[task];
   const failures = {
@@ -83,7 +83,8 @@ export function renderBackupMetrics(status: BackupStatus): string {
   const { isStandby = false } = status;
   const metrics = new Exposition();
   metrics.gauge("quorate_backup_standby", "1 while another process writes to the bucket.", Number(isStandby));
-  // A standby does not know the state of the backup, and an unknown age would fire the alerts.
+  // A standby process only waits for another writer, and does not know the backup's age. Omit the other metrics,
+  // because an unknown age would fire the alerts.
   if (isStandby) return metrics.text();
   metrics
     .gauge("quorate_backup_age_seconds", "Age of the newest state that can be restored.", status.ageMs / 1000)

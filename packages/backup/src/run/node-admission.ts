@@ -14,12 +14,15 @@ import { isCompacted, observeCluster } from "./probe.ts";
 
 type Refusal = Exclude<WriterVerdict, { readonly kind: "continue" | "begin" }>;
 
-/** A comparison that takes longer is tried again. */
+/** The timeout for fetching a revision from the cluster to compare it with the backup. A timeout leads to a retry. */
 const COMPARE_MS = 60_000;
 const IF_STALE =
   "If this cluster was restored from an old copy of the backup, it lacks the later writes: restore it from the current files";
 
-/** Observes the cluster, and sets `matches` to the first history whose last saved change the cluster also has. */
+/**
+ * Reads the cluster's IDs and revision. Also compares the cluster with each of the backups in `histories`, and sets
+ * `matches` to the name of the first backup whose last saved change is in the cluster.
+ */
 export async function observeFor(
   histories: readonly Catalog[],
   client: Client,
@@ -27,8 +30,8 @@ export async function observeFor(
 ): Promise<ObservedCluster> {
   const cluster = await observeCluster(client, signal);
   for (const catalog of histories) {
-    // An encrypted history's fingerprint omits the content of keys and values, so a cluster that restarted empty could
-    // match it by chance.
+    // In an encrypted backup, the checksum of a change omits the content of keys and values. Another cluster could
+    // match it by chance, so compare such a backup only if it has lost its record of the cluster's IDs.
     const isComparable = catalog.isAnonymous === true || catalog.recipients === undefined;
     const isPossible = isComparable && catalog.lastRevision <= cluster.revision;
     if (isPossible && (await hasLastChange(catalog, client, signal))) return { ...cluster, matches: catalog.history };
@@ -55,7 +58,7 @@ async function hasLastChange(catalog: Catalog, client: Client, stop: AbortSignal
   throw new Error(`the cluster has not sent revision ${end.revision}`);
 }
 
-/** Returns why the cluster does not continue the history, if its IDs or its revision show that. */
+/** Returns a message if the cluster's IDs or revision show that `saved` is not this cluster's backup. */
 export function describeMismatch(cluster: ObservedCluster, saved: Catalog): string | undefined {
   const other = `${saved.dir} holds the backup of another cluster: the cluster`;
   if (saved.isAnonymous === true) return `${saved.dir} has lost the record of its cluster`;
@@ -82,8 +85,9 @@ export function describeRefusal(refusal: Refusal, newest: Catalog): string {
 }
 
 /**
- * Describes the operator's two options when several histories are current: restore another history, because `own` may
- * be stale, or take over the location.
+ * Returns the warning for a location to which several clusters have written. The operator can either restore another
+ * cluster's series of files, or give the location to this cluster with --take-over.
+ * @param own The name of this cluster's series.
  */
 export function describeContest(own: string | undefined, histories: readonly Catalog[]): string {
   const current = currentHistories(histories);

@@ -1,7 +1,7 @@
 /**
  * Runs a backup. It first asks `WriterAdmission` whether the cluster may be saved at the location, and then takes a
- * lock. It continues the cluster's history, or begins a new history after a restore or a change of recipients. It does
- * not save a fork, which is a copy of a cluster whose original kept running.
+ * lock. It continues the cluster's history (its series of backup files), or begins a new history after a restore or a
+ * change of recipients. It does not save a fork, which is a copy of a cluster whose original kept running.
  */
 import { EventEmitter, once } from "node:events";
 import { existsSync, statSync } from "node:fs";
@@ -42,12 +42,15 @@ export type BackupOptions = {
   readonly dir: string;
   /** The age recipients to encrypt to. Without any, the backup is not encrypted. */
   readonly recipients?: readonly string[] | undefined;
-  /** If this names the newest history, the cluster takes over the location, and all existing histories end. */
+  /**
+   * The flag --take-over. If it names the newest series of backup files, the cluster begins a new series that replaces
+   * all existing series at the location.
+   */
   readonly takeOver?: string | undefined;
   /** If the cluster has lost its data or is unrelated to the backup, wait for the right cluster instead of failing. */
   readonly waitsIfRefused?: boolean | undefined;
   readonly snapshotIntervalMs?: number | undefined;
-  /** A segment with changes is finished after this long. */
+  /** After this long, a file of the change log that has changes is closed, and a new file begins. */
   readonly segmentIntervalMs?: number | undefined;
   /** How long changes are gathered for one write. */
   readonly flushIntervalMs?: number | undefined;
@@ -63,12 +66,12 @@ export type BackupOptions = {
 };
 
 export type RunningBackup = {
-  /** Resolves after `stop`, and rejects if the backup cannot continue. The location is released then. */
+  /** Resolves after `stop`, and rejects if the backup cannot continue. In both cases its lock has been released. */
   readonly done: Promise<void>;
   /** Saves what has been received, and returns `done`. */
   stop(): Promise<void>;
   status(): BackupStatus;
-  /** Resolves when this revision or a later one can be restored from the cluster's history. */
+  /** Resolves once the backup can restore this revision or a later revision. */
   saved(revision: number): Promise<void>;
 };
 
@@ -80,19 +83,19 @@ const DEFAULTS = {
   stallTimeoutMs: 30_000,
 };
 /**
- * The default intervals between blocks. They are longer where blocks cost more: a restore needs a key exchange for each
- * encrypted block, and each block in a bucket is a billed request.
+ * The default intervals between writes to the change log. Each write adds a block. The interval is longer where blocks
+ * cost more: decrypting a block needs a key exchange, and uploading a block is a billed request.
  */
 const FLUSH_INTERVAL_MS = { clear: 200, encrypted: 1_000, bucket: 4_000 };
 /** How long `stop` allows for uploading the last changes to a bucket. */
 const STOP_MS = 10_000;
 const MAX_RETRY_MS = 5_000;
 /**
- * The longest back-off between new histories. Without a back-off, endpoints that alternate between two clusters would
- * cause a snapshot every second.
+ * The longest back-off after beginning a new series of backup files. Each series starts with a snapshot, so without a
+ * back-off, endpoints that alternate between two clusters would cause a snapshot every second.
  */
 const MAX_HISTORY_PAUSE_MS = 5 * MINUTE_MS;
-/** How often a refused cluster is checked again, since the right cluster may appear at the same endpoints. */
+/** While the endpoints lead to a cluster that must not be saved here, they are checked again at this interval. */
 const CONFLICT_POLL_MS = 15_000;
 const FOLDER_POLL_MS = 1_000;
 const REFUSALS = [REFUSED, "AuthFailed", "Unauthenticated", "PermissionDenied"];
@@ -132,7 +135,7 @@ export async function startBackup(options: BackupOptions): Promise<RunningBackup
 
 class Backup implements RunningBackup {
   readonly done: Promise<void>;
-  /** Resolves when a history has been read, or the backup has to wait. */
+  /** Resolves once the backup has started saving, or has found that it must wait. */
   readonly opened: Promise<unknown>;
   readonly #options: Omit<HistoryOptions, "mayDelete"> & { readonly segmentIntervalMs: number };
   readonly #root: OpenStore;
@@ -144,15 +147,15 @@ class Backup implements RunningBackup {
   readonly #stop = new AbortController();
   /** Emits "change" when the status may have changed. */
   readonly #events = new EventEmitter().setMaxListeners(0);
-  /** Tracks failures while choosing and opening a history. An open history tracks its own failures. */
+  /** Tracks the failures before saving starts. After that, `HistoryBackup` tracks failures. */
   readonly #opening = new TaskFailures(MAX_RETRY_MS);
   #state: BackupState<HistoryBackup> = { kind: "deciding" };
   #milestone: Milestone = "started";
-  /** Has the counters of the histories before `#current`. */
+  /** The failure and gap counts from the series of backup files that this process wrote before the current series. */
   #earlier = NOT_STARTED;
   readonly #beginnings = new TaskFailures(MAX_HISTORY_PAUSE_MS);
   #begunMs = NEVER;
-  /** Says why the last history could not continue. */
+  /** The error message with which the previous series of backup files ended, if any. */
   #ending: string | undefined;
   /** The last warning about a lasting condition, so that it is not logged repeatedly. */
   #warning: string | undefined;
@@ -197,8 +200,8 @@ class Backup implements RunningBackup {
     const status = addCounters(this.#current?.status() ?? { ...NOT_STARTED, snapshotIntervalMs }, this.#earlier);
     const failingTasks = status.failingTasks + Number(this.#opening.isFailing);
     const failures = { ...status.failures, changes: status.failures.changes + this.#opening.total };
-    // A standby suppresses the alerts. A process that cannot reach the cluster could not take over, so it is no
-    // standby.
+    // A standby waits to take over from another writer, and its metrics fire no alerts. A process that cannot reach the
+    // cluster could not take over, so it is not reported as a standby.
     const isStandby = waitsForOtherWriter(this.#state) && !this.#opening.isFailing;
     const conflict = conflictOf(this.#state);
     return { ...status, failingTasks, failures, conflict, verify: this.#test?.status, isStandby };
@@ -217,7 +220,7 @@ class Backup implements RunningBackup {
     return this.#state.kind === "saving" ? this.#state.history : undefined;
   }
 
-  /** Changes the state. When the backup leaves a history, that history's counters are added to `#earlier`. */
+  /** Changes the state. On leaving "saving", it keeps that state's failure and gap counts in `#earlier`. */
   #enter(state: BackupState<HistoryBackup>): void {
     if (this.#state.kind === "saving") this.#earlier = addCounters(this.#state.history.status(), this.#earlier);
     this.#state = state;
@@ -238,7 +241,7 @@ class Backup implements RunningBackup {
   }
 
   /**
-   * Decides whether to continue a history, begin a new history, or wait.
+   * Decides whether to continue an existing history (series of backup files), begin a new history, or wait.
    * @throws BackupError `OtherHistory` or `BadKey`
    */
   async #decide(): Promise<Step> {
@@ -249,7 +252,7 @@ class Backup implements RunningBackup {
     const failures = this.#opening.total;
     const compared = histories.filter((one) => this.#admission.needsComparison(one));
     const cluster = await this.#retry(() => observeFor(compared, this.#options.client, this.#stop.signal), "cluster");
-    // If reaching the cluster took retries, the listing may be stale, so start over.
+    // If reaching the cluster took retries, the list of backup files in `found` may be stale, so start over.
     if (this.#opening.total > failures) return this.#decide();
     if (this.#milestone === "started") this.#milestone = "reachedCluster";
     const verdict = this.#admission.judge(cluster, histories, now().wallMs);
@@ -273,7 +276,7 @@ class Backup implements RunningBackup {
     const refusal = describeRefusal(verdict, newest.catalog);
     if (verdict.kind === "fork" || verdict.kind === "dismissed")
       return { kind: "wait", conflict: "fork", reason: refusal };
-    // This message omits `reason`, which can contain the revision and would then be logged again after each write.
+    // A warning is logged again whenever its text changes. So omit `reason`, which can contain the current revision.
     if (this.#waitsIfRefused)
       return {
         kind: "wait",
@@ -283,13 +286,13 @@ class Backup implements RunningBackup {
     throw new BackupError("OtherHistory", `${reason}\n${refusal}`);
   }
 
-  /** Returns why the cluster does not continue the newest history. */
+  /** Returns a message that says why the cluster's changes cannot be appended to the newest series of backup files. */
   #whyNot(cluster: ObservedCluster, newest: Catalog): string {
     if (this.#takeOver === newest.history) return "--take-over gives the location to this cluster";
     return describeMismatch(cluster, newest) ?? this.#ending ?? `the cluster does not continue ${newest.dir}`;
   }
 
-  /** Lists the histories. A missing folder has none; taking its lock later creates it or reports the error. */
+  /** Lists the series of backup files. A missing folder gives an empty list; it is created later, when it is locked. */
   async #scan(): Promise<Found[]> {
     const { kind, location } = this.#root;
     if (kind === "folder" && !(existsSync(location) && statSync(location).isDirectory())) return [];
@@ -307,8 +310,8 @@ class Backup implements RunningBackup {
     try {
       await this.#carryOutLocked(step);
     } catch (error) {
-      // A locked folder is normally fatal. But before it begins a history, the backup of a copied cluster waits for the
-      // original's writer, whose progress shows whether the copy is a fork.
+      // A folder that another process has locked is fatal, except in a "begin" step. A restored cluster's backup then
+      // waits for the original cluster's backup process, whose writes show whether the original still runs.
       if (!hasCode(error, "Locked") || (this.#root.kind === "folder" && step.kind !== "begin")) throw error;
       this.#enter({ kind: "deciding" });
       this.#warnOnce(error.message);
@@ -317,7 +320,7 @@ class Backup implements RunningBackup {
   }
 
   /**
-   * Takes the locks and runs the step. It repeats the decision first, because the location may have changed meanwhile.
+   * Takes the locks, and runs the step unless the backup files have changed meanwhile so that another step is needed.
    */
   async #carryOutLocked(step: Exclude<Step, { readonly kind: "wait" }>): Promise<void> {
     const own = this.#lockOf(step.folder, step.kind === "continue" ? step.catalog : undefined);
@@ -340,8 +343,8 @@ class Backup implements RunningBackup {
   }
 
   /**
-   * Returns a history's lock. A history without a lineage may be from release 0.2.0, which locks only the whole
-   * location, so it uses that lock.
+   * Returns the lock for a series of backup files. A series without a `lineage` may be written by release 0.2.0, which
+   * locks only the root of the location. Such a series therefore uses the root's lock.
    */
   #lockOf({ store }: HistoryFolder, catalog: Catalog | undefined): WriterLock {
     const isShared = catalog !== undefined && catalog.lineage === undefined;
@@ -354,7 +357,7 @@ class Backup implements RunningBackup {
     return this.#retry(() => FolderWriter.open(store, options));
   }
 
-  /** Begins a history by writing its `backup.json`. The next step then saves the cluster to it. */
+  /** Begins a new series of backup files by writing its `backup.json`. The next step saves the cluster's data there. */
   async #begin({ cluster, verdict, reason }: Step & { readonly kind: "begin" }, writer: FolderWriter): Promise<void> {
     const { clusterId, historyId, peerUrls, revision } = cluster;
     this.#options.report(`Beginning a new series in ${writer.dir}, because ${reason}`);
@@ -366,7 +369,7 @@ class Backup implements RunningBackup {
     await sleep(pauseMs, undefined, { signal: this.#stop.signal });
   }
 
-  /** Resolves after a stop, or when the history cannot continue. */
+  /** Saves the cluster into the writer's folder, until the backup stops or that folder no longer fits the cluster. */
   async #saveHistory({ number }: HistoryFolder, writer: FolderWriter): Promise<void> {
     const removeEarlier = number === 1 ? undefined : () => this.#removeHistoriesBefore(number);
     const options = { ...this.#options, removeEarlier, mayDelete: () => this.#review(writer) };
@@ -387,12 +390,13 @@ class Backup implements RunningBackup {
   }
 
   /**
-   * Resolves to whether the writer's history is the only current one.
-   * @throws BackupError `Replaced`
+   * Resolves to true if expired files may be deleted, because no other cluster's backup competes for the location.
+   * @throws BackupError `Replaced` if a later series of backup files has replaced the writer's series.
    */
   async #review({ catalog: own, dir }: FolderWriter): Promise<boolean> {
     const found = await scanHistories({ store: this.#root }, own).catch((cause: unknown) => {
-      // Rethrow as a plain Error, so that damage in another history fails only the retention and not the backup.
+      // A BackupError would stop the backup. Damage in another series of files should only postpone the deletion of
+      // expired files, so rethrow it as a plain Error.
       throw new Error(messageOf(cause), { cause });
     });
     const histories = found.map(({ catalog }) => catalog);
@@ -411,8 +415,8 @@ class Backup implements RunningBackup {
   }
 
   /**
-   * Returns why the history's recipients require a new history, or undefined if they equal the configured ones.
-   * @throws BackupError `BadKey` if the history is encrypted and no recipients are configured.
+   * Returns a message if the saved files are not encrypted to the configured keys, so that a new series must begin.
+   * @throws BackupError `BadKey` if the files are encrypted and no keys are configured.
    */
   #changeOfRecipients({ recipients: saved, dir }: Catalog): string | undefined {
     const recipients = this.#encryption?.recipients;

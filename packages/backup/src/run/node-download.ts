@@ -44,7 +44,7 @@ export async function downloadSnapshot(
   }
 }
 
-/** Receives the snapshot. Resolves to the time when its first bytes arrived; it contains no later changes. */
+/** Receives the snapshot. Resolves to the time when its first bytes arrived; the snapshot has no later changes. */
 async function receive(member: Client, options: DownloadOptions): Promise<Instant> {
   const { staged, signal, stallTimeoutMs } = options;
   let at: Instant | undefined;

@@ -1,6 +1,7 @@
 /**
- * The only writer of one history's folder, on a disk or in a bucket. It appends to the open segment, and otherwise only
- * adds and removes whole files. After a failed operation the folder is still valid, and the operation can be repeated.
+ * The only writer of one backup folder, on a disk or in a bucket. It appends to the open segment (the newest file of
+ * the change log), and otherwise only adds and removes whole files. After a failed operation the folder is still valid,
+ * and the operation can be repeated.
  */
 import { randomBytes } from "node:crypto";
 import { mkdir } from "node:fs/promises";
@@ -37,7 +38,7 @@ import type { TakenSnapshot } from "./snapshot-schedule.ts";
 export type WriterOptions = {
   readonly segmentIntervalMs: number;
   readonly report: (message: string) => void;
-  /** The encryption for new files. An existing history must already have the same recipients. */
+  /** The encryption for new files. Any files that the folder already has must be encrypted to the same keys. */
   readonly encryption?: Encryption | undefined;
   /** Directories for the temporary copy of a snapshot that will be encrypted or uploaded. */
   readonly tempDirs?: readonly string[];
@@ -53,15 +54,15 @@ export class FolderWriter {
   readonly dir: string;
   readonly #options: WriterOptions;
   readonly #sink: SegmentSink;
-  /** The catalog without the open segment. Undefined until the history has begun. */
+  /** The folder's files, except the log segment that is being written. Undefined while the folder has no backup. */
   #finished: Catalog | undefined;
   #end: LogEnd | undefined;
   #recoveredMarkMs: number | undefined;
   #sequence = 1;
-  /** The durable part of the open segment. */
+  /** The log segment that is being written, up to its last durable block. */
   #open: Segment | undefined;
   #damaged: readonly string[] = [];
-  /** The segment files that the last listing found to be covered by other segments. `sweep` deletes them. */
+  /** The names of redundant log files, whose changes are also in other files. `sweep` deletes them. */
   #replaced: readonly string[] = [];
   #queue: Promise<unknown> = Promise.resolve();
 
@@ -84,7 +85,7 @@ export class FolderWriter {
     return writer;
   }
 
-  /** The catalog, including the open segment. */
+  /** The folder's files, including the log segment that is being written. */
   get catalog(): Catalog | undefined {
     const [finished, open] = [this.#finished, this.#open];
     return finished && open ? catalogOf({ ...finished, segments: [...finished.segments, open] }) : finished;
@@ -94,7 +95,7 @@ export class FolderWriter {
     return this.#finished?.clusterId ?? 0n;
   }
 
-  /** The cluster's history ID, or undefined if none has been recorded yet. */
+  /** The ID of the cluster's data, which a restore changes. Undefined if `backup.json` does not record it yet. */
   get historyId(): bigint | undefined {
     return this.#finished?.historyId;
   }
@@ -104,7 +105,7 @@ export class FolderWriter {
     return this.#end;
   }
 
-  /** When the previous run was last up to date with the cluster, according to the marks in its last segment. */
+  /** When the previous backup process was last up to date with the cluster, according to the change log. */
   get recoveredMarkMs(): number | undefined {
     return this.#recoveredMarkMs;
   }
@@ -186,7 +187,7 @@ export class FolderWriter {
     { revision, auth, timeMs }: TakenSnapshot & { readonly timeMs: number },
     signal: AbortSignal,
   ): Promise<string> {
-    // Finish the open segment first, so that the finished segments alone cover all revisions up to the snapshot.
+    // Finish the log segment that is being written, so that finished files cover all revisions up to the snapshot.
     await this.#enqueue(() => this.#finishSegment());
     const name = snapshotName(this.#files, revision, timeMs);
     const { bytes, sha256 } = await staged.storeAs(name, signal);
@@ -207,7 +208,10 @@ export class FolderWriter {
     await this.refresh();
   }
 
-  /** Removes the pieces that finished segments had replaced at the last listing. New readers find those segments. */
+  /**
+   * Deletes redundant log files. In a bucket, each block is first uploaded as a separate object, which becomes
+   * redundant once the whole segment has been uploaded.
+   */
   sweep(signal: AbortSignal): Promise<void> {
     return removeFiles(this.store, this.#replaced, signal);
   }
@@ -240,7 +244,7 @@ export class FolderWriter {
     return this.#finished;
   }
 
-  /** Runs `work` after all earlier operations. A bucket's lock can be taken over, so it is checked first each time. */
+  /** Runs `work` after all earlier operations. In a bucket, it first checks that no other process has taken over. */
   #enqueue<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#queue
       .then(async () => {
@@ -257,8 +261,8 @@ export class FolderWriter {
   }
 
   /**
-   * Checks that `backup.json` still names this history. If two processes start together on an empty bucket, one
-   * overwrites the other's file.
+   * Checks that `backup.json` still describes this writer's backup. If two processes start together on an empty bucket,
+   * one overwrites the other's file.
    */
   async #checkIdentity(): Promise<void> {
     if (this.#finished === undefined) return;
@@ -328,7 +332,7 @@ export class FolderWriter {
     for (const span of this.#files.missing) report(`Warning: ${this.dir} lacks the file with ${describeSpan(span)}`);
     const { end, markMs, damaged } = await findLogEnd(this.#files, report);
     [this.#end, this.#recoveredMarkMs] = [end, markMs];
-    // Dropping the damaged segment from the catalog makes a new snapshot due.
+    // Without the damaged segment, the newest revision cannot be restored, so the backup will take a new snapshot.
     if (damaged !== undefined) this.markDamaged(damaged);
   }
 }

@@ -32,7 +32,10 @@ export type FollowerDeps = {
   /** The follower fails if the watch delivers nothing for this long while the cluster has newer revisions. */
   readonly stallTimeoutMs: number;
   readonly onGap: (span: Span, cause: string) => void;
-  /** Called when the log has advanced. If `mark` is given, the log has all changes up to the time of that mark. */
+  /**
+   * Called when the log has advanced. `mark`, if given, is a reading of the cluster's revision that the log has now
+   * caught up with.
+   */
   readonly onSaved: (mark: Probe | undefined) => void;
   readonly onBehind: (revision: number, clusterRevision: number) => void;
 };
@@ -61,8 +64,8 @@ export async function follow(deps: FollowerDeps, signal: AbortSignal): Promise<s
   const historyId = await checkHistoryId(client, folder, signal);
   const peerUrls = await peerUrlsOf(client, signal);
   if (saved === undefined) await folder.begin({ clusterId: first.clusterId, historyId, peerUrls }, first.revision);
-  // There is a gap even if the next revision is exactly the compacted one, because etcd before 3.5.16 loses the
-  // deletions of that revision.
+  // Record a gap if the cluster has compacted past the saved revision, even by only one. A watch could still start at
+  // the compacted revision, but etcd before 3.5.16 would omit that revision's deletions.
   else if (await isCompacted(client, saved, signal)) return skipGap(deps, COMPACTED, signal);
   if (peerUrls !== undefined) await folder.describeCluster({ peerUrls });
   const { cause, isGap } = await new Follower(deps, first).run(signal);
@@ -80,7 +83,8 @@ async function skipGap(
 ): Promise<undefined> {
   const after = folder.end!.revision;
   const { revision, raftIndex } = await client.maintenance.status({ signal });
-  // Every revision needs a raft entry, so a larger jump means a restore with --bump-revision.
+  // Every revision needs a raft entry. If the revision has grown by more than the number of entries, the cluster must
+  // have been restored with --bump-revision.
   if (revision - after > raftIndex)
     throw otherHistory(folder.dir, `its revision has jumped from ${after} to ${revision}`);
   const now = await probe(client, signal);
@@ -99,11 +103,14 @@ class Follower {
   readonly #leases: LeaseTtls;
   /** The last revision that was received. */
   #position: number;
-  /** Holds the fingerprint of the last revision that was written. */
+  /** The checksum of the events of the last revision that was written to the log. */
   #fingerprint: number;
-  /** Whether the last saved revision has been compared with the cluster's, or cannot be. Nothing is written before. */
+  /**
+   * True once the last saved revision has been compared with the same revision in the cluster, or that comparison has
+   * proved impossible. Nothing is written until then.
+   */
   #isCompared = false;
-  /** A revision that the cluster had some time ago. The server reads events up to it from its stored history. */
+  /** A recent revision of the cluster. Watch events up to this revision are replayed from storage, not sent live. */
   #historyEnd: number;
   #pending: Change[] = [];
   #pendingBytes = 0;
@@ -154,7 +161,7 @@ class Follower {
       const refused = ((error as ClientError).compactRevision ?? 0) - 1;
       if (refused !== from || from !== this.#position)
         return { cause: `revision ${this.#position + 1} has more events than a member can send`, isGap: true };
-      // The oversized revision was requested only for the comparison. The log does not need it, so skip it.
+      // The oversized revision is already saved, and was requested only to compare it with the log. Skip it.
       this.#isCompared = true;
       return this.#receive();
     }
@@ -167,7 +174,10 @@ class Follower {
     return { cause, isGap: false };
   }
 
-  /** Receives changes until a compaction has removed events or the follower stops. A new stream stops the follower. */
+  /**
+   * Receives changes until a compaction has removed events or this follower stops. If the watch reconnects, the
+   * follower stops, because the new stream may lead to another cluster.
+   */
   async #watch(fromRevision: number): Promise<void> {
     let connections = 0;
     const onStatus = (interruption: ClientError | undefined): void => {
@@ -195,7 +205,8 @@ class Follower {
     if (!this.#isCompared) await this.#compare(first);
     const changes = received.filter(({ revision }) => revision > this.#position);
     if (changes.some(({ revision }, i) => revision !== this.#position + 1 + i)) return this.#expectCompaction();
-    // etcd reads its history in batches, and one that starts at the compacted revision may lack deletions.
+    // etcd replays old events in batches. A batch that starts exactly at the compacted revision may lack that
+    // revision's deletions, so treat it as compacted.
     const isHistory = first === changes[0] && first.revision <= this.#historyEnd;
     if (isHistory && (await this.#isCompacted(this.#position)) && !(await this.#isCompacted(first.revision)))
       return undefined;
@@ -217,7 +228,10 @@ class Follower {
     this.#isCompared = true;
   }
 
-  /** Skips the comparison at revision 1, which has no events, and at a compacted revision, which may lack some. */
+  /**
+   * Skips comparing the last saved revision with the cluster if the cluster cannot send that revision's events.
+   * Revision 1 has no events, and a compacted revision may have lost some.
+   */
   async #skipImpossibleComparison(): Promise<void> {
     if (this.#position === 1 || (await this.#isCompacted(this.#position - 1))) this.#isCompared = true;
   }
@@ -258,8 +272,8 @@ class Follower {
   }
 
   /**
-   * Polls for the history ID that a cluster gets at the end of an upgrade. The ID is recorded only while the watch is
-   * uninterrupted, which shows that the ID belongs to the saved cluster.
+   * Polls for the ID of the cluster's data (its history ID), which an upgraded cluster gets only once all members
+   * support it. The ID is recorded only if the watch was never interrupted, so it cannot be another cluster's.
    */
   async #learnHistoryId(): Promise<never> {
     const { client, folder } = this.#deps;
@@ -272,7 +286,10 @@ class Follower {
     }
   }
 
-  /** Throws if the watch has stalled. It counts probes, so that a pause of this process does not look like a stall. */
+  /**
+   * Throws if expected watch events have not arrived within the stall timeout. Time is counted in calls and not by the
+   * clock, so that a pause of this process does not look like a stall.
+   */
   #checkStall(isOwed: boolean): void {
     if (this.#stalledMs === undefined) return;
     this.#stalledMs = isOwed ? this.#stalledMs + PROBE_INTERVAL_MS : 0;
@@ -290,7 +307,7 @@ class Follower {
     }
   }
 
-  /** After a failed write, all later ones fail too: their blocks would not continue the log. */
+  /** Queues a write of the pending changes. After a failure all later writes fail too, so that the log has no hole. */
   #flush(isFinal: boolean): Promise<void> {
     this.#flushed = this.#flushed.then(() => (this.#isCompared ? this.#write(isFinal) : undefined));
     return this.#flushed;

@@ -1,6 +1,6 @@
 /**
- * Saves one history: four tasks that do not wait for each other save the changes, take snapshots, poll the auth status
- * and apply the retention. A task that fails is reported and repeated, unless repeating cannot help.
+ * Saves a cluster into one history (series of backup files). Four independent tasks save the changes, take snapshots,
+ * poll the auth status and delete expired files. A failed task is reported and retried, unless a retry cannot help.
  */
 import { EventEmitter, once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -34,11 +34,11 @@ export type HistoryOptions = {
   /** Called when the status may have changed. */
   readonly onChange: () => void;
   /**
-   * Resolves to false while other histories at the location are current too.
-   * @throws BackupError `Replaced` if the history has ended.
+   * Resolves to false while another cluster's backup competes for the location. No expired file is deleted then.
+   * @throws BackupError `Replaced` if a later series of backup files has replaced this series.
    */
   readonly mayDelete: () => Promise<boolean>;
-  /** Removes earlier histories. Called once this history alone covers the retention period. */
+  /** Removes the earlier series of backup files. Called once this series alone covers the retention period. */
   readonly removeEarlier?: (() => Promise<void>) | undefined;
 };
 
@@ -60,7 +60,7 @@ const REASONS: Record<Due["reason"], string> = {
 const LOGIN_CODES = ["AuthFailed", "Unauthenticated"];
 
 export class HistoryBackup {
-  /** Resolves after a stop, and rejects if the history cannot continue. The folder is closed then. */
+  /** Resolves after a stop, and rejects on a fatal error. In both cases the folder's writer has been closed. */
   readonly done: Promise<void>;
   readonly #options: HistoryOptions;
   readonly #folder: FolderWriter;
@@ -68,16 +68,21 @@ export class HistoryBackup {
   readonly #stop = new AbortController();
   /** Emits "change" when the folder has changed, or a snapshot may have become due. */
   readonly #events = new EventEmitter().setMaxListeners(0);
-  /** The failures of each task, with its longest back-off. Snapshots are costly for the cluster, so theirs is long. */
+  /**
+   * Tracks each task's failures. The argument is the longest back-off, which is long for costly tasks like snapshots.
+   */
   readonly #tasks: Record<Task, TaskFailures> = {
     changes: new TaskFailures(1_000),
     snapshot: new TaskFailures(MINUTE_MS),
     retention: new TaskFailures(MINUTE_MS),
     auth: new TaskFailures(5_000),
   };
-  /** If set, a later denial means that auth was enabled meanwhile, so it is retried instead of ending the backup. */
+  /**
+   * True once auth was seen disabled. A later permission error then means that an operator has enabled auth, so the
+   * request is retried instead of ending the backup.
+   */
   #hasSeenAuthDisabled = false;
-  /** The newest mark that the log has caught up with in this run. `#markCount` counts its updates. */
+  /** The newest reading of the cluster's revision that the log has caught up with. `#markCount` counts its updates. */
   #mark: Probe | undefined;
   #markCount = 0;
   /** When all of the cluster's data was last known to be restorable. This and `#gapMs` are monotonic times. */
@@ -107,7 +112,7 @@ export class HistoryBackup {
     this.#schedule = new SnapshotSchedule(this.#options.snapshotIntervalMs, last, start);
     const savedMs = this.#isRestorable() ? folder.recoveredMarkMs : folder.catalog?.ranges.at(-1)?.toMs;
     this.#restorableMs = monotonicOf(savedMs, start);
-    // A gap that is dated in the future may be recent, so treat it as having happened just now.
+    // If the clock was set back, the last gap in the log may be dated in the future. Treat it as having happened now.
     const gap = folder.catalog?.gaps.at(-1);
     this.#gapMs = gap === undefined ? NEVER : monotonicOf(Math.min(gap.timeMs, start.wallMs), start);
     if (stop.aborted) this.#stop.abort();
@@ -115,7 +120,7 @@ export class HistoryBackup {
     this.done = this.#run();
   }
 
-  /** Whether this run has saved any change or mark from the cluster. */
+  /** True once this run has saved a change, or has found that the log is up to date with the cluster. */
   get hasFollowed(): boolean {
     return this.#tasks.changes.hasWorked;
   }
@@ -183,8 +188,8 @@ export class HistoryBackup {
   #failed(task: Task, error: unknown): number {
     const failures = this.#tasks[task];
     const hadRights = failures.hasWorked || this.#hasSeenAuthDisabled || task === "auth";
-    // A login error is fatal only if no changes were ever saved. The task's own record is not enough: the first
-    // snapshot may come hours after the start, when an outage has let the token expire.
+    // A login error is fatal only if the task that saves changes has never worked. Whether the failing task has worked
+    // says too little: the first snapshot may come hours after the start, when an outage has let the token expire.
     const cannotLogIn = !this.#tasks.changes.hasWorked && LOGIN_CODES.some((code) => hasCode(error, code));
     const lacksRights = !hadRights && (cannotLogIn || hasCode(error, "PermissionDenied"));
     if (lacksRights || error instanceof BackupError || error instanceof InvariantViolation) throw error;
@@ -260,20 +265,21 @@ export class HistoryBackup {
       await staged.close();
     }
     this.#changed();
-    // Another snapshot would be due at once. Count this attempt as a failure, so that the back-off applies.
+    // If the newest revision still cannot be restored, another snapshot would be due at once. Count this attempt as a
+    // failure, so that the back-off applies.
     if (!this.#isRestorable()) throw new Error("the change log does not continue the last one");
     task.worked();
   }
 
   #dueSnapshot(): Due | undefined {
     const { hasWorked, isFailing } = this.#tasks.changes;
-    // Take snapshots only while changes are being saved. That task verifies the cluster's identity, and `#confirm`
-    // depends on it.
+    // Take snapshots only while the task that saves changes works. That task verifies the cluster's identity, and a
+    // snapshot is stored only once the change log has reached its revision.
     if (!hasWorked || isFailing) return undefined;
     return this.#schedule.due(this.#folder.catalog?.snapshots ?? [], this.#isRestorable(), now());
   }
 
-  /** Waits until the log has passed the snapshot, which shows that both are of the same history. */
+  /** Waits until the change log reaches the snapshot's revision, which shows that both come from the same cluster. */
   async #confirm(revision: number): Promise<void> {
     const [count, failures] = [this.#markCount, this.#tasks.changes.total];
     const isConfirmed = (): boolean => this.#markCount > count && (this.#mark?.revision ?? 0) >= revision;
@@ -288,7 +294,8 @@ export class HistoryBackup {
     const { signal } = this.#stop;
     // A new folder has nothing to remove. Otherwise the retention runs even while writes fail, to free a full disk.
     if (this.#folder.catalog !== undefined) {
-      // Wait for the first attempt to save changes. Its comparison detects a copied cluster that has the same IDs.
+      // Delete nothing before the first attempt to save changes. That attempt compares the cluster's data with the log,
+      // and so detects a copy of the cluster that has the same IDs.
       await this.#until(() => this.#tasks.changes.hasWorked || this.#tasks.changes.isFailing);
       await this.#folder.sweep(signal);
       await this.#folder.refresh();
@@ -314,7 +321,7 @@ export class HistoryBackup {
   async #removeEarlierHistories(catalog: Catalog): Promise<void> {
     if (this.#removeEarlier === undefined || !coversRetention(catalog, this.#options, now().wallMs)) return;
     await this.#checkBase(catalog, catalog.snapshots[0]!);
-    // Check again, because the cluster of an earlier history may have returned while the snapshot was verified.
+    // Verifying the snapshot takes time. Check again that no other cluster has resumed its backup here meanwhile.
     if (!(await this.#options.mayDelete())) return;
     await this.#removeEarlier();
     this.#removeEarlier = undefined;
@@ -331,7 +338,7 @@ export class HistoryBackup {
     }
   }
 
-  /** Whether the end of the log can be restored. */
+  /** Returns true if the last revision in the change log can be restored. */
   #isRestorable(): boolean {
     const { catalog, end } = this.#folder;
     return catalog !== undefined && end !== undefined && isRestorable(catalog, end.revision);

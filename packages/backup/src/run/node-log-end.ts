@@ -1,4 +1,4 @@
-/** Finds where an earlier run has left the log of a history, and finishes its open segment. */
+/** Finds where an earlier backup process left the change log, and finishes the segment file that it was writing. */
 import { copyFile } from "node:fs/promises";
 import { BackupError } from "../errors.ts";
 import { NO_FINGERPRINT } from "../folder/block.ts";
@@ -8,13 +8,13 @@ import type { Listing } from "../folder/node-catalog.ts";
 import { readSegment, scanOpenSegment } from "../folder/node-segment-file.ts";
 import { FileSink } from "./node-segment-sinks.ts";
 
-/** The last revision that is saved, or is in a recorded gap. */
+/** The last revision that the change log has saved or has recorded as skipped, and the checksum of its events. */
 export type LogEnd = { readonly revision: number; readonly fingerprint: number };
 
 export type Recovered = {
-  /** The end of the log, or undefined if the history has no files yet. */
+  /** The end of the log, or undefined if the backup has no files yet. */
   readonly end: LogEnd | undefined;
-  /** When the previous run was last up to date with the cluster, according to the marks in its last segment. */
+  /** When the previous backup process was last up to date with the cluster, according to the change log. */
   readonly markMs?: number | undefined;
   /** The name of the last segment, if it is damaged. */
   readonly damaged?: string;
@@ -23,8 +23,10 @@ export type Recovered = {
 type Report = (message: string) => void;
 
 /**
- * Finishes the open segments that an earlier run left in a folder. In a bucket it does nothing: pieces are valid as
- * they are, and the changes of an open file that was copied there are saved again.
+ * Finishes the log segments (`.open` files) that an earlier backup process was still writing.
+ *
+ * A bucket needs no such step, because each block is uploaded as a complete object. If an `.open` file was copied into
+ * a bucket, it is ignored, and its changes are saved again.
  */
 export async function finishOpenSegments({ access: { store }, history, open }: Listing, report: Report): Promise<void> {
   if (store.kind === "bucket") return;

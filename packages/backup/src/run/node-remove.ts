@@ -1,4 +1,4 @@
-/** Removes files of a history, and whole histories, in an order that leaves a valid backup if it is interrupted. */
+/** Removes backup files, or a whole series of them, in an order that leaves a valid backup after an interruption. */
 import { rmdir } from "node:fs/promises";
 import { IDENTITY_NAME, parseName } from "../folder/names.ts";
 import { listFiles, readIdentity } from "../folder/node-catalog.ts";
@@ -16,7 +16,8 @@ export async function removeFiles(store: Store, names: readonly string[], signal
 }
 
 /**
- * Removes a history's files, and leaves other files alone. Resolves to its name, or undefined if it was already gone.
+ * Removes one series of backup files, and leaves other files alone. Resolves to the name of the series, or to undefined
+ * if it was already gone.
  */
 export async function removeHistory(
   { number, store }: HistoryFolder,

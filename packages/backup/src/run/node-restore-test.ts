@@ -19,7 +19,8 @@ export type VerifyOptions = {
 type Deps = {
   readonly client: Client;
   /**
-   * Returns the catalog only if the backup is up to date. An older revision may already be compacted in the cluster.
+   * Returns the backup's catalog, or undefined while the backup lags. A test compares the newest saved revision with
+   * the cluster, which may already have compacted an older revision.
    */
   readonly current: () => Catalog | undefined;
   readonly report: (message: string) => void;

@@ -29,10 +29,11 @@ export interface SegmentSink {
 }
 
 /**
- * Limits the pieces of a segment. A restore needs a request for each, and an idle cluster adds one every few seconds.
+ * In a bucket, each block of an unfinished segment is a separate object (a piece). Their number is limited, because a
+ * restore needs a request for each piece, and even an idle cluster adds a piece every few seconds.
  */
 const MAX_PIECES = 128;
-/** Limits the total size of the pieces, which stay in memory until their segment is uploaded. */
+/** Limits the total size of a segment's blocks, which stay in memory until the whole segment is uploaded. */
 const MAX_PIECES_BYTES = 16 * 1024 * 1024;
 
 export class FileSink implements SegmentSink {

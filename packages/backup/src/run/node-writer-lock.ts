@@ -1,6 +1,6 @@
 /**
- * Keeps a second writer out of a history. A folder uses a lock of the operating system. A bucket uses the object
- * `writer.json`, which a second process replaces only after the holder has stopped adding files.
+ * Keeps two backup processes from writing the same series of files. A folder uses a lock of the operating system. A
+ * bucket uses the object `writer.json`, which a second process replaces only after the holder has stopped adding files.
  *
  * This needs neither synchronized clocks nor conditional writes. A writer that has lost the lock notices before its
  * next write, and the files of both writers are valid.
@@ -34,7 +34,10 @@ export interface WriterLock {
 
 export type LockOptions = { readonly flushIntervalMs: number; readonly report: (message: string) => void };
 
-/** The content of `writer.json`. While the holder reaches its cluster, it adds a file at least every `silenceMs`. */
+/**
+ * The content of `writer.json`, which names the process that holds the lock. As long as that process can reach its
+ * cluster, it adds a backup file at least every `silenceMs`.
+ */
 type Holder = { readonly id: string; readonly host: string; readonly silenceMs: number };
 
 const LOCK_NAME = "writer.json";
@@ -107,7 +110,9 @@ class BucketLock implements WriterLock {
     if (this.#mayHold && (await this.#holder())?.id === this.#own.id) await this.#root.remove(LOCK_NAME);
   }
 
-  /** Whether the holder adds no file within `silenceMs`. Returns false early if the lock is released or taken over. */
+  /**
+   * Resolves to true if the lock's holder adds no file within `silenceMs`, and to false as soon as the holder changes.
+   */
   async #isSilent({ id, silenceMs }: Holder, signal: AbortSignal): Promise<boolean> {
     const before = await this.#newestFile();
     for (const endMs = performance.now() + silenceMs; performance.now() < endMs; ) {

@@ -23,7 +23,10 @@ export type Probe = Mark & { readonly clusterId: bigint; readonly monotonicMs: n
 /** An arbitrary key, for reads in which only the response header or the error matters. */
 const ANY_KEY = Uint8Array.of(0);
 
-/** The timeout of a repeated read. A full flow-control window of watch data can arrive in this time at 10 kB/s. */
+/**
+ * The timeout for retrying a read, whose response may be queued behind watch data. In this time, a link of 10 kB/s
+ * delivers a full HTTP/2 flow-control window of that data.
+ */
 const RETRY_TIMEOUT_MS = 120_000;
 
 /**
@@ -51,7 +54,7 @@ export async function probe(client: Client, signal: AbortSignal): Promise<Probe>
   return { revision: header?.revision ?? 0, clusterId: header?.clusterId ?? 0n, ...times };
 }
 
-/** Whether the cluster has been compacted to a later revision than this one. */
+/** Returns true if the cluster has been compacted past `revision`. */
 export async function isCompacted(client: Client, revision: number, signal: AbortSignal): Promise<boolean> {
   try {
     await retryOnTimeout(client, signal, (options) => client.count({ key: ANY_KEY, revision, ...options }));
@@ -82,7 +85,8 @@ export async function peerUrlsOf(client: Client, signal: AbortSignal): Promise<s
 
 export async function observeCluster(client: Client, signal: AbortSignal): Promise<ObservedCluster> {
   const { clusterId, revision } = await probe(client, signal);
-  // With a nonzero `knownId`, a member whose history ID is still pending fails the request instead of reporting no ID.
+  // A new cluster needs a moment to agree on the ID of its data (the history ID). A nonzero `knownId` makes the request
+  // fail during that time, so that the cluster is not mistaken for etcd, which has no such ID.
   const status = await client.call(MaintenanceService.status, { history: { knownId: 1n } }, { signal });
   const cluster = { clusterId, revision, peerUrls: (await peerUrlsOf(client, signal)) ?? [] };
   const { historyId, hasStartedEmpty, historyCopy: copy } = status;
@@ -99,7 +103,7 @@ function minStartRevisionOf({ header, raftIndex }: StatusResponse): number {
   return raftIndex > 0 ? Math.max(0, (header?.revision ?? 0) - raftIndex) : 0;
 }
 
-/** The cluster ID and the last revision in the backup, as of the time when a probe was sent. */
+/** The backup's cluster ID and last revision, taken before the cluster's revision is requested for comparison. */
 export type Saved = { readonly dir: string; readonly clusterId: bigint; readonly revision: number };
 
 /**
@@ -114,7 +118,7 @@ export function checkProbe({ clusterId, revision }: Probe, saved: Saved): void {
 }
 
 /**
- * Resolves to the cluster's history ID, or to undefined if the cluster runs etcd or an earlier release.
+ * Resolves to the ID of the cluster's data, which a restore changes. etcd and earlier releases give undefined.
  * @throws BackupError `OtherHistory` if the ID differs from the saved ID.
  */
 export async function checkHistoryId(

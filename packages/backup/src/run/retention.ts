@@ -16,9 +16,9 @@ export type RetentionPolicy = { readonly retentionMs: number; readonly snapshotI
 export type Expiry = { readonly base: Snapshot; readonly names: readonly string[] };
 
 /**
- * Returns the files to remove, if any. It keeps the last snapshot before the retention window, or the result of
- * `floorOf` if that is earlier, and everything after it. Removing the files in the returned order leaves no hole if it
- * is interrupted.
+ * Returns the expired files, if any. The oldest snapshot to keep is the last snapshot before the retention window, or
+ * an earlier snapshot if `floorOf` requires it. The files are ordered so that an interrupted removal leaves no hole in
+ * the backup.
  */
 export function expiryOf(catalog: Catalog, policy: RetentionPolicy, nowMs: number): Expiry | undefined {
   const { snapshots, segments, gaps } = catalog;
@@ -28,8 +28,8 @@ export function expiryOf(catalog: Catalog, policy: RetentionPolicy, nowMs: numbe
   const base = snapshots[index];
   if (base === undefined) return undefined;
   const baseMs = snapshots.slice(index).reduce((least, { timeMs }) => Math.min(least, timeMs), base.timeMs);
-  // An idle cluster has many segments at the base's revision. Keep the last segment that begins before the base,
-  // because it has the marks for the base's time.
+  // In an idle cluster, many log segments end at the revision of `base`, the oldest kept snapshot. Keep the last
+  // segment that begins before that snapshot's time, because a restore to that time needs the segment's timestamps.
   const hasMarks = (next: Segment): boolean => baseMs < next.fromMs && next.fromMs <= nowMs;
   const isNeeded = ({ last }: Segment, at: number): boolean => {
     const next = segments[at + 1];
@@ -43,7 +43,7 @@ export function expiryOf(catalog: Catalog, policy: RetentionPolicy, nowMs: numbe
   return files.length === 0 ? undefined : { base, names: files.map(({ name }) => name) };
 }
 
-/** Whether this history alone can restore any time within the retention period. */
+/** Returns true if these files cover the whole retention period, so that earlier series of files are not needed. */
 export function coversRetention({ snapshots }: Catalog, policy: RetentionPolicy, nowMs: number): boolean {
   const hasExpired = snapshots.some(({ timeMs }) => timeMs <= nowMs - policy.retentionMs);
   return hasExpired && floorOf(snapshots, policy).spanMs >= policy.retentionMs;
@@ -51,8 +51,8 @@ export function coversRetention({ snapshots }: Catalog, policy: RetentionPolicy,
 
 /**
  * Finds the oldest snapshot that is kept regardless of the current time. It goes back from the newest snapshot until
- * the distances add up to the retention. Each distance counts as at most one snapshot interval, so that an outage or a
- * jump of the clock does not use up the retention.
+ * the intervals between snapshots add up to `retentionMs`. Each interval counts as at most `snapshotIntervalMs`, so
+ * that an outage or a jump of the clock does not make all snapshots expire.
  */
 function floorOf(
   snapshots: readonly Snapshot[],

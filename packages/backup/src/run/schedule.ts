@@ -1,16 +1,16 @@
-/** Decides when a segment ends, whether the log needs a snapshot, and how much space that takes. */
+/** Decides when a segment of the change log ends, whether a snapshot is needed, and how much disk space it needs. */
 import type { Block } from "../folder/block.ts";
 import type { Catalog } from "../folder/catalog.ts";
 import type { Segment } from "../folder/names.ts";
 import { MAX_SILENCE_MS } from "../folder/time.ts";
 
 const MAX_SEGMENT_BYTES = 64 * 1024 * 1024;
-/** A snapshot leaves this much space for the change log, or as much as its own size if that is less. */
+/**
+ * The disk space that must remain for the change log after a snapshot. A smaller snapshot reserves only its own size.
+ */
 const LOG_RESERVE_BYTES = 256 * 1024 * 1024;
 
-/**
- * Whether the revision `position` can be restored. It cannot before the first snapshot, or after a gap or a lost file.
- */
+/** Returns true if the revision `position` can be restored, which needs a snapshot and an unbroken log up to it. */
 export function isRestorable({ ranges }: Catalog, position: number): boolean {
   return ranges.some(({ first, last }) => first <= position && position <= last);
 }
@@ -19,14 +19,17 @@ export function spaceForSnapshot(bytes: number): number {
   return bytes + Math.min(bytes, LOG_RESERVE_BYTES);
 }
 
-/** A segment without changes stays open, so an idle cluster makes no files. */
+/**
+ * Returns true if the segment is large or old enough to be finished. Age counts only if the segment has changes, so
+ * that an idle cluster creates no new files.
+ */
 export function isSegmentFull({ after, last, fromMs, toMs, bytes }: Segment, intervalMs: number): boolean {
   return bytes >= MAX_SEGMENT_BYTES || (last > after && toMs - fromMs >= intervalMs);
 }
 
 /**
- * Whether the block follows a long time without contact with the cluster. It then starts a new segment, so that the
- * file names show that period.
+ * Returns true if the backup had no contact with the cluster for a long time before this block. The block then starts a
+ * new segment file, so that the times in the file names show the outage.
  */
 export function followsSilence({ toMs }: Segment, { changes, marks }: Block): boolean {
   return [...marks, ...changes.slice(0, 1)].every(({ receivedMs }) => receivedMs - toMs > MAX_SILENCE_MS);

@@ -41,13 +41,13 @@ export class SnapshotSchedule {
    * before it. Both are needed, because etcd members can have different auth revisions.
    */
   #savedAuth: readonly (AuthState | undefined)[];
-  /** The last monotonic time at which the saved users and roles are known to have been the cluster's. */
+  /** The last monotonic time at which the saved users and roles were known to match the cluster's. */
   #authSavedMs: number;
-  /** The cluster's last reported auth state. It is settled if the report before it was the same. */
+  /** The cluster's last reported auth state. `isSettled` is true if the last two reports were equal. */
   #observed: { readonly auth: AuthState; readonly sentMs: number; readonly isSettled: boolean } | undefined;
-  /** When the last saved snapshot with the reason "auth" became due. */
+  /** When a change of users or roles last triggered a snapshot that was then saved. */
   #authSnapshotMs = NEVER;
-  /** When the whole of `AUTH_BURST` is available again. */
+  /** When the rate limit will again allow a full burst of `AUTH_BURST` snapshots for auth changes. */
   #authRefilledMs = NEVER;
 
   constructor(intervalMs: number, last: SavedSnapshot | undefined, now: Instant) {
@@ -82,7 +82,8 @@ export class SnapshotSchedule {
 
   saved(name: string, { auth, at }: TakenSnapshot, due: Due): void {
     [this.#lastName, this.#last, this.#savedAuth] = [name, at, [auth, due.auth]];
-    // Use the time when the snapshot became due. It may lack a change that was made before its first bytes arrived.
+    // The snapshot is certain to have the auth changes only up to the time when it became due. It may lack a change
+    // between that time and the start of the download, so do not use `at`.
     this.#authSavedMs = Math.max(this.#authSavedMs, due.sinceMs);
     if (due.reason !== "auth") return;
     this.#authSnapshotMs = due.sinceMs;
@@ -91,12 +92,15 @@ export class SnapshotSchedule {
 
   #reason(now: Instant): Due["reason"] | undefined {
     if (now.monotonicMs - this.#last.monotonicMs >= this.#intervalMs) return "interval";
-    // A restore by time needs a snapshot that is dated before that time.
+    // The clock was set back. Take a new snapshot, because a restore to a time needs a snapshot with an earlier date.
     if (now.wallMs < this.#last.wallMs - CLOCK_STEP_MS) return "clock";
     return this.#isAuthDue(now.monotonicMs) ? "auth" : undefined;
   }
 
-  /** Whether an auth change needs a snapshot now. The first change of a burst does; later changes wait for a pause. */
+  /**
+   * Returns true if a change of users or roles needs a snapshot now. The first change gets a snapshot at once. Further
+   * changes wait until the auth state stops changing, or until `AUTH_INTERVAL_MS` has passed.
+   */
   #isAuthDue(nowMs: number): boolean {
     const observed = this.#observed;
     if (observed === undefined || observed.sentMs < this.#last.monotonicMs || this.#isSaved(observed.auth))

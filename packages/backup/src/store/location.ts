@@ -6,7 +6,7 @@ export type BucketLocation = {
   readonly bucket: string;
   /** The key prefix, which is empty or ends with a slash. */
   readonly prefix: string;
-  /** Whether the bucket is named in the path of a request or in its host. Undefined: it depends on the endpoint. */
+  /** Whether requests name the bucket in the URL's path or in its host name. If undefined, the endpoint decides. */
   readonly addressing: "path" | "virtual" | undefined;
 };
 

@@ -13,7 +13,7 @@ import { proxyFor } from "./node-proxy-variables.ts";
 
 /** A request fails if its connection is silent for this long. */
 export const SILENCE_MS = 20_000;
-/** The attempts for each request. With the library's back-off, they cover a few seconds of throttling. */
+/** The maximum number of attempts per request. With the SDK's back-off, they outlast a few seconds of throttling. */
 export const ATTEMPTS = 6;
 const TIMEOUTS = { connectionTimeout: 5_000, socketTimeout: SILENCE_MS };
 
@@ -104,7 +104,7 @@ class ProxyingHandler extends NodeHttpHandler {
 function handlerThrough(proxy: string, trust: Trust): NodeHttpHandler {
   const options = { keepAlive: true, timeout: SILENCE_MS, ...trust };
   const httpsAgent = new HttpsProxyAgent(proxy, options);
-  // The constructor's CA verifies only the proxy, and not the service at the end of the tunnel.
+  // The CA given to the constructor verifies only the proxy. Set it here too, to verify the service behind the proxy.
   Object.assign(httpsAgent.options, trust);
   return new NodeHttpHandler({ ...TIMEOUTS, httpsAgent, httpAgent: new HttpProxyAgent(proxy, options) });
 }

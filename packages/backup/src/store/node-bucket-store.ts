@@ -156,7 +156,7 @@ class BucketStore implements OpenStore {
       const complete = new CompleteMultipartUploadCommand({ ...upload, MultipartUpload: { Parts } });
       await this.#send("write", name, (client, options) => client.send(complete, options));
     } catch (error) {
-      // If this fails too, `removeUnfinished` finds the upload.
+      // Ignore a failure to abort the upload, because `removeUnfinished` aborts it later.
       await this.#abort(name, UploadId).catch(() => {});
       throw error;
     }

@@ -7,10 +7,10 @@ import type { Chunks, OpenStore } from "./store.ts";
 
 /** Only the owner may read the files, because they contain all values, and snapshots also contain password hashes. */
 export const FILE_MODE = 0o600;
-/** Where a snapshot is written before it gets its name. */
+/** The temporary name of a snapshot file while it is being written. */
 export const LARGE_PART_NAME = "snapshot.part";
 const SMALL_PART_NAME = "file.part";
-/** Our temporary files, and those of `saveSnapshot`. The folder may have other files too. */
+/** Matches the temporary files of this store and of `saveSnapshot`, so that a cleanup deletes no unrelated file. */
 const TEMPORARY = /^(\.?snapshot\.part(\.[\da-f]{8}\.part)?|file\.part)$/;
 const READ_BYTES = 1024 * 1024;
 /** Large files are synced after every so many bytes. One large sync at the end would delay the change log's syncs. */

@@ -15,7 +15,7 @@ export interface Store {
   /** Maps the names of files and folders to their sizes. A size may be 0 unless `needsSize` accepts the name. */
   list(needsSize?: (name: string) => boolean): Promise<Map<string, number>>;
   read(name: string, from?: number): AsyncGenerator<Uint8Array, void>;
-  /** The file appears only when it is complete and durable. */
+  /** Writes a file atomically: it appears only when it is complete and durable. */
   write(name: string, bytes: Uint8Array): Promise<void>;
   /** Like `write`, but streams the data. `bytes` is an estimate of its size. */
   writeLarge(name: string, chunks: Chunks, bytes: number): Promise<void>;
