@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { mkdirSync, renameSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
+import fs, { mkdirSync, renameSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { beforeEach, describe, it } from "node:test";
 import { tempFolder } from "@quorate/testkit";
@@ -37,6 +38,18 @@ describe("tls/node-renewed-files", () => {
     for (const name of ["a", "b"]) write(name, "1");
     assert.equal(files.current(), "1");
     assert.deepEqual(said, []);
+  });
+
+  it("reads the files again after an error that has passed", (t) => {
+    for (const name of ["a", "b"]) write(name, "2");
+    const laterMs = Date.now() + 60_000;
+    t.mock.method(Date, "now", () => laterMs);
+    const failing = t.mock.method(fs, "readFileSync", () => assert.fail("EMFILE"));
+    syncBuiltinESMExports();
+    const during = files.current();
+    failing.mock.restore();
+    syncBuiltinESMExports();
+    assert.deepEqual([during, files.current(), said], ["1", "2", ["EMFILE", "2"]]);
   });
 
   it("detects overwritten files immediately, however often they change", () => {

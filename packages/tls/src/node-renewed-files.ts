@@ -52,6 +52,8 @@ export class RenewedFiles<T> {
       // The files changed during the read, which may have mixed old and new contents.
       else this.#stamp = undefined;
     } catch (error) {
+      // A read can fail for a passing reason, such as a lack of file descriptors, so the next use tries again.
+      this.#stamp = undefined;
       this.#fail((error as Error).message);
     }
     return this.#value;
