@@ -3,7 +3,7 @@
  * nor the source text. So each file has checksums of both, and is read only if no untrusted user could have written it.
  * Failures are not reported, because a program without a cache only starts more slowly. The layout is:
  *
- *     CRC-32 of the source | CRC-32 of the rest | 1 if it is complete, or 0 | V8's data
+ *     CRC-32 of the source | CRC-32 of the rest | one byte for `isComplete` | V8's data
  */
 import {
   closeSync,

@@ -337,7 +337,7 @@ export class Machine {
     const user = auth.user(name);
     if (user === undefined) throw new MachineError("AuthFailed");
     if (user.options?.noPassword === true) throw new MachineError("NoPasswordUser");
-    // The token ends with the previous entry's index, as in etcd, because all members must issue the same token.
+    // etcd ends a token with the previous entry's index. We must too, because a cluster can include etcd members.
     const token = `${simpleToken}.${index - 1}`;
     auth.logIn(token, name);
     return { kind: "authenticated", revision: store.currentRev, token, authRevision: auth.revision };

@@ -12,7 +12,7 @@ import { type Effects, stepWithin } from "./events.ts";
 export const PACE_MS = 5;
 /** Once the appends that are held for a follower reach this size, they are sent at once. */
 const MAX_HELD_BYTES = 8 * 1024;
-/** After a follower forwards a proposal, its appends are not delayed for this long, because its clients are waiting. */
+/** A follower that forwards a proposal has a waiting client. During this period, appends are sent to it at once. */
 export const CLIENT_ACTIVITY_MS = 1_000;
 
 type Follower = {

@@ -108,7 +108,10 @@ export class MessageCall implements Call<unknown, unknown> {
     this.end();
   }
 
-  /** A read is never deferred here, because no other responses are queued ahead of this call's response. */
+  /**
+   * A gRPC call postpones a large range read while the client has many unread responses. This call has no such queue,
+   * so it never waits.
+   */
   defersRead(): boolean {
     return false;
   }

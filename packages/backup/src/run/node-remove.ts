@@ -16,8 +16,8 @@ export async function removeFiles(store: Store, names: readonly string[], signal
 }
 
 /**
- * Removes one series of backup files, and leaves other files alone. Resolves to the name of the series, or to undefined
- * if it was already gone.
+ * Removes one series, which is all backup files of a cluster from one start or restore to the next. Other files stay.
+ * Resolves to the name of the series, or to undefined if it was already gone.
  */
 export async function removeHistory(
   { number, store }: HistoryFolder,

@@ -99,7 +99,7 @@ export class Certificates {
     return Date.parse(certificate.validTo);
   }
 
-  /** Returns true if the operator has supplied the current certificate, and it lists all of the identity's addresses. */
+  /** Returns true if the operator has supplied the current certificate, and it lists all required addresses. */
   isSupplied(identity: Identity): boolean {
     const certificate = this.#current(identity);
     if (certificate === undefined || !coversAddresses(certificate, identity)) return false;

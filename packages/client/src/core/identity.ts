@@ -15,7 +15,7 @@ export type Identity = { readonly clusterId: bigint; readonly historyId: bigint 
 /** `isContinued` is set if an upgrade generated the history ID. A changed ID then does not imply a restore. */
 export type ReportedIdentity = Identity & { readonly isContinued?: true };
 
-/** The response to a probe. */
+/** The fields of a response that tell the client which cluster a member belongs to. */
 export type Identified = {
   readonly header: ResponseHeader | undefined;
   readonly historyId?: bigint;

@@ -84,7 +84,9 @@ class Join {
    * restart without --join only its responses show that.
    */
   readonly #respondedMs = new Map<bigint, number>();
-  /** The IDs of the learners in the last list, joined into one string for comparison. */
+  /**
+   * The learners' IDs from the latest member list, as one string. It shows whether they have changed since a refusal.
+   */
   #learners = "";
   /** The last refusal for too many learners. Only such a refusal reveals the cluster's --max-learners. */
   #learnerLimit: { readonly learners: string; readonly untilMs: number; readonly reason: string } | undefined;

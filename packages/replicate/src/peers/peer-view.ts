@@ -348,8 +348,8 @@ export class PeerView {
   }
 
   /**
-   * Forgets a removed peer. Its record on disk is kept while there is space, because when this replica restarts and
-   * replays its log, the peer is a member again until the removal is reapplied.
+   * Forgets a removed peer. After a restart, this replica replays its log and treats the peer as a member until it
+   * reaches the removal. It needs the stored record until then, so the record is deleted only if there are many.
    */
   #forget(id: bigint): void {
     this.#peers.delete(id);

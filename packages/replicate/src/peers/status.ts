@@ -69,7 +69,10 @@ export type PeerStatus = LineageStatus & {
    */
   readonly silentMs: readonly (readonly [string, number])[];
   readonly startCheck?: StartCheck | undefined;
-  /** The index up to which the sender has checked that `apply` threw for the same commands as on the recipient. */
+  /**
+   * Two replicas have diverged if `apply` threw for a command on only one of them. The sender has compared its results
+   * with the recipient's up to this index.
+   */
   readonly compared: number;
   readonly outcomes?: OutcomeReport | undefined;
   /** The sender's newest digest at an index that the recipient has applied. */

@@ -58,9 +58,9 @@ const MICROS_PER_MS = 1e3;
 const MICROS_PER_SECOND = 1e6;
 
 /**
- * Measures the event loop's delay as the time by which a periodic timer fires late. Samples are reset at most once per
- * `WINDOW_MS`. Each quantile is the higher of its values before and since the last reset, so that one scraper's reset
- * does not hide a peak from another.
+ * Measures the event loop's delay as the time by which a periodic timer fires late. A scrape starts a new window of
+ * samples, at most once per `WINDOW_MS`. Each quantile is the higher of the previous and the current window's values,
+ * so that a second scraper also sees a peak.
  */
 class EventLoopDelayReader {
   /** The samples of the current window, in microseconds. */

@@ -8,7 +8,10 @@ import type { Flags, ValuesOf } from "../values.ts";
 import { ETCDCTL_EXIT, Exit } from "./exit.ts";
 import { goJson, goMessage } from "./go-format.ts";
 
-/** Runs a command with etcdctl's output. For features that etcdctl lacks, `runOwn` runs Quorate's own version. */
+/**
+ * Runs a command, and prints as etcdctl does. If etcdctl lacks a feature, it calls `runOwn` to run Quorate's command
+ * instead.
+ */
 export type Runner<F extends Flags = Record<never, never>> = (
   context: Context,
   args: readonly string[],

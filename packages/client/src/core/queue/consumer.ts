@@ -39,8 +39,9 @@ import { WaitList } from "./wait-list.ts";
 export type ConsumerPlan = LeasePlan & { readonly serves: "take" | "serial workers" | "concurrent workers" };
 
 /**
- * A call that is waiting for a job. `isBrief` marks a call with a short timeout. Polling an empty queue should cause no
- * writes, so for such calls the consumer puts its key under `waiters/` only after losing a job to another consumer.
+ * A call that is waiting for a job. `isBrief` means that its timeout is short, so the caller is probably polling.
+ * Consumers take turns by writing a key under `waiters/`, but polling an empty queue should cause no writes. So for
+ * brief calls, the key is written only once another consumer has won a race for a job.
  */
 type Waiting = { readonly isBrief: boolean; readonly done: (result: Result<Claim>) => void };
 

@@ -78,7 +78,10 @@ export class Timekeeper {
     }
   }
 
-  /** Makes the writes that this consumer should make now. Returns the milliseconds until the next check. */
+  /**
+   * Releases the delayed jobs that are due and maintains the queue's clock, unless another consumer should do so first.
+   * Returns the milliseconds until the next check.
+   */
   *#catchUp(): Task<number> {
     for (;;) {
       this.#changed.lower();
