@@ -1,10 +1,14 @@
-/** The revision that the Compact dialog proposes. Watchers that reconnect, and paged reads, need recent history. */
+/**
+ * Chooses the revision that the Compact dialog proposes. The proposal keeps recent revisions, because reconnecting
+ * watchers and paged reads still need them.
+ */
 
 const MIN_KEPT = 1_000;
 const KEPT_FRACTION = 0.1;
 
 /**
- * Returns a revision to compact to. It keeps a tenth of the revisions or 1,000, whichever is more, but at most half.
+ * Returns a revision to compact to. The compaction keeps a tenth of the revisions, and at least 1,000. However, it
+ * never keeps more than half of the revisions.
  */
 export function proposedRevision(oldest: number, current: number): number {
   const revisions = Math.max(0, current - oldest);

@@ -1,6 +1,6 @@
 /**
- * The Cluster view on a member without a leader. Nobody can log in there, so root's password is sent with every request
- * instead. The password stays in memory only until the member has a leader again, and is then used to log in.
+ * The Cluster view on a member without a leader. Such a member cannot log anyone in, so the page sends root's password
+ * with every request. When the member has a leader again, the page logs in and forgets the password.
  */
 import { ClientError } from "@quorate/client";
 import { type ClusterReport, DashboardService } from "@quorate/proto";

@@ -31,7 +31,10 @@ export function roleOf(member: ReportedMember, report: ClusterReport): Role {
   return raft === undefined && leader === undefined ? "Voter" : "Follower";
 }
 
-/** Returns the leader of the highest term with a known leader. It may be an etcd member, which sends no report. */
+/**
+ * Returns the leader that the members report. If they disagree, the report with the highest term wins. The leader
+ * itself may run etcd, and then has no report of its own.
+ */
 export function leaderOf({ members }: ClusterReport): ReportedMember | undefined {
   const rafts = members.flatMap(({ report }) => report?.raft ?? []).filter(({ leader }) => leader !== 0n);
   const id = rafts.sort((a, b) => b.term - a.term)[0]?.leader;

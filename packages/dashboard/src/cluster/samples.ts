@@ -28,8 +28,9 @@ export type History = {
 };
 
 /**
- * One member's contribution to a point of the charts. `parts` has the member's measurement intervals, each weighted by
- * the fraction of it that falls within the point's period. `totals` supplies the bounds of the histogram buckets.
+ * One member's contribution to a point of the charts. A point covers a period of time, and `parts` lists the member's
+ * measurements that overlap this period. `weight` is the fraction of a measurement that is inside the period. `totals`
+ * supplies the bounds of the histogram buckets.
  */
 type Share = {
   readonly id: bigint;
@@ -42,8 +43,8 @@ type Buckets = Map<number, { readonly lowerUs: number; count: number }>;
 
 export const NO_HISTORY: History = { last: undefined, samples: [] };
 /**
- * The longest time between two polls that is averaged into one point of the charts. A longer gap is filled from the
- * load that the members have recorded, because an average would hide too much.
+ * If two polls are at most this far apart, the load between them becomes one point of the charts. An average over a
+ * longer gap would hide too much, so such a gap is filled from the members' load histories.
  */
 export const MAX_INTERVAL_MS = 10_000;
 const WINDOW_MS = 15 * 60_000;
@@ -71,7 +72,10 @@ export function extended(history: History, report: ClusterReport): History {
   };
 }
 
-/** Returns each member's load between two reports. It skips members that a report lacks, or that have restarted. */
+/**
+ * Returns each member's load between two reports. A member is skipped if it is missing from either report, or if it
+ * restarted between them.
+ */
 function sharesBetween(earlier: ClusterReport, later: ClusterReport): Share[] {
   return later.members.flatMap(({ ID: id, report }) => {
     const before = earlier.members.find(({ ID }) => ID === id)?.report;
@@ -89,8 +93,9 @@ function sharesBetween(earlier: ClusterReport, later: ClusterReport): Share[] {
 }
 
 /**
- * Builds the chart samples for the last `missedMs`, in which the page did not poll, from the load that the members have
- * recorded. Their records are aligned by age and not by timestamp, so the members' clocks need not agree.
+ * Builds the chart samples for the last `missedMs`, during which the page did not poll. The data comes from the
+ * members' load histories. The histories are aligned by age and not by timestamp, so the members' clocks need not
+ * agree.
  */
 function missedSamples({ nowMs, members }: ClusterReport, missedMs: number): Sample[] {
   const steps = Math.ceil(missedMs / HISTORY_STEP_MS);
@@ -105,8 +110,8 @@ function missedSamples({ nowMs, members }: ClusterReport, missedMs: number): Sam
 }
 
 /**
- * Returns a member's recorded load intervals that overlap one chart sample, which is HISTORY_STEP_MS long and ended
- * `endAgeMs` ago. Each interval is weighted by the fraction of it that overlaps.
+ * Returns the intervals of a member's load history that overlap one chart sample. The sample lasts HISTORY_STEP_MS, and
+ * ended `endAgeMs` ago. `weight` is the fraction of an interval that is inside the sample.
  */
 function partsOfStep({ history }: MemberReport, endAgeMs: number): Share["parts"] {
   let ageMs = 0;

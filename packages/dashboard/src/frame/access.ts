@@ -26,7 +26,10 @@ export type Access =
 
 export type Credentials = { readonly name: string; readonly password: string };
 
-/** The login that is stored for a reload. It has `isRoot` because a member without a quorum cannot look up roles. */
+/**
+ * A login, as it is stored to survive a reload of the page. `isRoot` is stored too, because the member cannot look up
+ * the user's roles if it has lost its quorum by then.
+ */
 type Login = { readonly name: string; readonly token: string; readonly isRoot?: boolean };
 
 /** The storage key includes the URL, because one origin can serve several clusters under different paths. */
@@ -55,7 +58,8 @@ export async function resume(): Promise<void> {
       throw new Error("The dashboard needs the JSON gateway, but this member runs with --enable-grpc-gateway=false.");
     const stored = readStored("sessionStorage", STORED_LOGIN);
     if (!settings.isAuthEnabled) await open(settings, undefined);
-    // `quorate ui` logs in for the page. Without a leader its user's roles cannot be looked up, so assume root.
+    // `quorate ui` has logged in on behalf of the page. If the member has no leader, the user's roles cannot be looked
+    // up, so assume that the user is root.
     else if (settings.relay?.user)
       await open(settings, { name: settings.relay.user, token: "", isRoot: !settings.hasLeader });
     else if (stored === undefined) change({ kind: "login" });

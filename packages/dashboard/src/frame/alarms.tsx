@@ -10,7 +10,10 @@ const ALARMS = [
   ["CORRUPT", "The data of a member is corrupt", "refuses all changes, and what you read may be wrong."],
 ] as const;
 
-/** Reads the alarms from the member's status, which is open to all users. Listing alarms would add a Raft entry. */
+/**
+ * Reads the alarms from the member's status, which every user may request. Polling the Alarm call instead would add an
+ * entry to the Raft log each time.
+ */
 export function Alarms() {
   const { client } = useSession();
   const { value } = usePoll((signal) => client.maintenance.status({ signal }), INTERVAL_MS, [client]);

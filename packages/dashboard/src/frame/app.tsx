@@ -19,7 +19,8 @@ const AccessCodePage = lazyView(async () => (await import("./access-code.tsx")).
 export function App() {
   const current = access.value;
   const session = current.kind === "open" ? current.session : undefined;
-  // Start on the Cluster view only if the user is root and the member runs Quorate, because most of it needs both.
+  // Most of the Cluster view needs the root role and a member that runs Quorate. If either is missing, the start page
+  // is the Keys view.
   const hasClusterView = session?.isRoot !== false && relay.value?.hasReports !== false;
   const id = route.value.view || (hasClusterView ? "cluster" : "keys");
   const view = VIEWS.find((candidate) => candidate.id === id);

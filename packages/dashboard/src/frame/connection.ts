@@ -1,7 +1,9 @@
 /**
- * Sends requests to the member that served the page. The token is sent only in the Authorization header, and only to
- * that member. The password is never kept. If `quorate ui` served the page, that command relays the requests with its
- * own credentials, and the page sends only the command's access code.
+ * Sends requests to the member that served the page. The auth token goes only to that member, and only in the
+ * Authorization header. The password is never kept.
+ *
+ * The command `quorate ui` can also serve the page. It relays the requests to the cluster with its own credentials. The
+ * page then sends only the access code that the command has printed.
  */
 import { signal } from "@preact/signals";
 import { messageOf } from "@quorate/base";
@@ -9,7 +11,7 @@ import { type Client, ClientError, classify, createClient, errorOf } from "@quor
 import { isActive } from "./activity.ts";
 import { readStored, writeStored } from "./storage.ts";
 
-/** The member's address, with the path of a reverse proxy and without a final slash. */
+/** The member's URL, without a final slash. Behind a reverse proxy, the URL includes the proxy's path. */
 export const MEMBER_URL: string = new URL("..", location.href).href.slice(0, -1);
 
 const PROBE_URL = `${MEMBER_URL}/v3/cluster/member/list`;

@@ -8,12 +8,15 @@ export type { Loaded };
 
 type Load<T> = (signal: AbortSignal) => Promise<T>;
 type Deps = readonly unknown[];
-/** The outcome of a load. `owner` is a new object whenever the hook's dependencies change, to detect stale results. */
+/**
+ * The outcome of a load. The hook creates a new `owner` object whenever its dependencies change, so a result with an
+ * older owner is stale.
+ */
 type Result<T> = { readonly owner: object; readonly value: T | undefined; readonly error: unknown };
 
 /**
- * Calls `start` when `deps` change, and whenever the page may send requests again because it is visible and logged in.
- * The signal is aborted when the work of `start` must stop.
+ * Calls `start` while the page is active, which means that the tab is visible and the login has not expired. `start` is
+ * called again when `deps` change or the page becomes active again. The signal is aborted when the work must stop.
  */
 export function useActive(start: (signal: AbortSignal) => void, deps: Deps): void {
   const mayRun = isActive.value;

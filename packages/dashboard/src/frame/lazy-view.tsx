@@ -9,7 +9,8 @@ export function lazyView<P extends object>(load: () => Promise<FunctionComponent
     const { value: View = loaded, error } = useLoad(load, []);
     loaded = View;
     if (View !== undefined) return <View {...props} />;
-    // Retry by reloading the page: a browser caches a failed import, and an upgrade renames the file.
+    // Retry by reloading the page. Importing again would not help, because the browser caches a failed import, and
+    // because an upgrade of the member may have renamed the file.
     return error === undefined ? <Loading /> : <Failure error={error} onRetry={() => location.reload()} />;
   };
 }

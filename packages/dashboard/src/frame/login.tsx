@@ -83,7 +83,7 @@ export function LoginDialog({ name }: { readonly name: string | undefined }) {
   );
 }
 
-/** Logs out, and asks first if that discards drafts. The child renders the button. */
+/** Logs the user out. If there are unsaved edits, it asks for confirmation first. `children` renders the button. */
 export function LogOut({ children }: { readonly children: (start: () => void) => ComponentChildren }) {
   const [isAsking, setAsking] = useState(false);
   const leave = async (): Promise<void> => {

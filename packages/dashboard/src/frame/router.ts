@@ -1,4 +1,7 @@
-/** Routes in the URL's fragment, `#/VIEW/SECTION?name=value`: deep links then work under any path of a proxy. */
+/**
+ * Keeps the current route in the URL's fragment, as `#/VIEW/SECTION?name=value`. Deep links therefore work even if a
+ * reverse proxy serves the dashboard under another path.
+ */
 import { signal } from "@preact/signals";
 
 export type Route = { readonly view: string; readonly section: string; readonly params: URLSearchParams };

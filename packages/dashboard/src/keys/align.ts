@@ -1,12 +1,16 @@
 /**
- * Finds where two sequences differ: of bytes, words or lines. The result is always correct, and minimal if there are
- * few changes (Myers, "An O(ND) Difference Algorithm and Its Variations"). The work is bounded.
+ * Finds the differences between two sequences of bytes, words or lines. It uses the algorithm from Myers, "An O(ND)
+ * Difference Algorithm and Its Variations", but limits the work. The diff is always correct. If there are few changes,
+ * the diff is also minimal.
  */
 
 /** `a[from, to)` has become `b[newFrom, newTo)`. */
 export type Change = { readonly from: number; readonly to: number; readonly newFrom: number; readonly newTo: number };
 
-/** The work that may still be spent on diffing two values. At zero, the remaining spans are reported as replaced. */
+/**
+ * The number of steps that a diff may still take. When the steps run out, each range that has not been compared yet is
+ * reported as one change.
+ */
 export type Budget = { steps: number };
 
 type Items = ArrayLike<number>;
@@ -21,8 +25,8 @@ export function newBudget(): Budget {
 }
 
 /**
- * Returns the changes from `a` to `b`, in order. If there are too many edits to find a minimal diff, the inputs are
- * split where they share `run` consecutive items, and the parts are compared separately.
+ * Returns the changes from `a` to `b`, in order. If a minimal diff needs too many edits, the function looks for `run`
+ * consecutive items that both inputs share. It then compares the parts before and after those items separately.
  */
 export function changesBetween(a: Items, b: Items, run: number, budget: Budget): Change[] {
   const changes: Change[] = [];

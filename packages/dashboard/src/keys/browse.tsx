@@ -50,7 +50,8 @@ export function Browse() {
 function TreeCard({ prefix, selected }: { readonly prefix: Key; readonly selected: Node | undefined }) {
   const tree = useMemo(() => new Tree(prefix, separator.value), [prefix, separator.value]);
   const live = useLive((reader) => tree.load(reader, true), [tree], { before: (reader) => tree.load(reader, false) });
-  // A layout effect runs before the first load, so that load already includes the folders above the selected node.
+  // Open the folders that contain the selected node. A layout effect runs before the tree starts loading, so the first
+  // load includes these folders.
   useLayoutEffect(() => {
     if (selected !== undefined && tree.reveal(selected)) live.reload();
   }, [tree, selected?.kind, selected?.path]);
@@ -91,7 +92,8 @@ function NoMatch({ prefix }: { readonly prefix: Key }) {
 
 function Filter({ prefix, hasNoMatch }: { readonly prefix: Key; readonly hasNoMatch: boolean }) {
   const input = useRef<HTMLInputElement>(null);
-  // Replace the text only if it means another prefix, so that an escape sequence is not rewritten during typing.
+  // Leave the input's text alone if it already stands for `prefix`. Otherwise an escape sequence would be rewritten
+  // while the user is typing it.
   useEffect(() => {
     if (parseKey(input.current!.value) !== prefix) input.current!.value = textOf(prefix);
   }, [prefix]);

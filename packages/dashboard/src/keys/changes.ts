@@ -34,7 +34,7 @@ export function isUnknownOutcome(error: unknown): boolean {
   return error instanceof ClientError && error.code === "OutcomeUnknown";
 }
 
-/** Creates a key that is deleted after `seconds`. `ttl` is what the member has granted, which can be more. */
+/** Creates a key that expires after `seconds`. The result has the TTL that the member granted, which may be longer. */
 export async function createExpiringKey(
   db: Keyspace,
   key: Key,
@@ -54,7 +54,10 @@ export async function deleteKey(db: Keyspace, key: Key, seen: Entry | undefined)
   return { ...outcome, isDone: outcome.state.entry === undefined };
 }
 
-/** Resolves to the number of deleted keys, or to undefined if one was created or changed after `seenRevision`. */
+/**
+ * Deletes all keys with `prefix`, and resolves to their number. If any of these keys was created or changed after
+ * `seenRevision`, it deletes nothing and resolves to undefined.
+ */
 export async function deleteFolder(db: Keyspace, prefix: Key, seenRevision: number): Promise<number | undefined> {
   const keys = rangeOf(under(prefix));
   const result = await db.txn({

@@ -1,6 +1,6 @@
 /**
  * Decodes values of known formats, such as Kubernetes objects, for display. The decoders are downloaded on first use. A
- * value that may need them stays hidden until then, because it may be a Kubernetes Secret.
+ * value that may need decoding stays hidden during the download, because the value could be a Kubernetes Secret.
  */
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
@@ -35,7 +35,10 @@ export function Decoding({ values, children }: DecodingProps) {
   return isPlain ? children(undefined) : <Decoded values={values}>{children}</Decoded>;
 }
 
-/** Returns false for ordinary text, which needs no decoder. It is in this file so that it can run before they load. */
+/**
+ * Returns false for ordinary text, which needs no decoder. This check is kept apart from the decoders, so that showing
+ * ordinary text does not download them.
+ */
 function mayDecode(bytes: Uint8Array): boolean {
   const text = utf8Of(bytes);
   if (text === undefined || text.startsWith("k8s:enc:") || /[^\t\n\r -\uffff]/.test(text)) return true;

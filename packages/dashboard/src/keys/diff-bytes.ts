@@ -12,7 +12,10 @@ const GAP = 2;
 const OFFSET_DIGITS = 6;
 const MAX_OVERWRITTEN = 4_096;
 
-/** Each line starts with its offset: in `after` for an added line, and in `before` for the others. */
+/**
+ * Returns the diff as the lines of a hex dump. An added line starts with its offset in `after`, and every other line
+ * starts with its offset in `before`.
+ */
 export function diffBytes(before: Uint8Array, after: Uint8Array): DiffLine[] {
   const changes = changedBytes(before, after);
   const removed = markCutter(changes.map(({ from, to }) => [from, to]));
@@ -33,7 +36,8 @@ export function diffBytes(before: Uint8Array, after: Uint8Array): DiffLine[] {
 
 /**
  * Finds the changed bytes. In repetitive data, the general diff may report an overwritten byte as an insertion and a
- * distant removal. So values of equal length are compared by position, unless that needs more edits.
+ * distant removal. So values of equal length are also compared position by position. That result is preferred, unless
+ * it has more edits than the general diff.
  */
 function changedBytes(before: Uint8Array, after: Uint8Array): Change[] {
   const aligned = changesBetween(before, after, RUN, newBudget());

@@ -13,7 +13,10 @@ const CONFUSABLE = /[^\0-\x7f\p{C}\p{Z}\p{Unified_Ideograph}\p{Default_Ignorable
 const RUN = { lines: 2, words: 8 } as const;
 /** A longer word, such as a hash, is compared character by character. */
 const MAX_WORD = 32;
-/** A diff names up to this many changed non-ASCII characters. If more differ, the change is obvious without that. */
+/**
+ * A note in the diff lists the changed non-ASCII characters, because they may look like other characters. If more than
+ * this many have changed, the difference is obvious and the note is left out.
+ */
 const MAX_NAMED = 4;
 
 export function diffTexts(before: string, after: string): DiffLine[] {
@@ -67,8 +70,8 @@ function offsetsOf(words: readonly string[]): number[] {
  */
 function shownLines(kind: TextLine["kind"], lines: readonly string[], marks: readonly Mark[] | undefined): DiffLine[] {
   const marksIn = markCutter(marks ?? []);
-  // Widen each changed range by one character, so that empty ranges are found too. An empty range is a place where the
-  // other version has extra text, and the text around it must be shown.
+  // Where the other version has extra text, this version's changed range is empty. The text around that place must
+  // still be shown, so widen each range by one character on both sides.
   const touches = markCutter(marks?.map(([from, to]) => [from - 1, to + 1]) ?? []);
   const shown: DiffLine[] = [];
   let at = 0;

@@ -32,7 +32,8 @@ function Diff({ label, before, after, decoded }: DiffViewProps & { readonly deco
   const { items, page, pages } = pageOf(diff.lines, wanted, PAGE_LINES);
   if (equalBytes(before, after))
     return <p class="keys-code muted">{after.length === 0 ? "The value is empty." : "The values are equal."}</p>;
-  // Show no diff if a hidden Secret's decoded texts are equal. The diff would fall back to raw bytes and reveal it.
+  // If the decoded texts are equal, `diffValues` compares the raw bytes instead. That would reveal a hidden Secret, so
+  // show no diff.
   if (isHiding && decoded.texts[0] === decoded.texts[1])
     return (
       <>

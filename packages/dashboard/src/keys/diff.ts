@@ -20,7 +20,9 @@ export type Diff = {
   readonly omits: string | undefined;
 };
 
-/** Diffs two values in the readable `form`. If there is none, or its texts are equal, it diffs the stored bytes. */
+/**
+ * Diffs the readable texts in `form`. If `form` is undefined or its texts are equal, diffs the stored bytes instead.
+ */
 export function diffValues(before: Uint8Array, after: Uint8Array, form: ReadableForm | undefined): Diff {
   if (form !== undefined && form.texts[0] !== form.texts[1])
     return { lines: diffTexts(...form.texts), isHex: false, omits: form.omits };

@@ -1,9 +1,10 @@
 /**
- * Keeps the user's unsaved edits. A draft outlives its editor, so it survives navigation and a new login. Drafts are
- * kept only in memory, because values can be secrets, so the browser asks before the tab is closed.
+ * Keeps the user's unsaved edits, called drafts. A draft outlives its editor, so it survives navigation and a new
+ * login. Drafts are kept only in memory, because values can be secrets. Closing the tab would lose them, so the browser
+ * asks for confirmation.
  *
- * Drafts are discarded when a different user logs in. Drafts typed while auth was disabled pass to the first user who
- * logs in.
+ * Drafts are discarded when a different user logs in. If auth was disabled when the drafts were typed, the first user
+ * who logs in keeps them.
  */
 import { signal } from "@preact/signals";
 import { equalBytes } from "@quorate/base";

@@ -69,8 +69,9 @@ function useSave({ path, state, onState, draft, onDraft }: KeyProps & DraftProps
   const { sent } = draft;
   const seen = draft.seen!;
   const has = (value: Uint8Array | undefined): boolean => !!entry && !!value && equalBytes(entry.value, value);
-  // Ignore a polled state that is older than the version that the user is editing, because it is normally stale. After
-  // a refused save, use it anyway: the cluster may have been restored from a backup with an older revision.
+  // The polled state may be older than the version that the user is editing. Normally the poll is just stale, and is
+  // ignored. But if a save has been refused, trust the poll, because the cluster may have been restored from a backup
+  // with an older revision.
   const isCurrent = state.revision >= seen.modRevision || refused === seen;
   const isOutdated = isCurrent && !(entry?.modRevision === seen.modRevision && has(seen.value));
   const isApplied = isOutdated && has(sent);

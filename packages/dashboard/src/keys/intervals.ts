@@ -51,7 +51,10 @@ export function covers(intervals: readonly Interval[], { from, to }: Interval): 
   return intervals.some((one) => one.from <= from && to <= one.to);
 }
 
-/** Converts permissions to intervals. Every write here is a compare-and-swap, so it also needs read permission. */
+/**
+ * Converts permissions to intervals. A key counts as writable only if it is also readable, because the dashboard always
+ * writes with a compare-and-swap.
+ */
 export function rightsOf(permissions: readonly Permission[]): Rights {
   const granted = (except: Permission["access"]): Interval[] =>
     merge(permissions.filter(({ access }) => access !== except).map(({ keys }) => intervalOf(keys)));

@@ -1,4 +1,4 @@
-/** A field for a key or a part of one. It holds the text as typed, with escapes; `parseKey` reads that. */
+/** An input field for a key or a part of a key. Its text may have escapes, so convert the text with `parseKey`. */
 import { Field } from "../ui/layout.tsx";
 
 type KeyFieldProps = {

@@ -45,8 +45,8 @@ export function KeyPanel({ path }: { readonly path: Key }) {
 function ReadableKey({ path }: { readonly path: Key }) {
   const live = useLive<KeyState>((reader, last) => readKey(reader, path, last), [path]);
   const [written, setWritten] = useState<KeyState>();
-  // The result of our own write is shown until polling catches up. Then forget it, or it would reappear if the cluster
-  // were restored to a lower revision.
+  // Show the result of our own write until polling reaches the write's revision, and then forget that result. If it
+  // were kept, it would reappear after a restore of the cluster to a lower revision.
   if (written !== undefined && written.revision <= (live.value?.revision ?? 0)) setWritten(undefined);
   const onState = (state: KeyState): void => {
     setWritten(state);

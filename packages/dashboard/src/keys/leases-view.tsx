@@ -148,7 +148,10 @@ function LeaseCard({ lease }: { readonly lease: LeaseState }) {
   );
 }
 
-/** Confirms revoking a lease. A revocation cannot be conditional, so the lease is checked for new keys just before. */
+/**
+ * Asks the user to confirm revoking a lease. The lease may gain keys while the dialog is open, and etcd has no
+ * conditional revocation. So the dialog checks for new keys just before it revokes the lease.
+ */
 function Revoke({ id, onClose }: { readonly id: bigint; readonly onClose: () => void }) {
   const { client } = useSession();
   const newReader = useReader();

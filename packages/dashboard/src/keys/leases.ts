@@ -8,8 +8,8 @@ import { compareKeys, covers, folderOf, type Key, keyOf, under } from "./interva
 import { mapFew, type Reader } from "./reader.ts";
 
 /**
- * The leases that a user can see. A user who may not read all keys finds them by scanning up to MAX_SCANNED_KEYS
- * readable keys. `ownKeys` then has those keys, grouped by lease.
+ * The leases that a user can see. If the user may not read all keys, the leases are found by scanning up to
+ * MAX_SCANNED_KEYS readable keys. `ownKeys` then maps each lease to its keys from that scan.
  */
 export type LeaseList = {
   readonly ids: readonly bigint[];
@@ -27,13 +27,19 @@ export type LeaseState = {
   readonly isPartial: boolean;
 };
 
-/** A lock with `count` keys: its holder and its waiters. `queue` has up to MAX_QUEUE of them, the holder first. */
+/**
+ * A lock. `count` is the number of its keys: one for the holder, and one for each waiter. `queue` has the first
+ * MAX_QUEUE keys, starting with the holder's key.
+ */
 export type LockState = { readonly prefix: Key; readonly queue: readonly Entry[]; readonly count: number };
 
 export const MAX_SCANNED_KEYS = 5_000;
 const MAX_SEARCHED_LEASES = 200;
 const MAX_QUEUE = 20;
-/** Used to estimate a member's work: listing this many lease IDs, or sorting this many keys, equals reading one key. */
+/**
+ * Weights for estimating a member's work. Listing `ids` lease IDs costs about as much as reading one key, and so does
+ * sorting `sorted` keys.
+ */
 const ITEMS_PER_ROW = { ids: 4, sorted: 20 } as const;
 
 /** Formats a lease ID in hex. The ID is a signed number, but is shown as unsigned. */
@@ -47,7 +53,8 @@ export function parseLease(text: string): bigint | undefined {
 }
 
 export async function listLeases(reader: Reader): Promise<LeaseList> {
-  // Listing leases is denied if any lease has a key that the user may not read, so restricted users scan their keys.
+  // The member refuses to list leases if any lease has a key that the user may not read. So for a user with limited
+  // permissions, find the leases by scanning the readable keys.
   if (!covers(reader.readable, under(""))) return leasesOfOwnKeys(reader);
   const ids = await reader.db.leases.list({ signal: reader.signal });
   reader.charge(ids.length / ITEMS_PER_ROW.ids);
@@ -99,7 +106,10 @@ export async function readLock(reader: Reader, prefix: Key): Promise<LockState> 
   return { prefix, queue: entries, count };
 }
 
-/** Whether `key` ends with its lease ID in hex, as lock keys do. etcd's Go client keeps the sign of a negative ID. */
+/**
+ * Whether `key` ends with its lease ID in hex, as lock keys do. etcd's Go client writes a negative ID with a minus
+ * sign, so the unsigned form from `leaseText` would not match.
+ */
 function isContender(key: Key, lease: bigint): boolean {
   return key.endsWith(`/${lease.toString(16)}`);
 }

@@ -1,10 +1,11 @@
 /**
- * Lists a page of a folder's children. etcd has no such call, so this is a skip scan. It reads the first keys of a
- * "gap", which is a key range that has not been read yet, and then skips the subfolder that contains the last of those
- * keys. The work therefore does not depend on the number of keys in the subfolders.
+ * Lists a page of a folder's children. etcd has no such call, so this file scans the keys and skips over subfolders. A
+ * key range that has not been read yet is called a "gap". The scan reads the first few keys of a gap. If the last of
+ * these keys is in a subfolder, the scan continues after that subfolder. The work therefore does not depend on the
+ * number of keys in the subfolders.
  *
- * Skipping one subfolder per round trip would be slow. So the rest of a gap is split at guesses for the next names, and
- * one transaction reads many gaps.
+ * Skipping one subfolder per round trip would be slow. So the scan guesses the names of the next subfolders, and splits
+ * the gap at those names. One transaction then reads many gaps.
  */
 import {
   clip,
@@ -128,7 +129,10 @@ async function scan(reader: Reader, { prefix, separator, size }: ListRequest, fi
   return found;
 }
 
-/** Picks the unread key ranges for the next transaction: the first ones, up to a limit on the keys that they return. */
+/**
+ * Picks the gaps that the next transaction reads. It takes gaps in order, until together they could return too many
+ * keys.
+ */
 function nextProbes(gaps: readonly Gap[], size: number): Gap[] {
   let rows = 0;
   return gaps.slice(0, BATCH).filter(({ limit }) => {

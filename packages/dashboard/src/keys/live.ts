@@ -19,7 +19,10 @@ type LiveOptions = {
 };
 
 const POLL_MS = 1_000;
-/** An expensive read is repeated less often, which bounds the page's share of a member's time. */
+/**
+ * Sets the pause before a read is repeated. An expensive or slow read gets a longer pause, so that the page uses only a
+ * small share of the member's time.
+ */
 const PAUSE = { msPerRow: 5, perSlowMs: 50, mostForSlowMs: 10_000 } as const;
 const EVERY_KEY = [{ access: "readwrite", keys: { prefix: "" } }] as const;
 
@@ -76,7 +79,7 @@ export function useLive<T>(read: Read<T>, deps: readonly unknown[], options: Liv
   return loaded;
 }
 
-/** Returns the store's revision. Every response includes it, so this reads one key that the user may read. */
+/** Returns the store's revision. Every response includes the revision, so it is enough to read any permitted key. */
 async function revisionOf(reader: Reader): Promise<number> {
   return (await reader.range(only(reader.readable[0]!.from), { keysOnly: true })).revision;
 }

@@ -7,8 +7,8 @@ import type { Reader } from "./reader.ts";
 export type Page = { readonly entries: readonly Entry[]; readonly rest: readonly Interval[] };
 
 /**
- * Pages start small, because a Range request cannot be limited in bytes. They then grow, because each request makes
- * etcd count all remaining keys of the range.
+ * The first page is small, because the values may be large and a Range request has no limit in bytes. Later pages grow
+ * to save requests, because for each request etcd counts all remaining keys of the range.
  */
 const PAGE = { firstKeys: 16, growth: 4, mostKeys: 5_000, mostValues: 500, bytes: 1024 * 1024 } as const;
 

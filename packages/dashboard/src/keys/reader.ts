@@ -1,7 +1,9 @@
 /**
- * Reads keys for one task of the Keys view, within the user's permissions, and estimates the cost to the member. The
- * reads are serializable, so they work without a leader. They use the current revision, at which a member counts keys
- * in logarithmic time. At an older revision it would have to visit every key.
+ * Reads keys for one task of the Keys view, within the user's permissions. It also estimates how much work the reads
+ * cause on the member.
+ *
+ * The reads are serializable, so they work without a leader. They always use the current revision, because a member can
+ * count the current keys in logarithmic time. At an older revision, the member would have to visit every key.
  */
 import { hasCode } from "@quorate/base";
 import { type Client, type Op, op, type RangeOptions, type RangeResult } from "@quorate/client";

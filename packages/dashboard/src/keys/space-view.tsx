@@ -1,5 +1,6 @@
 /**
- * Shows the space that each prefix uses. That needs the values, so it reads a limited amount once, and does not poll.
+ * Shows the space that each prefix uses. Measuring space means reading the values, which is expensive. So this view
+ * reads a limited amount once, and does not poll.
  */
 import { formatBytes } from "@quorate/base";
 import { useMemo, useState } from "preact/hooks";

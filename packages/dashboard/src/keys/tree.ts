@@ -1,4 +1,7 @@
-/** The state of the key tree: the open folders, the page of each, and the resulting rows, all of limited size. */
+/**
+ * The state of the key tree: which folders are open, and which page each folder shows. The number of open folders and
+ * the size of a page are limited, so the number of rows is limited too.
+ */
 import { signal } from "@preact/signals";
 import { folderOf, type Key } from "./intervals.ts";
 import { type Child, childTowards, type Listing, list, type Node } from "./listing.ts";
@@ -12,7 +15,10 @@ export type Row = { readonly id: string; readonly level: number; readonly folder
 );
 
 type Folder = {
-  /** The start key of each page of the folder, up to the page that is shown. Paging back removes the last element. */
+  /**
+   * The first key of each page that the user has paged through. The last element belongs to the page that is shown, and
+   * paging back removes that element.
+   */
   readonly starts: readonly Key[];
   /** The latest listing. It stays visible while a newer listing is being loaded. */
   readonly listing: Listing | undefined;
@@ -75,7 +81,10 @@ export class Tree {
     else if (to === "earlier" && starts.length > 1) this.#turnTo(prefix, starts.slice(0, -1));
   }
 
-  /** Opens the folders that lead to a node, all at once so that they load together. Returns whether any must load. */
+  /**
+   * Opens all folders that contain `node`. They are opened at once, so that they load together. Returns true if a
+   * folder must now be loaded.
+   */
   reveal(node: Node): boolean {
     const id = idOf(node);
     if (!node.path.startsWith(this.root) || this.rows.some((row) => row.id === id)) return false;

@@ -10,8 +10,8 @@ export const BYTE_ORDER_MARK = "\uFEFF";
 /** A decoder that rejects invalid UTF-8 and does not strip a byte order mark. */
 const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 /**
- * Matches a token of valid JSON, but only the opening quote of a string. `stringEnd` finds the rest, because a regular
- * expression would overflow the stack on a long string.
+ * Matches a token of valid JSON. For a string it matches only the opening quote, because a regular expression would
+ * overflow the stack on a long string. `stringEnd` finds the end of the string.
  */
 const JSON_TOKEN = /"|[{[]\s*[}\]]|[{}[\],:]|[^\s"{}[\],:]+/g;
 /** Deeper levels are not indented further, or the text would grow quadratically. */
@@ -54,8 +54,8 @@ export function jsonProblem(text: string): string | undefined {
 }
 
 /**
- * Changes only the white space between the tokens of valid JSON. So big numbers, escapes, duplicate names and their
- * order stay, and so do a byte order mark and a final newline.
+ * Indents valid JSON by changing only the white space between its tokens. This preserves big numbers, escapes,
+ * duplicate names, the order of names, a byte order mark and a final newline.
  */
 export function indentJson(text: string, ending: LineEnding = "\n"): string {
   const pattern = new RegExp(JSON_TOKEN);

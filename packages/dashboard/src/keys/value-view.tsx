@@ -19,7 +19,7 @@ type Form = Format | "decoded";
 
 const PART = { characters: 32 * 1024, bytes: 4 * 1024 } as const;
 const LABELS: Readonly<Record<Form, string>> = { decoded: "Decoded", text: "Text", json: "JSON", hex: "Hex" };
-/** Runs of anything but printable ASCII, tabs and line feeds, captured. */
+/** Matches and captures a run of characters other than printable ASCII, tabs and line feeds. */
 const UNUSUAL = /([^\t\n -~]+)/;
 /** The indentation and the name of a field in a decoded value, both captured. */
 const FIELD_NAME = /^([ -]*)([^\s:"'-][^\s:]*)(?=:(?: |$))/m;
@@ -98,7 +98,7 @@ export function Code(props: { readonly label: string; readonly class: string; re
   );
 }
 
-/** Text with its invisible characters as marked escapes. Unlike in a key, a backslash stays as it is. */
+/** Renders text, and shows its invisible characters as highlighted escapes. Backslashes are not escaped. */
 export function visible(text: string): ComponentChildren {
   return text.split(UNUSUAL).map((run, i) => (i % 2 === 0 ? run : marked(escapeText(run))));
 }

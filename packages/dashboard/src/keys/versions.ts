@@ -1,6 +1,7 @@
 /**
- * Reads the past versions of a key, newest first. Each version since the key was created takes one lookup, whatever the
- * size of the store. Versions from before a deletion can only be found by watching the store's old revisions.
+ * Reads the past versions of a key, newest first. To find the previous version, it reads the key at the revision before
+ * the key's mod revision. That takes one lookup, whatever the size of the store, but works only back to the key's
+ * creation. Versions from before a deletion can be found only by watching the store's old revisions.
  */
 import { bytesFromLatin1, hasCode } from "@quorate/base";
 import { type Entry, type Keyspace, readHistory } from "@quorate/client";
@@ -60,7 +61,7 @@ export async function versionsBefore(db: Keyspace, entry: Entry, signal: AbortSi
   return { versions, before: "created" };
 }
 
-/** The last deletion of a key up to revision `to`, and a page of the versions before it. */
+/** Finds the last deletion of a key at or before revision `to`. Returns that deletion and a page of older versions. */
 export async function searchVersions(db: Keyspace, key: Key, to: number, signal: AbortSignal): Promise<Versions> {
   let last: Version[] = [];
   let isCompacted = false;

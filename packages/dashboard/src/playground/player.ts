@@ -8,7 +8,8 @@ import { type Action, Timeline } from "./model/timeline.ts";
 /** At speed 1 a message takes about half a second. */
 const REAL_MS_PER_MODEL_MS = 45;
 /**
- * The model advances by at most this much real time per frame. A longer frame means that the tab was hidden or busy.
+ * An animation frame counts as at most this long. Otherwise the model would jump ahead after the tab was hidden or
+ * busy.
  */
 const LONGEST_FRAME_MS = 250;
 /** The run begins shortly before the first election timer can run out. */

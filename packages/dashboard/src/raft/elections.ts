@@ -10,9 +10,15 @@ export type Election = {
   readonly candidates: readonly bigint[];
   /** The winner, and the other members that are known to have voted for it. */
   readonly voters: readonly bigint[];
-  /** How long ago the first member learned of the winner or, if there was no winner, entered the term. */
+  /**
+   * How long ago the winner first became known to a member. If there was no winner, this is how long ago the first
+   * member entered the term.
+   */
   readonly ageMs: number;
-  /** The time from when a member first lost the previous leader until the winner was known, if both were seen. */
+  /**
+   * The duration of the election. It starts when the first member loses the previous leader, and ends when the winner
+   * is known. It is undefined unless both moments were recorded.
+   */
   readonly tookMs: number | undefined;
 };
 
@@ -41,8 +47,8 @@ export function electionsOf(witnesses: readonly Witness[]): Election[] {
 }
 
 /**
- * Returns how many milliseconds ago a member lost the leader that preceded the leader of `term`. Returns undefined if
- * the member's role changes show no leaderless period between the two.
+ * Returns how many milliseconds ago a member lost its previous leader, before it learned of the leader of `term`.
+ * Returns undefined if the member recorded no leaderless period between these two leaders.
  */
 function lossBefore(term: number, changes: readonly RoleChange[]): number | undefined {
   const found = changes.findIndex((change) => change.term === term && change.leader !== 0n);

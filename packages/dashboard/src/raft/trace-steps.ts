@@ -12,7 +12,10 @@ export type Step = { readonly lane: number; readonly atUs: number } & (
   | { readonly kind: MomentKind }
   /** `endUs` is undefined if the write had not finished. */
   | { readonly kind: "disk"; readonly endUs: number | undefined }
-  /** If only the send or only the receipt was recorded, `atUs` is that time and `endUs` is undefined. */
+  /**
+   * A message, sent at `atUs` and received at `endUs`. If only one of these times was recorded, `atUs` has that time
+   * and `endUs` is undefined.
+   */
   | { readonly kind: MessageKind; readonly toLane: number; readonly endUs: number | undefined }
 );
 

@@ -9,7 +9,10 @@ import { toast } from "./toast.tsx";
 
 type DialogProps = {
   readonly title: string;
-  /** Called when the user dismisses the dialog, and must unmount it. If undefined, the dialog cannot be dismissed. */
+  /**
+   * Called when the user dismisses the dialog. The callback must unmount the dialog. Without a callback, the dialog
+   * cannot be dismissed.
+   */
   readonly onClose: (() => void) | undefined;
   readonly wide?: boolean;
   readonly footer?: ComponentChildren;
@@ -60,8 +63,8 @@ export function Dialog({ title, onClose, wide, footer, children }: DialogProps) 
 }
 
 /**
- * Prevents Escape from closing `dialog`. Otherwise Escape could also close the dialogs below it and lose their input.
- * The listener is on the document, because the dialog gets no key events while none of its controls has the focus.
+ * Prevents Escape from closing `dialog`. Escape could also close the dialogs underneath, and their input would be lost.
+ * The listener is on the document, because a dialog gets key events only while one of its controls has the focus.
  * Returns a function that removes the listener.
  */
 function ignoreEscape(dialog: HTMLDialogElement): () => void {

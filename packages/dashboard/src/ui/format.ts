@@ -12,7 +12,9 @@ export function formatCount(count: number): string {
   return counts.format(count);
 }
 
-/** Three digits at most, except in a large whole number: 0.42, 3.1, 250, 12,000. */
+/**
+ * Rounds a number to at most three significant digits, as in 0.42 or 3.14. From 100 on, it rounds to a whole number.
+ */
 export function formatNumber(value: number): string {
   return formatCount(Math.abs(value) >= 100 ? Math.round(value) : Number(value.toPrecision(value < 1 ? 2 : 3)));
 }

@@ -6,7 +6,7 @@ export type Column<Row> = {
   readonly cell: (row: Row) => ComponentChildren;
   /** Aligns the column to the right. */
   readonly numeric?: boolean;
-  /** Only screen readers get the title, as for a column of buttons. */
+  /** Hides the title from everyone except screen readers. This suits a column of buttons. */
   readonly hidesTitle?: boolean;
 };
 

@@ -11,7 +11,7 @@ export type Accounts = {
   readonly roles: readonly Role[];
 };
 
-/** The name of both the root user and the root role. That role can be granted without having been added. */
+/** The name of both the root user and the root role. The root role can be granted even if nobody has created it. */
 export const ROOT = "root";
 
 export async function readAccounts(auth: Auth, signal: AbortSignal): Promise<Accounts> {

@@ -107,7 +107,8 @@ export function GrantPermission({ role, ...props }: RoleProps) {
 }
 
 /**
- * Returns the key range of the form, or undefined if invalid. An empty prefix is invalid, as it would grant all keys.
+ * Returns the key range that the user has entered, or undefined if the input is invalid. An empty prefix counts as
+ * invalid, because it would grant access to all keys by accident.
  */
 function rangeFrom(extent: Extent, first: Key, end: Key): KeyRange | undefined {
   if (extent === "all") return { prefix: "" };

@@ -131,7 +131,10 @@ export function RevokeRole({ user, role, ...props }: UserProps & { readonly role
   );
 }
 
-/** Returns the dialog props that warn and then log out, if a change takes the root role from the logged-in user. */
+/**
+ * Returns extra dialog props for a change that takes the root role away from `user`. If `user` is the logged-in user,
+ * the dialog shows a warning, and logs out after the change.
+ */
 function useLoss({ accounts }: DialogProps, user: Account, effect: string) {
   const self = isSelf(accounts, user, useSession().user?.name);
   if (self === "yes") return { lockOut: `This is your own user. ${effect} ${ANOTHER_ROOT}`, afterwards: logOut };

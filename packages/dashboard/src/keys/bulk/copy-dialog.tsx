@@ -121,7 +121,10 @@ function Examples({ copy, preview }: { readonly copy: Copy; readonly preview: Pr
   );
 }
 
-/** Links to the new prefix. After a rename, it counts the old keys that were skipped or were created meanwhile. */
+/**
+ * Links to the new prefix. After a rename, it also shows how many keys still have the old prefix. Those keys were
+ * skipped, or were created during the rename.
+ */
 function Afterwards({ copy }: { readonly copy: Copy }) {
   const newReader = useReader();
   const { value: counts = [] } = useLoad(async (signal) => {

@@ -1,5 +1,6 @@
 /**
- * Saves the keys of a prefix as a file for an import or `quorate load`. If it fails or is stopped, no file is saved.
+ * Exports the keys of a prefix to a file, which the Import dialog and `quorate load` can read. If the export fails or
+ * is stopped, no file is saved.
  */
 import { hasCode } from "@quorate/base";
 import { useEffect, useMemo, useState } from "preact/hooks";

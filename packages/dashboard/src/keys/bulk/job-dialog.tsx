@@ -52,7 +52,10 @@ const REASONS: Readonly<Record<SkipReason, string>> = {
   compacted: "the last value has been compacted",
 };
 
-/** Runs a bulk write, even in a hidden tab. If its dialog is unmounted, it stops and reports its result in a toast. */
+/**
+ * Runs a job that writes many keys. The job continues while the tab is hidden. If the dialog is unmounted, the job
+ * stops and reports its result in a toast.
+ */
 export function useWriteJob(verb: string): WriteJob {
   const { client } = useSession();
   const { writable } = useRights();

@@ -14,8 +14,8 @@ export type Copy = { readonly kind: "copy" | "rename"; readonly from: Key; reado
 const EXPORTED_AT_ONCE = { keys: 128, bytes: 1024 * 1024 } as const;
 
 /**
- * Returns the key ranges to copy. If the target prefix is inside the source prefix, it is excluded, so that copies are
- * never copied again, even when a stopped job is rerun.
+ * Returns the key ranges to copy. The target prefix may be inside the source prefix, as when `a/` is copied to `a/b/`.
+ * The target's keys are then left out, so a copy is never copied again, even when a stopped job is rerun.
  */
 export function sourceOf(readable: readonly Interval[], { from, to }: Copy): Interval[] {
   const [whole, target] = [under(from), under(to)];
@@ -40,8 +40,8 @@ function copiedRow(entry: Entry, copy: Copy): Row | Skip {
   const key = keyOf(entry);
   const target = targetOf(copy, key);
   if (target === "") return { key, reason: "emptyName" };
-  // Skip a key whose new name is still in the source. When copying a/b/ to a/, the key a/b/b/x becomes a/b/x, which
-  // could overwrite a key that has not been copied yet, or be copied again.
+  // Skip a key if its new name would still have the source prefix. For example, copying a/b/ to a/ turns a/b/b/x into
+  // a/b/x. That write could overwrite a key that has not been copied yet, and the new key could itself be copied.
   if (target.startsWith(copy.from) && !copy.to.startsWith(copy.from)) return { key, reason: "overlaps" };
   return { key: target, value, source: { key, modRevision, lease, isMoved: copy.kind === "rename" } };
 }

@@ -37,7 +37,10 @@ export type Tally = {
   readonly repeated: number;
   /** For each reason, the number of skipped keys and the first few of those keys. */
   readonly skipped: ReadonlyMap<SkipReason, { readonly count: number; readonly keys: readonly Key[] }>;
-  /** The last input row that is known to be written or skipped. Of the later rows, only `uncertain` may be written. */
+  /**
+   * The last input row that is known to be written or skipped. No later row has been written, except perhaps the rows
+   * in `uncertain`.
+   */
   readonly last: Row | undefined;
   /** The rows of a transaction whose outcome is unknown: all or none of it was applied. */
   readonly uncertain: readonly Row[];
@@ -182,8 +185,9 @@ export function rowsIn({ written, repeated, skipped }: Tally): number {
 }
 
 /**
- * Builds the nested transaction for one row. Both branches first read the key, to report its previous state. A missing
- * key has mod revision 0, so it always passes the comparison.
+ * Builds the nested transaction for one row. Both branches first read the key, to report its previous state. The put
+ * requires the key's mod revision to be at most `replaceUpTo`. A missing key has mod revision 0, so it always
+ * qualifies.
  */
 function guarded({ key, value, ttl, source }: Row, replaceUpTo: number) {
   const target = bytesFromLatin1(key);
@@ -197,8 +201,9 @@ function guarded({ key, value, ttl, source }: Row, replaceUpTo: number) {
 }
 
 /**
- * Returns the conditions on the source key. A rename requires an unchanged source, so that it deletes no newer value. A
- * copy only requires that the source still has its lease, which proves that the lease exists.
+ * Returns the conditions on the source key. A rename deletes the source, so the source must be unchanged, or a newer
+ * value would be lost. A copy gets the source's lease, and a put with an expired lease would fail the whole batch. So a
+ * copy checks that the source still has its lease, which proves that the lease exists.
  */
 function guardsOf({ key, modRevision, lease, isMoved }: Source): Comparison[] {
   if (isMoved) return [compare.modRevision(bytesFromLatin1(key), "=", modRevision)];

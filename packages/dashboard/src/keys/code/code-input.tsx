@@ -1,7 +1,8 @@
 /**
- * Wraps CodeMirror as a component. The editor is in a shadow root, where CodeMirror uses adopted style sheets.
- * Elsewhere it would add a `style` element, which the Content Security Policy forbids. Tab leaves the editor, and
- * Ctrl+Enter submits its form.
+ * Wraps CodeMirror as a component. Tab leaves the editor, and Ctrl+Enter submits the enclosing form.
+ *
+ * CodeMirror normally adds a `style` element, which the Content Security Policy forbids. So the editor is placed in a
+ * shadow root, where CodeMirror uses adopted style sheets instead.
  */
 import { deleteCharBackwardStrict, historyKeymap, standardKeymap } from "@codemirror/commands";
 import { Compartment, EditorState, type Extension } from "@codemirror/state";
@@ -12,7 +13,10 @@ import { exactState, exactText, insertLine, replacement, stepOverEnding } from "
 
 export type CodeInputProps = {
   readonly label: string;
-  /** A description for screen readers. It is text because `aria-describedby` cannot point out of a shadow root. */
+  /**
+   * A description for screen readers. It is passed as text and not as an element's ID, because `aria-describedby`
+   * cannot refer to an element outside the shadow root.
+   */
   readonly description: string;
   readonly text: string;
   readonly onText: (text: string) => void;

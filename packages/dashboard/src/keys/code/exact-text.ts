@@ -1,9 +1,9 @@
 /**
- * The editor's state, set up so that an edit changes only what the user has changed. It needs no browser.
+ * Sets up the editor's state so that all bytes which the user has not edited stay the same. This file needs no browser.
  *
- * CodeMirror would turn every line ending into LF. Here only LF ends a line, and a CR stays in the document as a
- * character, so cut, paste and undo are exact. A CRLF is one unit for the cursor and for deletions. A byte order mark
- * is kept outside of the document, so nothing can be typed before it.
+ * By default, CodeMirror turns every line ending into LF. Here only LF ends a line, and a CR stays in the document as
+ * an ordinary character. Cut, paste and undo therefore preserve each CR. The cursor and deletions treat a CRLF as one
+ * character. A byte order mark is kept outside the document, so that the user cannot type in front of it.
  */
 import { history } from "@codemirror/commands";
 import {
@@ -48,7 +48,10 @@ export function exactText(state: EditorState): string {
   return (state.facet(original).hasMark ? BYTE_ORDER_MARK : "") + state.doc.toString();
 }
 
-/** Replaces the whole text in one step that can be undone. Undefined if the byte order mark differs. */
+/**
+ * Returns a transaction that replaces the whole text, and that can be undone. Returns undefined if `text` adds or
+ * removes the byte order mark, because that mark is not part of the document.
+ */
 export function replacement(state: EditorState, text: string): TransactionSpec | undefined {
   const { hasMark } = state.facet(original);
   if (hasMark !== text.startsWith(BYTE_ORDER_MARK)) return undefined;
@@ -124,8 +127,8 @@ function keepEndingsWhole(transaction: Transaction): Transaction | TransactionSp
 }
 
 /**
- * Adjusts an edit so that it does not split a CRLF. Deleting just the CR or just the LF deletes both. Any other range
- * that ends between them is shortened to keep the CR.
+ * Adjusts an edit so that it does not split a CRLF. Deleting just the CR or just the LF deletes both. If any other edit
+ * ends between a CR and its LF, the edit is shortened to keep the CR.
  */
 function aroundEndings(doc: Text, { from, to, insert }: Edit): Edit {
   const isOnlyHalf = to === from + 1 && insert === "";

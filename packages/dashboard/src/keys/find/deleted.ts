@@ -1,7 +1,9 @@
 /**
  * Finds deleted keys, newest first. Only a watch reports deletions, and it reports the oldest first. So the search
- * watches one window of revisions at a time, each older and larger than the last. A watch that stays silent is taken to
- * be finished, so puts are not filtered out: a long run of them would look like silence.
+ * watches one window of revisions at a time, and each window is older and larger than the previous window.
+ *
+ * A watch does not signal that it has sent all past events, so the search treats a long silence as the end. That is why
+ * the watch also asks for puts. If puts were filtered out, a long run of them would look like silence.
  */
 import { bytesFromLatin1 } from "@quorate/base";
 import { type Entry, type Keyspace, readHistory, type WatchEvent } from "@quorate/client";
@@ -71,7 +73,10 @@ async function firstSearch(reader: Reader): Promise<DeletedSearch> {
   return { matches: [], latest: revision, next: { key: "", revision }, compacted: undefined };
 }
 
-/** Reads the revision linearizably. This also detects a member without a leader, on which a watch is just silent. */
+/**
+ * Reads the current revision linearizably. The read fails if the member has no leader. A watch on such a member would
+ * just stay silent, and the search would seem complete.
+ */
 async function currentRevision({ db, readable, signal }: Reader): Promise<number> {
   return (await db.range({ ...rangeOf(only(readable[0]!.from)), keysOnly: true, signal })).revision;
 }

@@ -18,7 +18,10 @@ export type KeySearch = {
 export const MAX_MATCHES = 1_000;
 const MAX_MATCH_BYTES = 8 * 1024 * 1024;
 
-/** Where `part` is in `key`, or -1. It ignores the case of ASCII letters only, because other bytes may be anything. */
+/**
+ * Returns the index of `part` in `key`, or -1. The case of ASCII letters is ignored. Other bytes must match exactly,
+ * because a key need not be text.
+ */
 export function indexOfPart(key: Key, part: Key): number {
   const lower = (text: Key): Key => text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
   return lower(key).indexOf(lower(part));

@@ -21,7 +21,10 @@ export function placeOf(id: MemberId): Point {
   return { x: CENTER.x + CIRCLE_RADIUS * Math.sin(angle), y: CENTER.y - CIRCLE_RADIUS * Math.cos(angle) };
 }
 
-/** Returns the position of a message at `fraction` of its way. The way begins and ends `margin` from the members. */
+/**
+ * Returns the position of a message that has travelled `fraction` of its path. Each end of the path is `margin` away
+ * from the center of a member.
+ */
 export function placeOnLane(from: MemberId, to: MemberId, fraction: number, margin: number = LANE_END): Point {
   const [a, b] = [placeOf(from), placeOf(to)];
   const length = Math.hypot(b.x - a.x, b.y - a.y);

@@ -1,4 +1,7 @@
-/** Which indexes the table of logs shows, so that it stays narrow when the members are far apart. */
+/**
+ * Chooses the columns of the table of logs. Indexes that no member's log still has are collapsed, so the table stays
+ * narrow even if a member is far behind.
+ */
 import type { MemberState } from "../model/state.ts";
 
 /** A column of the table of logs. If `isGap`, it stands for all compacted entries since the previous column. */

@@ -119,7 +119,10 @@ function Member({ member, isSelected, onMember }: MemberProps) {
   );
 }
 
-/** Draws a member's pending work: waiting puts, a running disk sync and unsent messages. Its panel has them as text. */
+/**
+ * Draws a member's pending work: waiting puts, a running disk sync and unsent messages. Screen readers skip this
+ * drawing, because the member's panel lists the pending work as text.
+ */
 function Waiting({ member: { id, waitingRequests, isSyncing, outbox, afterSync } }: { member: MemberState }) {
   const t = useText();
   const { x, y } = placeOf(id);
@@ -147,8 +150,8 @@ function Waiting({ member: { id, waitingRequests, isSyncing, outbox, afterSync }
 }
 
 /**
- * Draws the messages in flight, which keyboard users select in the message list instead. No other part of the picture
- * reads the clock, so only this component is redrawn in every frame.
+ * Draws the messages in flight. Only this component of the picture reads the clock, so no other component is redrawn in
+ * every frame. The messages take no focus, because keyboard users can select them in the message list.
  */
 function Packets({ state, clock, shownPacket, onPacket }: StageProps) {
   const isGliding = clock !== undefined && !prefersReducedMotion();

@@ -20,11 +20,14 @@ import {
 } from "./state.ts";
 import type { Surroundings } from "./surroundings.ts";
 
-/** Any member that can reach another one sends it a message within the longest election timeout. */
+/**
+ * If any two members can reach each other, a message is sent within this time. It is slightly more than the longest
+ * election timeout.
+ */
 const LONGEST_SILENCE_MS = (2 * ELECTION_TICKS + 2) * TICK_MS;
 const KEYS = ["x", "y", "z"];
 
-/** A point in a simulated run: its time, and the number of events so far, because several events can share a time. */
+/** A point in a simulated run. Several events can happen at the same time, so a point also counts the events so far. */
 export type Moment = { readonly events: number; readonly now: number };
 
 export class Cluster {
@@ -178,7 +181,10 @@ export class Cluster {
   }
 }
 
-/** Returns a new disk. Its voters are in a snapshot at index 0, so the logs show no configuration entries. */
+/**
+ * Returns a new disk. It starts with a snapshot at index 0 that lists the voters, so the log needs no entries that add
+ * the members.
+ */
 function emptyDisk(): MemoryStorage {
   const disk = new MemoryStorage();
   const confState = newConfState({ voters: MEMBER_IDS.map(BigInt) });

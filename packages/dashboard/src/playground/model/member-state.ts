@@ -25,8 +25,9 @@ export function stateOfRaft(
   const { electionElapsed, electionTimeout, firstIndex, entries } = inspection;
   const role = roleOf(raftState);
   const compacted = firstIndex - 1;
-  // Find the last entry that is on the disk, comparing terms too. Until its next sync, the disk may have entries that
-  // raft has replaced, or lack a snapshot that raft has received.
+  // Find the last of raft's entries that is also on the disk. The disk's last index is not enough, because the disk
+  // lags until its next sync. It may still have entries that raft has replaced, or lack a snapshot that raft has
+  // received.
   const lastStored = entries.findLast(({ index, term }) => index <= disk.lastIndex() && disk.term(index) === term);
   return {
     id: Number(id),

@@ -31,7 +31,10 @@ type Serving = { readonly ready: Ready; readonly waitsFor: "disk" | "store"; rea
 type Request = { readonly write: Write; readonly deadline: number; proposal?: Proposal };
 type Outcome = "succeeded" | "refused" | "timedOut" | "disconnected";
 
-/** The trace event just before a Ready is built, when raft has handled its input but not handed over its messages. */
+/**
+ * The trace event that is emitted just before a Ready is built. At this point raft has handled its input, and its
+ * outgoing messages are still queued.
+ */
 export const BEFORE_READY = "playground.beforeReady";
 
 export class RunningMember {

@@ -18,7 +18,10 @@ export const SYNC_MS: Duration = { min: 3, max: 5 };
 export const APPLY_MS = 2;
 export const REQUEST_TIMEOUT_MS = 600;
 
-/** A member takes a snapshot after this many applied entries, and keeps the last few of them for slow followers. */
+/**
+ * A member takes a snapshot whenever it has applied SNAPSHOT_ENTRIES more entries. It then compacts its log, but keeps
+ * the last CATCH_UP_ENTRIES applied entries for slow followers.
+ */
 export const SNAPSHOT_ENTRIES = 8;
 export const CATCH_UP_ENTRIES = 4;
 

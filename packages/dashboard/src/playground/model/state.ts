@@ -31,7 +31,7 @@ export type MemberState = {
   readonly id: MemberId;
   readonly role: Role;
   readonly term: number;
-  /** The member that got this member's vote in the current term. As in Raft, 0 means none, also for `leader`. */
+  /** The member that got this member's vote in the current term. In both `vote` and `leader`, 0 means none. */
   readonly vote: MemberId;
   readonly leader: MemberId;
   /** The election timer, in ticks. It is undefined for leaders and stopped members. */
@@ -52,7 +52,10 @@ export type MemberState = {
   readonly afterSync: readonly Message[];
   /** The Ready that the member is handling, until it calls `advance`. */
   readonly ready: Ready | undefined;
-  /** The messages in the transport's send queues. Each event flushes them, so only a trace callback can see any. */
+  /**
+   * The messages in the transport's send queues. The queues are flushed before each event ends, so this list is empty
+   * unless a trace callback reads it during an event.
+   */
   readonly unflushed: readonly Message[];
   readonly isSyncing: boolean;
 };

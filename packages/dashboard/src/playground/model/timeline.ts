@@ -38,7 +38,10 @@ export class Timeline {
     return this.#cluster;
   }
 
-  /** The number of rewind points: the start, each user action or pause, and each `pass` in which a message arrived. */
+  /**
+   * The number of points to which the run can be rewound. The first point is the start. A point is added when the user
+   * acts or pauses, and when a message arrives during `pass`.
+   */
   get length(): number {
     return this.#marks.length;
   }

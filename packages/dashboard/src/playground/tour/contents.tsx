@@ -150,7 +150,7 @@ function ReadAcks({ acks }: { acks: readonly MemberId[] }) {
   );
 }
 
-/** Draws a value below the name of a member. `form` is the kind of message or entry whose colour it gets. */
+/** Draws a value below the name of a member. If `form` is set, the value gets the colour of that message or entry. */
 function MemberChip({ id, text, form }: { id: MemberId; text: string; form?: Form | undefined }) {
   return (
     <g class={form ? `pg-chip pg-form-${form}` : "pg-chip"} transform={`translate(${33 + 18 * id} 0)`}>
@@ -161,7 +161,10 @@ function MemberChip({ id, text, form }: { id: MemberId; text: string; form?: For
   );
 }
 
-/** Draws the log's stable and unstable entries. An entry is stable once the Ready that saves it has been advanced. */
+/**
+ * Draws the log's stable and unstable entries. An entry becomes stable when the member has saved it and then called
+ * `advance`.
+ */
 function RaftLog({ member, isCommitting }: { member: MemberState; isCommitting: boolean }) {
   const { entries, stored, committed, ready } = member;
   const firstUnstable = ready?.entries[0]?.index ?? stored + 1;
@@ -200,13 +203,19 @@ function Entries({ x, y, entries }: { x: number; y: number; entries: readonly Lo
   );
 }
 
-/** Labels the MsgAppResp that waits for the disk, unless the request's moving marker already shows that message. */
+/**
+ * Draws the name of the MsgAppResp that is waiting for the disk write. It draws nothing if the tour's moving marker
+ * already shows that message.
+ */
 function heldBack({ afterSync, ready }: MemberState, { form }: Step): ComponentChildren {
   const held = afterSync.find((message) => !ready?.messages.includes(message));
   return held && form !== "MsgAppResp" && <Label x={7} y={29} text={messageTitle(held)} />;
 }
 
-/** Draws the leader's MsgAppResp to itself, which raft holds back until the Ready with its entries is advanced. */
+/**
+ * Draws the MsgAppResp with which the leader acknowledges its own entries. Raft holds this message back until the
+ * leader has saved the entries and called `advance`.
+ */
 function setAside({ id, role, ready }: MemberState, t: Translate): ComponentChildren {
   if (role !== "leader" || !ready?.entries.length) return undefined;
   return (

@@ -1,4 +1,7 @@
-/** Describes the request at each step as nested layers, such as bytes in an entry in a MsgApp, with recorded values. */
+/**
+ * Describes the request at each step of the tour as nested layers. For example, a MsgApp contains an entry, which
+ * contains the put's bytes. The values of the fields come from the recorded run.
+ */
 import { fail } from "@quorate/base";
 import { decodeMessage, type Message } from "@quorate/proto";
 import { writeText } from "../text/explain.ts";

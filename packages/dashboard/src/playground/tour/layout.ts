@@ -85,8 +85,8 @@ export function mirrored(original: Box): Box {
 }
 
 /**
- * Returns the centre of the marker that shows the request in the box of `part`. The rows inside the `raft` box have no
- * free space, so for them the marker is at the top of that box.
+ * Returns the centre of the request's marker when the request is in `part`. A row of the `raft` box has no space for
+ * the marker, so the marker goes at the top of the `raft` box instead.
  */
 export function slotOf(part: Part, isFollower: boolean, tokenWidth: number): Point {
   const { x, y, width, height } = boxOf(ROWS.includes(part) ? "raft" : part, isFollower);

@@ -19,8 +19,8 @@ const SEED = 99;
 const SETTLE_MS = 130;
 const LONGEST_TOUR_MS = 150;
 /**
- * The tour shows these steps with the state at the moment when they are traced. Other steps of the write also show the
- * changes that follow, but here those changes belong to different steps.
+ * For most steps of the write, the recorded state includes the changes that follow the step's trace point. The steps in
+ * this list are recorded exactly at their trace points, because the changes that follow belong to other steps.
  */
 const RECORDED_AT_ONCE: readonly StepId[] = [13, 20, 22];
 const KEY = "greeting";
@@ -52,8 +52,8 @@ class Recording {
   readonly frames: Frame[] = [];
   #isRecording = false;
   /**
-   * True while changes of the cluster are still added to the state of the last recorded step. That ends with the next
-   * step, the next Ready, or the end of the current model event.
+   * True while the last recorded step is still in progress, so that changes of the cluster update its frame. A step
+   * ends at the next step, at the next Ready, or at the end of the model's current event.
    */
   #isOpen = false;
   #value: string | undefined;
@@ -72,7 +72,7 @@ class Recording {
     this.#isRecording = false;
   }
 
-  /** Sends a request if the next step begins with one, and otherwise lets time pass. */
+  /** If the next step begins with a client's request, sends that request. Otherwise runs the model's next event. */
   #runEvent(): void {
     const { id } = STEPS[this.frames.length]!;
     const respond = (value: string | undefined): void => {
@@ -110,8 +110,8 @@ class Recording {
 }
 
 /**
- * Returns true if the trace event `point` on this member is the given step of the tour. Raft emits no trace events for
- * a read, so those steps are recognized by the message that they queue.
+ * Returns true if this member's trace event `point` marks the given step of the tour. Raft emits no trace events for a
+ * read, so the steps of a read are recognized by the message in raft's outbox.
  */
 function isReportedBy(step: Step, point: string, { id, outbox }: MemberState): boolean {
   if (step.point !== point || id !== (step.side === "follower" ? FOLLOWER : LEADER)) return false;

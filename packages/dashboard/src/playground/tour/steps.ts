@@ -26,7 +26,7 @@ export type Step = {
   readonly form: Form;
   /** The components that the request passes through in this step, ending at its new position. */
   readonly route: Route;
-  /** Further paths to highlight, which lead to or from other components that the step changes or reads. */
+  /** Other paths that the picture highlights. They show which further components the step reads or changes. */
   readonly branches?: readonly Route[];
   readonly task?: (typeof TASKS)[number];
 };
