@@ -82,8 +82,8 @@ class CborReader {
   #entry(depth: number): Entry {
     const before = this.evidence;
     const key = this.item(depth);
-    // A map or an array as a key would have to become a string. Nested keys would then be escaped again at each level,
-    // and grow exponentially.
+    // Refuse a key that is a map or an array. Such a key would have to be converted to a string. Keys inside it would
+    // be escaped again at each level of nesting, so the string could grow exponentially.
     if (key.kind === "map" || key.kind === "list") throw new Undecodable("a key is a map or an array");
     if (this.evidence > before) this.evidence += EVIDENCE.name;
     return [key.kind === "text" ? key.text : String(jsonOfTree(key)), this.item(depth)];

@@ -13,8 +13,8 @@ export function comparedTexts(before: Version, after: Version, showsSecrets: boo
 }
 
 /**
- * Returns the tree to print for one side of a diff. If this side could not be decoded and the other side is a
- * Kubernetes Secret, this side may be a Secret too, so it is hidden.
+ * Returns the tree to print for one version in a diff. If the other version is a Kubernetes Secret, this version may be
+ * a Secret too. In that case, a version that could not be decoded is hidden entirely.
  */
 function treeOf({ bytes, decoded }: Version, other: Version): Tree {
   if (decoded !== undefined) return decoded.tree;

@@ -44,15 +44,17 @@ const SIGNATURES = { kubernetes: "k8s\0", cbor: "\xd9\xd9\xf7", gzip: "\x1f\x8b\
  */
 const ENCRYPTED = /^k8s:enc:(\w+):(v\d+):([^:]*):/;
 /**
- * Recognizes a Kubernetes Secret in JSON or CBOR that cannot be parsed. The optional F or f is the CBOR header of a
- * six-byte string.
+ * Recognizes a Kubernetes Secret even if its JSON or CBOR cannot be parsed. In CBOR, a header byte precedes the string
+ * "Secret". For a string of six bytes, that byte is the letter F or f.
  */
 const NAMES_SECRET = /kind\W{0,9}[Ff]?Secret/;
 const MAX_PREFIX_BYTES = 512;
 
 /**
- * Decodes a stored value. Returns undefined for ordinary text, ordinary JSON, and bytes of an unknown format. The
- * dashboard's `mayDecode` must accept every value that this function can decode.
+ * Decodes a stored value. Returns undefined for ordinary text, ordinary JSON, and bytes of an unknown format.
+ *
+ * The dashboard calls this function only if its own check, `mayDecode`, passes. That check must therefore accept every
+ * value that this function can decode.
  */
 export async function decodeValue(bytes: Uint8Array): Promise<Decoded | undefined> {
   if (!startsWith(bytes, SIGNATURES.gzip)) return decodeUncompressed(bytes);

@@ -1,6 +1,7 @@
 /**
- * The field names of Kubernetes' protobuf messages, for the metadata of every object and the most useful parts of a few
- * kinds. Kubernetes never reuses a field number, so the names stay valid. Unlisted fields are shown by their numbers.
+ * The field names of Kubernetes' protobuf messages. The tables cover the metadata that every object has, and the most
+ * useful fields of a few kinds, such as Pod. Other fields are shown by their numbers. Kubernetes never reuses a field
+ * number, so the names stay valid.
  */
 
 /**

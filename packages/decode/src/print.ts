@@ -17,7 +17,9 @@ const INDENT = "  ";
 const HEX_LINE_BYTES = 32;
 const INVISIBLE = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/gu;
 const AMBIGUOUS = /^$|^[ "'|(<[{#-]|[ :]$|: | #|^(true|false|null|undefined|NaN|Infinity|simple\(.*|0x\w*|[\d.+e-]+)$/;
-/** Leading and trailing whitespace that would not be visible in a multi-line block. Such a string is quoted instead. */
+/**
+ * Matches leading or trailing whitespace that a multi-line block would hide. A string that matches is quoted instead.
+ */
 const NOT_IN_BLOCK = /^\s|[ \t](\n|$)|\n\n$/;
 
 export function textOfTree(tree: Tree, options: PrintOptions = {}): string {

@@ -33,8 +33,8 @@ const MAX_GUESSED_DEPTH = 32;
 const MAX_TAG = 2n ** 32n - 1n;
 const FIXED_BYTES: Readonly<Record<number, number>> = { 1: 8, 5: 4 };
 /**
- * The points that each feature adds to the score for guessing whether bytes are protobuf. Close, ascending field
- * numbers score well, because encoders write fields in order and schemas leave few gaps.
+ * The points that add up to the evidence that some bytes are protobuf. A field scores well if its number is slightly
+ * above the previous field's number, because encoders write fields in order and schemas leave few gaps.
  */
 const EVIDENCE = { nextNumber: 5, nearNumber: 3, farNumber: -5, smallValue: 1, length: 3, nested: 4 } as const;
 const NEAR = 4;
@@ -46,8 +46,8 @@ const LINE_FEED = 0x0a;
  * @throws Undecodable if the value has too many fields.
  */
 export function guessProtobuf(bytes: Uint8Array, budget: Budget): Guess | undefined {
-  // Text often parses as protobuf by accident. So require a control byte, which small tags and lengths produce and text
-  // lacks. NUL and ESC do not count, because text uses them as separators and for colours.
+  // Text often parses as protobuf by accident, so require at least one control character. In protobuf, small tags and
+  // lengths are such characters. NUL and ESC do not count, because text may use NUL as a separator and ESC for colours.
   const hasFraming = bytes.some((byte) => isControl(byte) && byte !== 0 && byte !== ESCAPE);
   return hasFraming ? guessMessage(bytes, budget, 0) : undefined;
 }
@@ -78,8 +78,8 @@ export function guessField(field: Field, budget: Budget, depth: number): Guess {
   if (field.wire === "fixed")
     return { tree: { kind: "literal", text: `0x${toHex(Uint8Array.from(bytes).reverse())}` }, evidence: 0 };
   const plain = plainTextOf(bytes);
-  // Text that starts with a line feed may really be a message. That byte is also the tag of a string in field 1, and a
-  // length of 32 to 126 is a printable character.
+  // Text that starts with a line feed may really be a message with a string in field 1. The tag of that field is 0x0a,
+  // which is a line feed. If the string has 32 to 126 bytes, its length is a printable character too.
   const mayBeMessage = (plain === undefined || bytes[0] === LINE_FEED) && depth < MAX_GUESSED_DEPTH;
   const nested = mayBeMessage ? guessMessage(bytes, budget, depth + 1) : undefined;
   if (nested !== undefined && nested.evidence >= EVIDENCE.nested)

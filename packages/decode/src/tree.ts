@@ -17,15 +17,16 @@ export type Tree =
 export type Entry = readonly [name: string, tree: Tree];
 
 /**
- * The result of trying to decode a format that no leading magic bytes identify. `evidence` estimates, in bits, how
- * unlikely it is that the bytes parsed this well by chance.
+ * The result of trying a format on a value that has no magic bytes to identify its format. `evidence` is a score in
+ * bits: with a score of n, the chance that random bytes would parse this well is about 1 in 2^n.
  */
 export type Guess = { readonly tree: Tree; readonly evidence: number };
 
 /** The score at which a guessed format is accepted. Random bytes reach this score only a few times in a million. */
 export const ENOUGH_EVIDENCE = 12;
 /**
- * The score, in bits, that a printable character adds to a guess. A random byte is printable with a probability of 3/8.
+ * The score that a printable character adds to a guess. A random byte is printable with a probability of 3/8, which is
+ * about 1 in 2^1.4.
  */
 export const EVIDENCE_PER_CHARACTER = 1.4;
 /** Limit on nesting. The schemas in Kubernetes' CustomResourceDefinitions reach about 40 levels. */
