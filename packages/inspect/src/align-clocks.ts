@@ -1,7 +1,7 @@
 /**
- * Estimates the offsets between the members' clocks. No message arrives before it is sent, so each message bounds the
- * offset between two clocks on one side. Messages in both directions give an interval, and as in NTP the estimate is
- * the middle of that interval. Clock drift during the few seconds of a trace is ignored.
+ * Estimates the offsets between the members' clocks. No message arrives before it is sent. So a message from A to B
+ * gives an upper bound on how far B's clock is ahead of A's, and a message from B to A gives a lower bound. As in NTP,
+ * the estimate is the midpoint of the two bounds. Clock drift during the few seconds of a trace is ignored.
  */
 
 /** A message between members. `sentUs` is on the sender's clock, and `receivedUs` is on the receiver's clock. */
@@ -16,11 +16,12 @@ export type TimedMessage = {
 export type Alignment = { readonly offsetUs: number; readonly uncertaintyUs: number };
 
 /**
- * Returns each member's clock offset from the member `reference`. A member is left out unless chains of messages link
- * it with the reference in both directions.
+ * Returns each member's clock offset from the member `reference`. A member is included only if one chain of messages
+ * leads from the reference to the member, and another chain leads back.
  *
- * With these offsets, no message appears to arrive before it was sent. That is true if every member uses its upper
- * bound, and also if every member uses its lower bound, so it is true for the midpoints too.
+ * With these offsets, no message appears to have a negative travel time. To see why, note that no travel time is
+ * negative if all members use their upper bounds, or if all use their lower bounds. With the midpoints, each travel
+ * time is the average of those two cases.
  */
 export function alignClocks(reference: bigint, messages: readonly TimedMessage[]): Map<bigint, Alignment> {
   const uppers = shortestChains(reference, messages);

@@ -28,8 +28,8 @@ export class InspectedPeers {
   readonly #server: InspectedMember;
   readonly #deps: PeersDeps;
   /**
-   * Peers that lack the dashboard's peer endpoints. They are not asked again until they reconnect, as they do after an
-   * upgrade.
+   * The peers that lack the inspection endpoints. Such a peer is not asked again until it reconnects, because a new
+   * connection may mean that the peer was upgraded.
    */
   readonly #unsupported = new Map<bigint, { readonly activeSince: number; readonly result: NoResult }>();
   /** Records for each unreachable peer whether it is replacing its damaged data. */
@@ -46,8 +46,8 @@ export class InspectedPeers {
   }
 
   /**
-   * Sends a request to a peer. It fails at once if raft has no connection to that peer, so that a peer that is down
-   * causes no delay.
+   * Sends a request to a peer. If raft has no connection to the peer, the request fails at once instead of waiting for
+   * a timeout.
    */
   async ask<T>(id: bigint, { decode, headers, ...request }: Inquiry<T>): Promise<PeerResult<T>> {
     const server = this.#server;

@@ -6,7 +6,7 @@
 import type { LoadHistory, LoadInterval } from "@quorate/proto";
 import type { Histogram } from "@quorate/telemetry";
 
-/** The histograms to sample. All in one list have the same buckets, and only the list `failed` may be empty. */
+/** The histograms to sample. The histograms within a list must have the same buckets. Only `failed` may be empty. */
 export type LoadSources = Readonly<Record<Kind | "failed", readonly Histogram[]>>;
 
 type Kind = "reads" | "writes" | "walFsyncs";
@@ -38,7 +38,10 @@ export class LoadRing {
   readonly #now: () => number;
   readonly #columns: Readonly<Record<Kind, number>>;
   readonly #width: number;
-  /** Times and totals, stored modulo 2^32, which keeps their differences correct. Sample n is in row n % ROWS. */
+  /**
+   * The ring buffer. Sample n is in row n % ROWS. Times and totals wrap around at 2^32, which is harmless because only
+   * the differences between samples are used.
+   */
   readonly #cells: Uint32Array;
   #samples = 0;
 

@@ -1,6 +1,6 @@
 /**
- * Implements the Dashboard service, and handles the requests that other members send to the peer port to serve their
- * own dashboards.
+ * Implements the Dashboard service. A member gathers data from its peers for that service, so this file also sets up
+ * the peer port's handler for such requests.
  */
 import {
   type AskLoad,
@@ -163,8 +163,8 @@ export class MemberInspector implements Inspector {
   }
 
   /**
-   * Requests a peer's report. If that fails, asks for the peer's state only, because a small response may get through
-   * if large packets are lost.
+   * Requests a peer's full report. If that fails, requests a short report with only the peer's state. A short response
+   * may still get through on a network that loses large packets.
    */
   async #askForReport(id: bigint, withHistory: boolean): Promise<PeerResult<MemberReport>> {
     const ask = (form: string): Promise<PeerResult<MemberReport>> =>

@@ -72,7 +72,8 @@ export class MemberReporter {
       quorateVersion: VERSION,
       uptimeMs: Math.round(this.#server.now() - this.#startedMs),
       repair: { ...repairs, total: totals.damage + totals.divergence },
-      // Leave out trusted CAs that issued none of our certificates. They may be unused, and a CA file may list many.
+      // Leave out the trusted CAs that issued none of this member's certificates. A CA file may list many CAs that
+      // nobody uses.
       certificates: this.#deps.certificates?.().filter(({ use }) => use !== "trusted-ca") ?? [],
       auditLog: audit?.state ?? "off",
     };

@@ -6,7 +6,10 @@ import { type CredentialSource, type Credentials, parseCertificates, validityOf 
 type Use = CertificateSample["use"];
 type OwnUse = Exclude<Use, "ca" | "trusted-ca">;
 
-/** Returns a function that lists all certificates and CAs, with the earliest expiry for each use and subject. */
+/**
+ * Returns a function that lists all certificates and CAs. If several have the same use and subject, only the
+ * certificate that expires first is listed.
+ */
 export function certificateSampler(
   sources: Readonly<Record<OwnUse, CredentialSource | undefined>>,
 ): () => CertificateSample[] {

@@ -1,7 +1,9 @@
 /**
- * The endpoints on the peer port that members call for the dashboard. Like the rest of the peer port, reports and
- * traces are open to anyone who may connect, and they contain no stored data. A forwarded client call goes through the
- * same checks, such as authentication, as a call that reaches this member directly.
+ * The endpoints on the peer port that members call for the dashboard.
+ *
+ * Anyone who can connect to the peer port can request member reports and traces. These contain no stored keys or
+ * values. A member can also forward a client's call to these endpoints. A forwarded call passes the same checks as a
+ * direct call, including authentication.
  */
 import { type Credentials, type MemberCall, MessageCall, type ServedMethod, type Status } from "@quorate/api";
 import { idToHex, latin1FromBytes, StatusCode } from "@quorate/base";
@@ -13,13 +15,9 @@ import type { MemberReporter } from "./member-reporter.ts";
 import type { Recording, TraceRecorder } from "./trace-recorder.ts";
 
 export const REPORT_PATH: string = `${INSPECT_PATH}/report`;
-/**
- * The body of a request to `REPORT_PATH` that asks for the last 15 minutes of load as well. Older releases ignore it.
- */
+/** Send this body to `REPORT_PATH` to add the last 15 minutes of load to the report. Older releases ignore the body. */
 export const WITH_HISTORY = "history";
-/**
- * The body of a request to `REPORT_PATH` that asks for only the member's state and health. Older releases ignore it.
- */
+/** Send this body to `REPORT_PATH` to get only the member's state and health. Older releases ignore the body. */
 export const ONLY_STATE = "state";
 /** The paths that begin and end the dashboard's trace of one put through the cluster. The body is the put's key. */
 export const BEGIN_TRACE_PATH: string = `${INSPECT_PATH}/trace/begin`;
@@ -45,7 +43,10 @@ export type PeerEndpointsDeps = {
   readonly recorder: TraceRecorder;
   readonly nowUs: () => number;
   readonly find: FindMethod;
-  /** True if clients need a certificate but peers do not. The peer port then refuses load reports, which name keys. */
+  /**
+   * True if clients need a certificate but peers do not. The peer port then refuses requests for load reports, because
+   * a report would reveal key names to a caller without a certificate.
+   */
   readonly isLessProtected: boolean;
 };
 

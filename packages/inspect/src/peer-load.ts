@@ -12,8 +12,8 @@ const TIMEOUT_MS = 2_000;
 const { report } = LoadService;
 
 export function loadAsker(server: InspectedMember, deps: PeersDeps): AskLoad {
-  // Do not share the dashboard's InspectedPeers. An instance stops asking a peer that lacks an endpoint, and an older
-  // release may lack the load endpoint but have all the others.
+  // Use a separate InspectedPeers, because an instance stops asking a peer once that peer lacks any endpoint. An older
+  // release may lack only the load endpoint, and the dashboard must still get that peer's other reports.
   const peers = new InspectedPeers(server, deps);
   return ({ memberId, limit, token }, done) =>
     void peers

@@ -11,8 +11,8 @@ import type { InspectedMember } from "./ports.ts";
 const TIMEOUT_MS = 500;
 
 /**
- * Resolves to true if another voter is known to accept writes. If in doubt it resolves to false, so that this member,
- * which refuses writes, stays ready and keeps serving reads.
+ * Resolves to true if another voter is known to accept writes. If in doubt, it resolves to false. This member then
+ * stays ready and keeps serving reads, although it refuses writes.
  */
 export function anyPeerAcceptsWrites(server: InspectedMember, peers: InspectedPeers): Promise<boolean> {
   if (server.machine.parts.alarms.list().length > 0) return Promise.resolve(false);
@@ -35,8 +35,9 @@ export function anyPeerAcceptsWrites(server: InspectedMember, peers: InspectedPe
 }
 
 /**
- * Returns true if a peer is known to accept writes. A peer that runs etcd counts, because it has no audit log that
- * could block writes. Quorate 0.2.0 does not count, because it has an audit log but does not report that log's state.
+ * Returns true if a peer is known to accept writes. A failing audit log can block writes, so the state of that log must
+ * be known. etcd has no audit log, so the result is true for an etcd peer. Quorate 0.2.0 does not report the state of
+ * its audit log, so the result is false for that release.
  */
 export function acceptsWrites(result: PeerResult<MemberReport>): boolean {
   if ("error" in result) return result.contact === Contact.ETCD;

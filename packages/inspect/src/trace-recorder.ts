@@ -1,8 +1,9 @@
 /**
- * Records when the entry of a traced put passes each stage on this member, by observing the inputs and outputs of the
- * member's steps. A step handles one batch of events, such as received messages and completed writes. Inputs are
- * timestamped before the step, and outputs after it. While no trace is running, the only overhead is two checks per
- * step.
+ * Records the times at which this member receives, stores, commits and applies the entry of a traced put.
+ *
+ * A member works in steps. Each step handles one batch of events, such as received messages and completed writes. The
+ * recorder timestamps a step's inputs before the step, and its outputs after the step. While no trace is running, the
+ * only overhead is two checks per step.
  */
 import type { Cancel, Timers } from "@quorate/base";
 import type { Effects, MemberEvent } from "@quorate/member";
@@ -14,7 +15,10 @@ const MAX_RECORDINGS = 16;
 const ABANDONED_AFTER_MS = 30_000;
 /** When a trace ends, how long to wait for this member to finish replicating and applying the traced entry. */
 export const COMPLETION_MS = 5_000;
-/** The offset of the key in the entry of a short put. The put and the key each have a tag and a one-byte length. */
+/**
+ * The offset of the key in the entry of a traced put. Four bytes precede the key: the tag and length of the put, and
+ * the tag and length of the key. A traced put is short, so each length takes one byte.
+ */
 const KEY_OFFSET = 4;
 
 export type RecorderDeps = {
@@ -103,9 +107,9 @@ export class TraceRecorder {
   }
 
   /**
-   * Calls `done` with the recording once this member has applied the traced entry and, if it is the leader, has
-   * replicated it to all connected peers. If that takes longer than `COMPLETION_MS`, `done` gets the incomplete
-   * recording.
+   * Ends a trace, and calls `done` with the recording. It first waits until this member has applied the traced entry. A
+   * leader also waits until it has replicated the entry to all connected peers. If the wait exceeds `COMPLETION_MS`,
+   * `done` gets the incomplete recording.
    */
   end(key: string, done: (recording: Recording | undefined) => void): void {
     const running = this.#running.get(key);
@@ -144,7 +148,7 @@ export class TraceRecorder {
     const { commitIndex, appliedIndex } = this.#deps.raft();
     for (const [key, { recording, onEnd }] of this.#running) {
       for (const { entries } of appends) recording.markIfAmong(entries, TracePoint.STORING, atUs);
-      // The member commits entries before it applies them, so timestamp the commit with the start of this step.
+      // One step can both commit and apply the entry. The commit comes first, so it gets the step's start time.
       if (recording.isWithin(commitIndex)) recording.mark(TracePoint.COMMITTED, this.#stepStartUs);
       if (recording.isWithin(appliedIndex)) recording.mark(TracePoint.APPLIED, atUs);
       for (const message of messages) recording.markMessage(message, SENT, atUs, message.to);
