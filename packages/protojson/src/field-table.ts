@@ -17,7 +17,10 @@ export type TableField = {
   readonly form: string | undefined;
 };
 
-/** Returns the fields of a message, given its name in the .proto files. Only messages that methods use are known. */
+/**
+ * Returns the fields of a message, given its name in the .proto files. The table has only the messages that occur in
+ * gRPC requests and responses.
+ */
 export function fieldsOf(message: string): TableField[] {
   const fields = MESSAGE_FIELDS[message];
   assert(fields !== undefined, `${message} is in the table of fields`);

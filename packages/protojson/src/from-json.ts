@@ -1,7 +1,11 @@
 /**
- * Converts a JSON message to the wire format by the proto3 JSON mapping: both spellings of names, 64-bit numbers also
- * as strings, bytes in base64, enums by name or number, unknown fields ignored. Zero values are omitted, except in a
- * oneof.
+ * Converts a JSON message to the wire format, following the proto3 JSON mapping:
+ * - A field may have its .proto name or its lowerCamelCase name. Unknown fields are ignored.
+ * - A 64-bit integer may be a number or a string.
+ * - Bytes are in base64.
+ * - An enum value may be a name or a number.
+ *
+ * The output omits fields with zero values, except in a oneof.
  */
 import { MAX_DEPTH, sizeNumber, sizeString, Writer } from "@quorate/proto";
 import { type Base64, decodedSize, WEB_BASE64 } from "./base64.ts";
@@ -14,7 +18,10 @@ const VARINT = 0;
 const BYTES = 2;
 /** An upper bound on the encoded size of a tag plus the varint that follows it. */
 const MAX_HEAD_BYTES = 16;
-/** This unused field number is added to the set of seen fields once a oneof is set. No message has two oneofs. */
+/**
+ * A marker in the set of field numbers that a message has used so far. It means that the message's oneof is set. No
+ * real field has the number 0. One marker is enough, because no message has two oneofs.
+ */
 const ONEOF = 0;
 const MAX_VARINT_BYTES = 10;
 
@@ -30,7 +37,7 @@ export function wireOf(json: Uint8Array, message: JsonMessage, base64: Base64 = 
   return encoder.finish();
 }
 
-/** The result of writing a value. "unknown" is a name that its enum does not have. */
+/** The result of writing a value. "unknown" means that the JSON names an enum value that does not exist. */
 type Written = "value" | "zero" | "unknown" | "invalid";
 
 class Encoder {

@@ -50,8 +50,8 @@ export class JsonBuffer {
 
   /** Returns everything written since the last call. */
   take(): Uint8Array {
-    // Copy if much of the array is unused. A view would keep the whole array in memory, while only the view's length
-    // counts against the limits on unsent responses.
+    // Copy the bytes if much of the array is unused. A view would keep the whole array in memory, but the limits on
+    // unsent responses would count only the view's length.
     const isWasteful = this.#bytes.length > FIRST_BYTES && this.#length < MIN_USED_SHARE * this.#bytes.length;
     const taken = isWasteful ? this.#bytes.slice(0, this.#length) : this.#bytes.subarray(0, this.#length);
     this.#bytes = EMPTY_BYTES;

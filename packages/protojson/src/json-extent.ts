@@ -1,4 +1,7 @@
-/** Finds the end of a JSON value while it arrives, by its strings and brackets. The parser validates the rest. */
+/**
+ * Finds the end of a JSON value that arrives in chunks. It tracks only strings and brackets, and leaves validation to
+ * the parser.
+ */
 
 /** JSON's structural characters. */
 export const Char = {
@@ -12,7 +15,10 @@ export const Char = {
   CloseObject: 0x7d,
 } as const;
 
-/** `endOfPlain` scans this many bytes with a simple loop. Most strings and lines of wrapped base64 are shorter. */
+/**
+ * `endOfPlain` scans this many bytes with a simple loop before it switches to `indexOf`. Most strings are shorter than
+ * this, and so is a line of wrapped base64.
+ */
 const NEAR_BYTES = 96;
 
 /** Returns true for a space, tab, line feed or carriage return. */
@@ -36,7 +42,7 @@ export function isWord(character: number): boolean {
   }
 }
 
-/** Finds the end of one value. The first character passed in must be the value's first. */
+/** Finds the end of one JSON value. The first call of `find` must start at the value's first character. */
 export class JsonExtent {
   #depth = 0;
   #isInString = false;

@@ -1,7 +1,9 @@
 /**
- * Converts a message from the wire format to JSON incrementally, in bounded pieces, so that a response of any length
- * is encoded as fast as its client reads. Relies on the codec keeping the elements of a repeated field together and
- * omitting zero values.
+ * Converts a message from the wire format to JSON, in pieces of limited size. A long response can therefore be
+ * converted at the pace at which its client reads.
+ *
+ * The input must keep the elements of a repeated field together, and must omit zero values. Quorate's protobuf encoder
+ * does both.
  */
 import { assert, concatBytes, EMPTY_BYTES } from "@quorate/base";
 import { encodeUtf8, Reader, WireType } from "@quorate/proto";
@@ -166,7 +168,10 @@ export class JsonPrinter {
     }
   }
 
-  /** Writes bytes as text if they are UTF-8, else as base64 under another name, so that the two cannot be confused. */
+  /**
+   * Writes a bytes field as text if it is valid UTF-8. Otherwise it writes base64, and adds `_base64` to the field's
+   * name so that a reader cannot mistake the base64 for text.
+   */
   #textOrBase64(frame: Frame, field: JsonField): void {
     const bytes = this.#r.view();
     const text = textOf(bytes);

@@ -1,6 +1,7 @@
 /**
- * One codec for all messages of services, driven by the table of fields. It gives the same bytes, objects and errors
- * as the generated functions. It is slower, but far smaller, so only the client for browsers uses it.
+ * A single protobuf codec for all requests and responses, driven by the generated table of fields. It produces the same
+ * bytes, objects and errors as the generated functions. It is slower but far smaller, so only the browser client uses
+ * it.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 import {
