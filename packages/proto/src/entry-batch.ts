@@ -1,12 +1,12 @@
 /**
- * Consecutive raft entries as bytes. A member encodes an entry at most once: the same bytes go to every follower, to
- * the WAL thread and into the in-memory log, and a follower passes on the bytes that it received. The layout is that of
- * etcd's msgappv2 stream:
+ * Encodes consecutive raft entries as a batch of bytes, so that a member encodes each entry at most once. The leader
+ * uses the same bytes for every follower, for the WAL thread and for the in-memory log. A follower reuses the bytes
+ * that it has received. A batch has the same layout as the entries in etcd's msgappv2 stream:
  *
  *   | length, big-endian u64 | raftpb.Entry | length | raftpb.Entry | ...
  *
- * Raft's API takes arrays of `Entry`, so each batch is cached in a WeakMap whose key is the batch's first entry. An
- * entry must not be modified once it is in a log.
+ * Raft's API passes arrays of `Entry`, which have no place for the bytes. So each batch is cached in a WeakMap, keyed
+ * by the batch's first entry. An entry must not be modified once it is in a log, or its cached bytes would be wrong.
  */
 import { concatBytes, Slab } from "@quorate/base";
 import { type Entry, readEntry, sizeEntry, writeEntry } from "./gen/raftpb.ts";
@@ -29,8 +29,8 @@ export type EntryBatch = {
 };
 
 /**
- * A cached batch, with the fields that identify its last entry. It does not refer to the entry itself: that entry may
- * be a key of the WeakMap, and the reference would keep it alive through minor garbage collections.
+ * A cached batch, with the fields that identify its last entry. The fields are copied to avoid a reference to the
+ * entry. That entry may be a key of the WeakMap, and a reference would keep it alive through minor garbage collections.
  */
 type KnownBatch = EntryBatch & Readonly<Pick<Entry, "index" | "term" | "data">>;
 

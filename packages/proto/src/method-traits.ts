@@ -1,7 +1,7 @@
 /**
- * The properties of each method that a client or proxy needs to route and retry a call. The compiler reports a method
- * that is missing from the table, and a test reports a missing service. The server's requirements for each method are
- * in api/src/methods.ts.
+ * A table that tells a client or proxy how to route and retry each method. If the table lacks a method, compilation
+ * fails. If it lacks a whole service, a test fails. The server's requirements for each method are in
+ * api/src/methods.ts.
  */
 import type { AuthService } from "./gen/auth.ts";
 import type { ClusterService } from "./gen/cluster.ts";
@@ -28,9 +28,15 @@ export type MethodTraits<Req = never> = {
   readonly kind: RequestKind | ((request: Req) => RequestKind);
   /** The call is safe to repeat, although it changes something, as a lease renewal does. */
   readonly hasEffect?: true;
-  /** The call can fail with "no leader" after it has begun. For other methods, that error means nothing was done. */
+  /**
+   * The call can fail with "no leader" after it has begun, so it may have had an effect. For other methods, that error
+   * means that nothing was done.
+   */
   readonly mayLoseLeader?: true;
-  /** A healthy member answers this call at once, unless it covers many keys. Lock and Defragment are not routine. */
+  /**
+   * A healthy member answers this call at once, unless the call covers many keys. In contrast, calls such as Lock and
+   * Defragment can be slow even on a healthy member.
+   */
   readonly isRoutine?: true;
 };
 

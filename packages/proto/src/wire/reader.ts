@@ -1,6 +1,6 @@
 /**
- * Reads the protobuf wire format from one byte array. It never reads past the end, and never allocates for an unchecked
- * length. Byte fields are views of the input.
+ * Reads the protobuf wire format from one byte array. The reader never reads past the end, and it checks a length
+ * before it allocates memory for that length. Byte fields are returned as views of the input.
  */
 import { bigFromHalves, EMPTY_BYTES, safeFromHalves, signedFromHalves } from "@quorate/base";
 import { ProtoError } from "./errors.ts";
@@ -24,8 +24,8 @@ export class Reader {
   end: number;
   depth = 0;
   /**
-   * Caches `bytes.buffer` once `view` needs it. V8 creates the buffer of a small array on first access, which costs
-   * more than decoding the message.
+   * Caches `bytes.buffer`. It is read only when `view` needs it, because V8 creates the buffer of a small array on
+   * first access. Creating that buffer costs more than decoding the message.
    */
   #buffer: ArrayBufferLike | undefined = undefined;
   /** The low and high 32 bits of the last varint. They are signed, so that V8 stores them without allocating. */
@@ -139,7 +139,10 @@ export class Reader {
     return this.#lo !== 0 || this.#hi !== 0;
   }
 
-  /** A view of the next length-delimited field; never a subclass of Uint8Array, whatever the input is. */
+  /**
+   * Reads a length-delimited field as a view of the input. The view is a plain Uint8Array, even if the input is a
+   * subclass such as Buffer.
+   */
   view(): Uint8Array {
     const length = this.length();
     if (length === 0) return EMPTY_BYTES;
@@ -188,8 +191,8 @@ export class Reader {
   }
 
   /**
-   * Skips a field whose tag the decoder did not recognize. The decoder knows all field numbers up to `known`, so such a
-   * number means that the wire type is wrong, and this method throws.
+   * Skips a field whose tag the decoder did not recognize. The decoder knows all field numbers up to `known`. If the
+   * tag has one of those numbers, its wire type must be wrong, so this method throws.
    */
   skip(tag: number, known: number): void {
     if (tag >>> 3 <= known) throw new ProtoError("WrongWireType", `field ${tag >>> 3} has wire type ${tag & 7}`);

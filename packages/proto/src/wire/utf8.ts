@@ -38,7 +38,10 @@ export function decodeUtf8(bytes: Uint8Array, start = 0, end: number = bytes.len
   return units.length === 0 ? text : text + String.fromCharCode.apply(undefined, units);
 }
 
-/** Decodes eight bytes if all are ASCII, as nearly every string between members is; otherwise returns "". */
+/**
+ * Decodes eight bytes if all are ASCII, and returns "" otherwise. This is a fast path, because nearly all strings that
+ * members exchange are ASCII.
+ */
 function asciiAt(bytes: Uint8Array, at: number): string {
   const a = bytes[at]!;
   const b = bytes[at + 1]!;

@@ -34,7 +34,9 @@ export function sizeString(text: string): number {
   return sizeNumber(length) + length;
 }
 
-/** Encoded length of a map entry whose encoded key has `key` bytes and whose value is a message of `length` bytes. */
+/**
+ * Encoded length of a map entry. `key` is the size of the encoded key, and `length` is the size of the value message.
+ */
 export function entrySize(key: number, length: number): number {
   return 2 + key + sizeNumber(length) + length;
 }
