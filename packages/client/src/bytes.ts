@@ -62,7 +62,8 @@ export function textOf(bytes: Uint8Array): string {
 }
 
 /**
- * Requires exactly one of `key`, `prefix` and `from`, so that a misspelt or undefined `prefix` never selects all keys.
+ * Converts a key or range to the interval of a request. A range must have exactly one of `key`, `prefix` and `from`.
+ * Otherwise a misspelt or undefined `prefix` could select all keys.
  */
 export function intervalOf(range: Bytes | KeyRange): Interval {
   if (typeof range !== "object" || range === null || isBytes(range)) return { key: keyOf(range), rangeEnd: undefined };

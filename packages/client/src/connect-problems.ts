@@ -62,8 +62,9 @@ export function explainAttempt(message: string, attempt: Attempt): string {
 }
 
 /**
- * Finds out whose certificate was refused, from a text that contains the result of `explainAttempt`. A missing client
- * certificate also gives "client". Returns undefined if the text does not clearly blame a certificate.
+ * Returns the side whose certificate was refused, or undefined if `problem` does not clearly blame a certificate. A
+ * missing client certificate counts as refused.
+ * @param problem a text that contains the result of `explainAttempt`.
  */
 export function refusedCertificate(problem: string): "client" | "member" | undefined {
   if (/the client certificate (is|has) |requires a trusted client certificate/.test(problem)) return "client";

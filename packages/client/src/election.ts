@@ -1,4 +1,7 @@
-/** Leader election among processes, built as a lock whose holder publishes a value. It is compatible with etcd's. */
+/**
+ * Leader election among processes. An election is a lock whose holder publishes a value. It is compatible with etcd's
+ * elections.
+ */
 import { KVService } from "@quorate/proto";
 import { type Bytes, bytesOf, checkId, keyOf } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
@@ -115,8 +118,8 @@ export class Election {
       // not fired yet. So ask the cluster whether this process still leads.
       if (!leadership.signal.aborted) return await leadership.isLost({ signal, timeoutMs: REVOKE_TIMEOUT_MS });
     } catch (error) {
-      // Ignore the error if the leadership has ended, because the abort or a failed guarded write has probably caused
-      // it.
+      // If the leadership has ended, ignore the error. `work` has probably thrown because its signal fired or a guarded
+      // write failed.
       if (!leadership.signal.aborted && !(await losesTerm(leadership))) throw error;
     } finally {
       forget?.();

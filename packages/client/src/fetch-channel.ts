@@ -38,8 +38,8 @@ type Exchange = {
 };
 
 /**
- * Each call in flight occupies a socket, or a slot in the browser's queue. Calls beyond this limit wait in the channel,
- * and the client's core limits their number.
+ * Calls in flight are limited because each occupies a socket, or a slot in the browser's queue. Further calls wait in
+ * the channel. The channel needs no limit on waiting calls, because the client's core has one.
  */
 const MAX_CALLS_IN_FLIGHT = 32;
 /** Probes and lease renewals do not wait for other calls. */
@@ -48,9 +48,9 @@ const URGENT = /\/(MemberList|LeaseKeepAlive)$/;
 const MAX_PLAIN_STREAMS = 5;
 const MAX_MESSAGE_BYTES = 2 ** 31 - 1;
 /**
- * A received chunk counts as a sign of life for the whole channel only if it has at least this size. A bulk transfer
- * can explain why responses on other sockets are late. A heartbeat or a small event cannot, and must not hide that
- * those sockets are dead.
+ * A received chunk of at least this size counts as a sign of life for the whole channel. Such a chunk suggests a bulk
+ * transfer, which can delay the responses on other sockets. Smaller chunks, such as heartbeats, delay nothing. Counting
+ * them would hide that the other sockets are dead.
  */
 const BULK_CHUNK_BYTES = 1_000;
 const HAS_LEADER = "Grpc-Metadata-Hasleader";
@@ -196,8 +196,8 @@ export class FetchChannel implements Channel {
       (error: unknown) => {
         if (exchange.signal.aborted) return;
         if (error instanceof StatusError) return exchange.end({ code: error.code, message: error.message });
-        // After a network error, close the channel. Further writes then wait until the endpoint responds again, and do
-        // not fail with unknown outcomes too.
+        // After a network error, close the channel. Further writes then wait until the endpoint responds again. If they
+        // were sent now, they would also fail with unknown outcomes.
         const why = this.#explain(error);
         this.#closing ??= why;
         exchange.end(unavailable(why));
@@ -254,8 +254,8 @@ export class FetchChannel implements Channel {
   }
 
   /**
-   * Tests once whether CORS allows the `hasleader` header, which Quorate does and etcd does not. A CORS refusal looks
-   * like any network failure, so a second request without the header tells the two apart.
+   * Tests once whether the member's CORS rules allow the `hasleader` header. Quorate allows it, but etcd does not. A
+   * CORS refusal looks like a network failure. To tell the two apart, a failed test is repeated without the header.
    */
   #maySendHasLeader(): Promise<boolean> {
     const ask = async (headers: Readonly<Record<string, string>>): Promise<boolean> => {

@@ -16,8 +16,8 @@ export class StatusError extends Error {
 }
 
 /**
- * The gRPC codes for HTTP errors that do not come from the gateway, but for example from a reverse proxy. An unlisted
- * HTTP status becomes `Unknown`, which means that a write may have been applied.
+ * Maps an HTTP status to a gRPC code, for errors that carry no gRPC status, such as a reverse proxy's errors. An
+ * unlisted HTTP status becomes `Unknown`, which means that a write may have been applied.
  */
 const CODES_BY_HTTP_STATUS: Readonly<Record<number, number>> = {
   401: StatusCode.Unauthenticated,

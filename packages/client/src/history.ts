@@ -24,8 +24,9 @@ const PROGRESS_INTERVAL_MS = 150;
 /**
  * Reports the changes, oldest first. Resolves to true if revision `to` was reached, and to false after a timeout.
  *
- * The timeout is needed because a watch would otherwise wait through any outage. Also, etcd's gRPC proxy and the JSON
- * gateway do not answer progress requests, so there only an event at `to` or later shows that the read is complete.
+ * Without the timeout, the watch would wait through any outage. It could also wait forever behind etcd's gRPC proxy or
+ * the JSON gateway. Neither answers progress requests, so the watch would need an event at `to` or later to know that
+ * it is done.
  */
 export async function readHistory(db: Keyspace, request: HistoryRequest): Promise<boolean> {
   const { range, signal, onCompacted, onEvents } = request;

@@ -4,8 +4,8 @@ import { MAX_TIMER_MS } from "@quorate/base";
 import type { Host } from "./core/ports.ts";
 
 /**
- * Random numbers up to this bound, as for backoff and endpoint choice, come from a simple generator, because loading
- * `crypto` takes milliseconds. Larger numbers are needed only for IDs, and come from `crypto`.
+ * Loading `crypto` takes milliseconds, so random numbers up to this bound come from a simple generator. They are used
+ * for backoff and for choosing endpoints. Larger numbers are needed only for IDs, and come from `crypto`.
  */
 const MAX_JITTER = 2 ** 16;
 /** The parameters of the MINSTD generator, which is used because it adds less code to a bundle than `Prng`. */

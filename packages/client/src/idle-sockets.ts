@@ -1,9 +1,9 @@
 /**
- * Closes the idle sockets that `fetch` keeps for an origin. They may be dead, or lead through a load balancer to a
- * member without a leader, and `fetch` has no option to force a new socket.
+ * Closes the idle sockets that `fetch` keeps for an origin. Such a socket may be dead, or a load balancer may have
+ * connected it to a member without a leader. `fetch` has no option to force a new socket.
  *
- * So each idle socket gets a dummy request. A live socket is closed by the header `Connection: close`, which only
- * browsers ignore. A dead socket is closed when its request is aborted.
+ * So each idle socket gets a dummy request with the header `Connection: close`. That header closes a live socket,
+ * except in browsers, which ignore it. A dead socket is closed when its request is aborted.
  */
 import { ignore } from "./core/task.ts";
 import { realHost } from "./host.ts";

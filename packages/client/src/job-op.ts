@@ -49,8 +49,8 @@ export function ackRequest(job: JobRef): RequestOp {
 }
 
 /**
- * Returns the internal object behind a queue or job. Callers validate it by a field and not with `instanceof`, so that
- * a bundle which uses no queues can omit the classes.
+ * Returns the internal object behind a queue or job. Callers validate the object by testing for a field. Using
+ * `instanceof` would add the queue's classes to every bundle, even if the program uses no queues.
  */
 function coreOf<Core>(given: QueueRef | JobRef): Core | undefined {
   return (given as { readonly core?: Core } | undefined)?.core;

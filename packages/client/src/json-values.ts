@@ -67,7 +67,10 @@ export class JsonValues<Input, Output = Input> {
     return accepted(await this.#schema["~standard"].validate(storedJsonOf(entry)), entry.key, "FailedPrecondition");
   }
 
-  /** Serializes a value, and validates the result of parsing it again, because JSON may drop or change parts of it. */
+  /**
+   * Serializes and validates a value. The schema checks the value as a reader would parse it, because `JSON.stringify`
+   * may drop or change parts of the original.
+   */
   #checked(key: Uint8Array, value: unknown): string | Promise<string> {
     const text = stringify(value);
     const result = this.#schema["~standard"].validate(JSON.parse(text));

@@ -96,7 +96,8 @@ export class Keyspace {
   }
 
   /**
-   * Reads keys at one revision, and returns them in the given order. `timeoutMs` applies to each request of 128 keys.
+   * Reads keys at one revision, and returns them in the given order. Each request reads up to 128 keys, and `timeoutMs`
+   * applies to each request separately.
    */
   async getMany(keys: readonly Bytes[], options: ReadOptions & CallOptions = {}): Promise<(Entry | undefined)[]> {
     checkOptions(options, READ_OPTIONS, CALL_OPTIONS);
@@ -133,7 +134,8 @@ export class Keyspace {
    * is read in a single request.
    */
   list(options: ListOptions = ALL_KEYS): AsyncGenerator<Entry, void> {
-    // Read the options now, because the caller may change them later. An error is thrown only when iteration starts.
+    // Read the options now, because the caller may change them later. If they are invalid, the error is deferred until
+    // the iteration starts.
     try {
       checkOptions(options, RANGE_OPTIONS, LIST_OPTIONS, ["pageSize"], CALL_OPTIONS);
       const pages = new Pages(this.#scope.rpc, rangeRequest(options), {
@@ -146,7 +148,7 @@ export class Keyspace {
     }
   }
 
-  /** Reads a range in one request, together with the revision from which a watch can continue. */
+  /** Reads a range in one request. The result includes the store's revision, so a watch can continue from there. */
   async range(options: KeyRange & RangeOptions & CallOptions): Promise<RangeResult> {
     checkOptions(options, RANGE_OPTIONS, LIST_OPTIONS, CALL_OPTIONS);
     return rangeResult(await this.#scope.call(KVService.range, rangeRequest(options), options));
@@ -244,7 +246,8 @@ export class Keyspace {
   }
 
   /**
-   * Puts a key that exists until the registration or the client is closed. After a crash it expires in `ttl` seconds.
+   * Puts a key that exists until the registration or the client is closed. If this process crashes, the key expires
+   * after `ttl` seconds.
    */
   register(key: Bytes, value: Bytes, options: RegisterOptions = {}): Promise<Registration> {
     return Registration.open(this.#scope, key, value, options);

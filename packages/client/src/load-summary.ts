@@ -1,6 +1,7 @@
 /**
  * Adds up the members' load reports, for `quorate top` and the dashboard. Each member counts only the requests that it
- * has received. Their time windows differ, so the counts are converted to rates per second before they are added.
+ * has received. The reports cover different time spans, so the counts are converted to rates per second before they are
+ * added.
  */
 import { idToHex, latin1FromBytes } from "@quorate/base";
 import type { LaggingWatcher, LoadCounts, LoadMember, LoadName, MemberLoad, SlowRequest } from "@quorate/proto";
@@ -33,8 +34,8 @@ export type LoadSummary = Readonly<Record<LoadDimension, readonly RankedLoad[]>>
 
 export type LoadOrder = {
   /**
-   * The measure to sort by. By default a row is ranked by the measure in which it has the largest share of the total.
-   * So the heaviest reader and the heaviest writer, for example, both rank high.
+   * The measure to sort by. By default, a row's share of the total is computed for every measure, and the largest share
+   * determines its rank. So the heaviest reader and the heaviest writer, for example, both rank high.
    */
   readonly sort?: LoadMeasure | undefined;
   readonly limit: number;

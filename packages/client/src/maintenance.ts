@@ -11,7 +11,10 @@ import { choose } from "./op.ts";
 import { CALL_OPTIONS, type CallOptions, onAbort, type Scope } from "./scope.ts";
 
 export type MemberOptions = CallOptions & {
-  /** The endpoint of the member to ask, which the client need not be using. Default: any of the client's endpoints. */
+  /**
+   * The endpoint of the member to ask. It need not be one of the client's endpoints. By default, any of the client's
+   * endpoints is asked.
+   */
   readonly endpoint?: string | undefined;
 };
 
@@ -146,7 +149,8 @@ export class Maintenance {
   }
 
   /**
-   * Transfers the leadership to a voter. The current leader must be among the endpoints, because only it can do that.
+   * Transfers the leadership to a voter. Only the current leader accepts this request, so the leader must be among the
+   * client's endpoints.
    */
   async moveLeader(targetId: bigint, options: CallOptions = {}): Promise<void> {
     const request = { targetID: checkId(targetId, "member") };

@@ -32,7 +32,10 @@ export type ConnectOptions = ClientOptions & {
    * connection, so that it can read renewed certificates.
    */
   readonly tls?: TlsOptions | (() => TlsOptions) | undefined;
-  /** A domain whose SRV records replace `endpoints`. Only `connect` accepts it, and looks the records up once. */
+  /**
+   * A domain whose SRV records replace `endpoints`. `connect` looks up the records once. `createClient` does not accept
+   * this option.
+   */
   readonly srv?: string | SrvOptions | undefined;
 };
 

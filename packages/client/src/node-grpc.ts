@@ -148,6 +148,7 @@ export class GrpcChannel implements Channel {
 }
 
 /**
+ * Classifies a call as long-running, urgent or short.
  * @param request the request of a unary call. It is not available for calls that the proxy forwards.
  */
 function laneOf(path: string, request: unknown): Lane {

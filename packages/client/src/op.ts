@@ -189,7 +189,10 @@ export const op: OpBuilders = {
   ack: (job) => ({ request: ackRequest(job), decode: () => undefined }),
 };
 
-/** Given a range, a comparison must hold for all its keys. The version and the revisions of a missing key are 0. */
+/**
+ * Builds the comparisons of a transaction. A comparison of a range must hold for every key in the range. The version
+ * and the revisions of a missing key are 0.
+ */
 export type ComparisonBuilders = {
   exists(key: Bytes): Comparison;
   missing(keys: Bytes | KeyRange): Comparison;

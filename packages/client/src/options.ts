@@ -24,7 +24,8 @@ export type ClientOptions = {
   readonly user?: string | undefined;
   readonly password?: SecretOption | undefined;
   /**
-   * A token, such as a JWT, to use instead of a password. A function is called again whenever its token is rejected.
+   * A token, such as a JWT, to use instead of a password. If this is a function, it is called again whenever the
+   * cluster rejects the token.
    */
   readonly token?: SecretOption | undefined;
   /** A prefix for all keys. */
@@ -34,8 +35,8 @@ export type ClientOptions = {
   /** How long `connect` waits for a first endpoint, and how long a connection attempt may take. Default: 5 s. */
   readonly connectTimeoutMs?: number | undefined;
   /**
-   * Makes `connect` and calls fail as soon as every endpoint is down or has failed the call, instead of waiting for an
-   * endpoint to recover. This suits command-line tools and health checks. Watches still wait.
+   * By default, `connect` and calls wait for endpoints to recover. With this option, they fail once every endpoint is
+   * either down or has been tried. This suits command-line tools and health checks. Watches still wait.
    */
   readonly failFast?: boolean | undefined;
   /**

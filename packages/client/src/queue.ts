@@ -15,7 +15,10 @@ import { Worker, type WorkOptions } from "./worker.ts";
 
 export type PushOptions = JobOptions & GuardOption & CallOptions;
 
-/** A `take` with a shorter timeout than this counts as polling. It normally writes no key to announce that it waits. */
+/**
+ * A `take` with a shorter timeout than this counts as polling. A polling call normally does not join the queue's wait
+ * list, so polling an empty queue causes no writes.
+ */
 const BRIEF_MS = 2_000;
 
 const consumersByClient = new WeakMap<Scope["shared"], Consumers>();
@@ -43,7 +46,7 @@ export class Queue {
     return this.#queue;
   }
 
-  /** Resolves to the id of the job when it is stored. */
+  /** Adds a job to the queue. Resolves to the job's ID once the job is stored. */
   async push(value: Bytes, options: PushOptions = {}): Promise<string> {
     checkOptions(options, JOB_OPTIONS, ["guard"], CALL_OPTIONS);
     const { id, delayMs, guard } = options;

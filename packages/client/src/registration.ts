@@ -20,7 +20,9 @@ import {
 
 export type RegisterOptions = LockOptions & StatusOption;
 
-/** A registered key. The client puts it again if its lease is lost, it is deleted, or the cluster is restored. */
+/**
+ * A registered key. The client puts the key again if the lease is lost, the key is deleted, or the cluster is restored.
+ */
 export class Registration {
   readonly key: string;
   readonly #scope: Scope;

@@ -17,7 +17,7 @@ export class Leased {
   /** The TTL of the lease, in seconds. */
   readonly ttl: number;
   readonly #session: HeldSession;
-  /** The signal is created on first use, because firing it costs more than all other work for a short job. */
+  /** The signal is created on first use. For a short job, firing a signal would cost more than all the other work. */
   #signal: AbortSignal | undefined;
   #closing: Promise<void> | undefined;
 
@@ -128,7 +128,8 @@ export class Leadership extends Lock {
   }
 
   /**
-   * @internal Fires `signal`, but keeps the key until `resign` or the lease's expiry, so that the work can stop first.
+   * @internal Fires `signal` without deleting the key, so that the leader's work can stop before a successor is
+   * elected. The key stays until `resign` is called or the lease expires.
    */
   stepDown(): void {
     this.#hold.session.stop(new ClientError("Closed", "the leader is stepping down"));

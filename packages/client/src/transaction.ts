@@ -27,9 +27,12 @@ export class Transaction {
   readonly #options: CallOptions;
   /** The first read determines the transaction's revision, so concurrent reads wait for it. */
   #firstRead: Promise<void> | undefined;
-  /** When the first read returned, and the client's count of possible restores then. Both serve to detect a restore. */
+  /**
+   * The time and the value of `history.doubts` when the first read returned. They are used to detect a restore since
+   * that read.
+   */
   #begun: { readonly atMs: number; readonly doubts: number } | undefined;
-  /** The error of a read whose revision the cluster no longer has. */
+  /** Set if a read has failed because the cluster no longer has the transaction's revision. */
   #outdated: ClientError | undefined;
   #isOver = false;
 

@@ -58,7 +58,10 @@ export class View implements Iterable<Entry> {
     return this.#controller.signal;
   }
 
-  /** Whether the view is up to date. It is false from an interruption until the view has caught up, and once closed. */
+  /**
+   * Whether the view is up to date. After an interruption, this is false until the view has caught up. It is also false
+   * for a closed view.
+   */
   get isCurrent(): boolean {
     return this.#mirror.isCurrent && !this.signal.aborted;
   }

@@ -44,7 +44,7 @@ const EVENT_BYTES = 200;
  * if the next events are no longer available.
  */
 export class Watch implements AsyncIterable<WatchEvent> {
-  /** Resolves when the watch is established, with the last revision before its first event. */
+  /** Resolves when the watch is established. The result is the revision after which the watch reports changes. */
   readonly ready: Promise<number>;
   readonly #feed = new Feed<{ readonly events: readonly Event[]; readonly revision: number }>();
   readonly #cleanups: (Cancel | undefined)[] = [];

@@ -93,8 +93,8 @@ function planOf(scope: Scope, handler: (job: Job) => unknown, options: WorkOptio
     timeoutMs: checkTimeout(options.timeoutMs) ?? Number.POSITIVE_INFINITY,
     ttl: checkWhole(options.ttl, "ttl", 1) ?? DEFAULT_TTL,
     sharedLease,
-    // The user's functions run in microtasks, so that they can neither re-enter the connection's code nor throw into
-    // it.
+    // The user's functions run in microtasks. That keeps them from re-entering the connection's code, and keeps their
+    // exceptions out of that code.
     onError: (error, claim) => queueMicrotask(() => onError(error, claim && jobOf(claim))),
     handle: (claim) => (done) => {
       let end = done;

@@ -1,4 +1,7 @@
-/** The reads and the buffered writes of one attempt of an optimistic transaction, and the request that commits them. */
+/**
+ * Records the reads and buffers the writes of an optimistic transaction. Each attempt of the transaction has its own
+ * `AccessSet`, which also builds the request that commits the attempt.
+ */
 import { latin1FromBytes } from "@quorate/base";
 import {
   type Compare,

@@ -12,8 +12,8 @@ import { attempt, delay, ignore, type Operation, operationOf, type Result, type 
 export type BatchedCall<In, Out> = { readonly input: In; readonly end: (result: Result<Out>) => void };
 
 /**
- * A function that processes one batch of calls. Any call whose `end` it does not invoke is carried over to the next
- * batch. If the function throws, all calls of the batch fail.
+ * A function that processes one batch of calls. It completes a call by invoking the call's `end`. Unfinished calls move
+ * to the next batch. If the function throws, all calls of the batch fail.
  */
 export type Step<In, Out> = (batch: Batch<In, Out>) => Task<void>;
 
@@ -42,8 +42,8 @@ export class Batches<In, Out> {
 
   /**
    * Adds a call to the next batch for the key or queue `name`.
-   * @param newStep creates the function that processes the batches. It is called only if no calls for `name` are
-   *   pending, and its result is used until no call is left.
+   * @param newStep creates the function that processes the batches. If calls for `name` are already pending, their
+   *   function is reused and `newStep` is not called.
    */
   submit(
     name: string,
@@ -95,7 +95,7 @@ export class Batches<In, Out> {
   }
 }
 
-/** A group of calls that are processed together. They are the oldest calls that were waiting when it was created. */
+/** A group of calls that are processed together. Each new batch takes the calls that have waited longest. */
 export class Batch<In, Out> {
   readonly #host: Host;
   #calls: readonly Pending<In, Out>[];

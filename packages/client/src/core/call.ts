@@ -1,11 +1,10 @@
 /**
- * Starts a request on one of four paths, which differ in how they retry. All use the retry loop in `repeat.ts`.
+ * Starts a request. There are four ways to send a request, and all use the retry loop in `repeat.ts`:
  *
- *     path         waits behind other calls  its attempts
- *     ordinary     yes                       follow each other
- *     overlapping  no                        overlap, at intervals that double
- *     renewal      no                        overlap, at a fixed interval (`renewal.ts`)
- *     login        no                        follow each other, and have no token
+ * - `ordinary` makes one attempt at a time. It is the only way that respects the limit on calls in flight.
+ * - `overlapping` adds an attempt whenever the response is overdue. The wait doubles with each attempt.
+ * - `renew`, in `renewal.ts`, renews a lease. Its attempts also overlap, but they start at a fixed interval.
+ * - `logIn` makes one attempt at a time, and sends no auth token.
  */
 import { AuthService, kindOf, LeaseService } from "@quorate/proto";
 import { Place } from "./call-window.ts";
@@ -45,8 +44,8 @@ function* ordinary<Req, Res>(call: Call<Req, Res>): Task<Res> {
   if (!deps.window.tryEnter()) yield* retries.wait(deps.window.entered);
   const place = new Place(deps.window);
   // If the member stops responding, a request that is safe to repeat is cancelled and sent to another member. Any other
-  // request must keep waiting, but no longer counts towards the limit on calls in flight, so that further calls can go
-  // to the other members.
+  // request must keep waiting for its response. Such a request stops counting as in flight, so that it does not block
+  // new calls to the healthy members.
   const sending = { onLeave: isRepeatable(call) ? ("cancel" as const) : place.leave };
   try {
     return yield* repeat(call, (route) => send(call, route, sending));

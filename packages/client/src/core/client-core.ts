@@ -28,13 +28,14 @@ export type CoreOptions = {
   /** The time allowed for opening a connection and receiving the response to its first probe. */
   readonly dialTimeoutMs?: number | undefined;
   /**
-   * If set, a call fails as soon as every endpoint is down or has failed that call. It does not wait for a recovery.
+   * If set, a call does not wait for endpoints to recover. The call fails once it has been tried at every endpoint that
+   * is not down.
    */
   readonly failsFast?: boolean | undefined;
   readonly preferReplicas?: boolean | undefined;
   /**
-   * Regularly checks that each member has a leader. The gRPC proxy needs this, because the calls that it forwards may
-   * not require a leader, and then no error reveals that a member has lost its leader.
+   * Makes the client check regularly that each member has a leader. Normally, a failed call reveals that the leader is
+   * missing. The gRPC proxy cannot rely on that, because the calls that it forwards may not require a leader.
    */
   readonly alwaysChecksLeader?: boolean | undefined;
   readonly onEndpointChange?: ((status: EndpointStatus) => void) | undefined;
@@ -45,7 +46,7 @@ export type Caller = Pick<ClientCore, "call" | "watch">;
 
 /** How long `connected` waits for the other reachable members to report which cluster they belong to. */
 const IDENTIFY_MS = 200;
-/** How long `connected` waits to find a read replica if the client prefers replicas. Round trips are added to this. */
+/** If the client prefers read replicas, `connected` looks for a replica for this long, plus three round trips. */
 const REPLICAS_MS = 1_000;
 const NO_OPTIONS: RequestOptions = {};
 
@@ -120,7 +121,7 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
     return startWatch(this.#deps, request, listener);
   }
 
-  /** Returns an object that makes calls with another user's credentials over the same connections, for the proxy. */
+  /** Returns a `Caller` that shares this client's connections but has other credentials. The proxy uses it. */
   actAs(credentials: Credentials): Caller {
     const deps = { ...this.#deps, login: this.#loginWith(credentials), barrier: new WatchBarrier() };
     return {
@@ -158,8 +159,9 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
   }
 
   /**
-   * Makes the login discard a simple token whenever the cluster may have been restored. This listener is registered
-   * first, so that requests which the other listeners start already use a new token.
+   * Calls `Login.doubt` whenever the cluster may have been restored, which discards a token that may be outdated. Other
+   * listeners react to the same event by sending requests. This listener is registered first, so that those requests
+   * use a new token.
    */
   #doubtLogin(): void {
     this.history.doubted(() => {

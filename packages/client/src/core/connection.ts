@@ -2,11 +2,13 @@
  * One connection to an endpoint. It counts the pending calls, sends probes, and detects when the member falls silent.
  *
  * A probe is a small request that shows whether the member is alive, which role it has, and which cluster it belongs
- * to. HTTP/2 pings cannot even serve as a liveness check, because etcd disconnects clients that ping every second.
+ * to. HTTP/2 pings are no alternative, because etcd disconnects clients that ping every second.
  *
- * On a slow link a probe waits behind other data. So any data counts as a sign of life, and the time allowed for a
- * probe grows with the round-trip time. Time is counted in ticks, so that a pause of this process is not mistaken for a
- * silent member.
+ * On a slow link, a probe waits behind other data. So any data counts as a sign of life, and the time allowed for a
+ * probe grows with the round-trip time.
+ *
+ * Time is counted in timer ticks. No ticks occur while this process is paused, so a pause does not make the member look
+ * silent.
  */
 import { type Cancel, StatusCode } from "@quorate/base";
 import { type Identified, type ProbeOptions, probe, probeOutcomeOf } from "./identity.ts";
@@ -29,8 +31,9 @@ const IDENTIFY_TICKS = 20;
 /** The number of ticks between two probes if `alwaysChecksLeader` is set. */
 const LEADER_CHECK_TICKS = 2;
 /**
- * The number of ticks after which a member counts as silent or leaderless. To allow for slow links, the time of
- * `SILENT_ROUND_TRIPS` or `LEADERLESS_ROUND_TRIPS` round trips is added.
+ * A member counts as silent if a probe is unanswered for this many ticks. It counts as leaderless if its leader is
+ * missing for longer than this. To allow for slow links, each limit is extended by a number of round trips, which the
+ * next two constants give.
  */
 const OVERDUE_TICKS = 2;
 const SILENT_ROUND_TRIPS = 1.5;
@@ -40,8 +43,9 @@ const AVOID_MS = 2_000;
 /** For how many ticks `examine` keeps probing. A member needs this long to notice that it has lost its leader. */
 const EXAMINE_TICKS = 4;
 /**
- * The timeouts of a connection that only finishes its open calls, in ticks without data. The client first pings the
- * member, then moves the watches to another connection, and finally aborts all calls.
+ * The timeouts of a draining connection, which only finishes its open calls. They count ticks without data. At `ping`,
+ * the client pings the member. At `giveUp`, it moves the watches to another connection. At `abort`, it aborts all
+ * calls.
  */
 const DRAINING_TICKS = { ping: 10, giveUp: 30, abort: 60 };
 
@@ -178,8 +182,8 @@ export class Connection<C extends Channel = Channel> {
     if (ticks < DRAINING_TICKS.giveUp || !(this.isSilent || channel.ping)) return;
     this.leave("the connection is silent");
     this.closeIfIdle();
-    // As a last resort, close the channel, because its remaining calls may have no deadline. A `fetch` channel, which
-    // has no `ping`, stays open, because its calls may still be uploading on other sockets.
+    // As a last resort, close the channel, because its remaining calls may have no deadline. The test for `ping`
+    // excludes `fetch` channels. Their calls use separate sockets, and may still be uploading.
     if (ticks >= DRAINING_TICKS.abort && hasAlternative && channel.ping) channel.close();
   }
 

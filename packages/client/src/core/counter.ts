@@ -1,6 +1,6 @@
 /**
- * Implements counters, which are stored as whole numbers in decimal text. All increments of a batch are applied with
- * one compare-and-swap. It compares the value and not the revision, because a restored cluster reuses revisions.
+ * Implements counters, which are stored as whole numbers in decimal text. One compare-and-swap applies all increments
+ * of a batch. The comparison uses the key's value, because a restored cluster reuses revisions.
  */
 import {
   CompareResult,
@@ -27,7 +27,9 @@ export type Increment = {
 
 type Counter = { readonly rpc: Rpc; readonly key: Uint8Array; readonly background: Background };
 
-/** Returns the TTL that the key gets from these increments in this order, or undefined if it keeps its lease. */
+/**
+ * Returns the key's new TTL after the increments are applied in order. Returns undefined if the key keeps its lease.
+ */
 export function ttlAfter(increments: readonly Increment[], exists: boolean): number | undefined {
   return increments.findLast(({ ttl }) => ttl !== undefined)?.ttl ?? (exists ? undefined : increments[0]?.initialTtl);
 }
@@ -65,7 +67,10 @@ export function incrementStep(rpc: Rpc, key: Uint8Array, background: Background)
   };
 }
 
-/** Tries to apply the batch with one compare-and-swap. Returns the key's value afterwards, also after a conflict. */
+/**
+ * Tries to apply the batch with one compare-and-swap. Returns the key's latest value, whether or not the swap
+ * succeeded.
+ */
 function* addUp(
   { rpc, key, background }: Counter,
   before: Uint8Array | undefined,

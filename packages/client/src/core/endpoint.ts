@@ -55,8 +55,8 @@ export type PoolLink = {
 };
 
 /**
- * The dial timeout doubles each time that it expires, in case the link is slow. After this many dials it returns to its
- * initial value, because the host may simply be down.
+ * The dial timeout doubles after each dial that times out, in case the link is slow. But the host may simply be down,
+ * so the timeout is reset after this many dials.
  */
 const DIAL_STEPS = 3;
 const DIAL_TIMEOUT_MS = 5_000;
@@ -232,7 +232,8 @@ export class Endpoint<C extends Channel = Channel> {
       this.#identity = identityOf(response);
       this.#isReplica = response.isReplica === true;
       if (response.isHistoryPending) current.probeSoon();
-      // The member reports that its data is out of date, so prefer other members. Each such probe response renews this.
+      // The member reports that its data is out of date, so prefer other members for as long as it keeps reporting
+      // that.
       if (response.isStale) current.avoid();
     }
     const isLearner = probeOutcomeOf(end) === "learner";
@@ -302,8 +303,8 @@ export class Endpoint<C extends Channel = Channel> {
 
   #replace(old: Connection<C>, { connection, end }: Candidate<C>, defect: Defect): void {
     this.#stop();
-    // Update the pool while this endpoint is marked as down, so that it records a lost connection. The cluster may have
-    // been restored during the silence, and with etcd a lost connection is the only sign of a restore.
+    // The cluster may have been restored during the silence. With etcd, a lost connection is the only sign of a
+    // restore. So update the pool now, while this endpoint is marked as down, to make the pool record the loss.
     if (defect === "silent") this.#pool.update();
     // The other endpoints' connections may have been dropped too. Avoid those that are still waiting for a probe
     // response, so that requests use the new connection, which is known to work.

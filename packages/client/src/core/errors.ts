@@ -2,7 +2,7 @@
 import { messageOf } from "@quorate/base";
 
 export type ClientErrorCode =
-  /** A write may or may not have been applied, and may still be. Every other code means that nothing was changed. */
+  /** The write may have been applied, or may be applied later. Every other code means that nothing was changed. */
   | "OutcomeUnknown"
   /** No member could serve the request: none is reachable, or there is no leader. */
   | "Unavailable"
@@ -42,9 +42,7 @@ export type ClientErrorCode =
   | "FailedPrecondition"
   /** The cluster was restored or replaced during a watch or a list, so its revisions now mean something else. */
   | "ClusterChanged"
-  /**
-   * The endpoints belong to different clusters, or some have the data from before a restore and others from after it.
-   */
+  /** The endpoints belong to different clusters. A cluster and its restored copy count as different. */
   | "ClusterMismatch"
   | "Unimplemented"
   | "Internal";

@@ -1,10 +1,13 @@
 /**
  * Sends transactions whose puts have a `ttl`. Each transaction gets new leases, so that a failed write never extends
- * the life of a key. The leases of the replaced values are revoked, because they would otherwise pile up.
+ * the life of a key. The leases of the overwritten values are revoked, because they would otherwise pile up.
  *
- * Not every lease without keys may be revoked: a session, for example, still needs its lease. So the leases granted
- * here are marked. The low bits of the ID are a checksum of the other bits and of the number of attached keys. From
- * that, any client can tell that a lease was granted for a `ttl`, and that its write has replaced all of the keys.
+ * Only leases that were granted for a `ttl` may be revoked. A session, for example, needs its lease even if the lease
+ * has no keys. So the ID of each lease granted here ends in a checksum. The checksum covers the rest of the ID and the
+ * number of keys that the lease was granted for.
+ *
+ * After a write, the client recomputes the checksum of each old lease, using the number of the lease's keys that it has
+ * overwritten. A match shows that the lease was granted for a `ttl`, and that all its original keys were overwritten.
  */
 import { latin1FromBytes } from "@quorate/base";
 import {
@@ -34,7 +37,10 @@ const CHECK_BITS = 24n;
 const MIXER = 0x9e3779b97f4a7c15n;
 /** A lease that cannot be revoked within this time is left to expire. */
 const CLEANUP_TIMEOUT_MS = 2_000;
-/** If the cluster stalls, a lease can expire between its grant and the write. Both are tried up to this many times. */
+/**
+ * If the cluster stalls, a new lease can expire before the write uses it. The grant and the write are then repeated, up
+ * to this many attempts in total.
+ */
 const MAX_ATTEMPTS = 3;
 
 /** Sends a transaction as `rpc.call` does, but first grants the leases for any puts with a `ttl`. */

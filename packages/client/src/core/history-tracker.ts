@@ -1,11 +1,12 @@
 /**
  * Tracks which cluster and which history the endpoints serve. A history is the life of a cluster between two restores.
- * Revisions and leases are valid only within one history, so code that holds them keeps the `History` object that they
- * came from, and compares it with the current object.
+ * Revisions and leases are valid only within one history. So code that holds a revision or lease also keeps the
+ * `History` object of that moment. If the current object is a different one, the cluster was restored or replaced.
  *
- * An endpoint's identity comes from its last probe. It can be out of date, because a connection through a proxy or
- * `fetch` can outlive a restore. So when endpoints disagree, the history is at first only "disputed": requests wait
- * while all endpoints are probed again. If they still disagree, two clusters are running, and requests fail.
+ * The client learns an endpoint's cluster ID and history ID from probes. These IDs can be out of date, because a
+ * connection through a proxy or `fetch` can outlive a restore. So when endpoints disagree, the history is at first only
+ * "disputed": requests wait while all endpoints are probed again. If the endpoints still disagree, two clusters are
+ * running, and requests fail.
  */
 import type { Endpoint } from "./endpoint.ts";
 import { ClientError } from "./errors.ts";
@@ -27,8 +28,8 @@ export class HistoryTracker {
    */
   isContinued = false;
   /**
-   * The history ID before the last restore. If members report this ID again, that always counts as another restore,
-   * even if they say that an upgrade generated the ID.
+   * The history ID that the cluster had before the last restore. A return to this ID always counts as another restore,
+   * even if the members report the ID with `isContinued`.
    */
   #leftId = 0n;
   readonly #host: Host;
@@ -43,9 +44,10 @@ export class HistoryTracker {
   #doubts = 0;
 
   /**
-   * Waits until the cluster may have been restored or replaced. The signs are a changed cluster ID or history ID,
-   * endpoints that belong to two clusters, and a reconnection after all connections were lost. With etcd, which has no
-   * history ID, the reconnection may be the only sign.
+   * Waits for a sign that the cluster may have been restored or replaced. There are three signs:
+   * - The cluster ID or history ID changes.
+   * - The endpoints turn out to belong to different clusters.
+   * - The client reconnects after losing all connections. etcd has no history ID, so this may be its only sign.
    */
   readonly doubted: Operation<undefined> = this.#doubted.next;
 
@@ -62,7 +64,7 @@ export class HistoryTracker {
     return this.#current;
   }
 
-  /** Counts the signs of a possible restore. A caller that reads the same count twice knows that none came between. */
+  /** Counts the signs of a possible restore. Callers compare the count before and after an operation. */
   get doubts(): number {
     return this.#doubts;
   }

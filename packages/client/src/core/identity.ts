@@ -28,7 +28,7 @@ export type Identified = {
 export type ProbeOptions = {
   readonly knownId: bigint;
   readonly timeoutMs: number;
-  /** If the member refuses the probe because it has no token, a second request is sent to learn the cluster ID. */
+  /** A probe has no token, so a member may refuse it. If this is set, a second request then fetches the cluster ID. */
   readonly needsIdentity: boolean;
 };
 
@@ -66,10 +66,11 @@ export function probeOutcomeOf(end: UnaryEnd<unknown>): "member" | "learner" | "
 }
 
 /**
- * Probes a member with a MemberList request that has no token. A learner reveals itself by refusing the method before
- * auth is checked. Any other response, even an auth error, shows that the member is alive.
+ * Probes a member with a MemberList request that has no token. A learner refuses this method before it checks auth, so
+ * the error identifies it as a learner. Any other response, even an auth error, shows that the member is alive.
  *
- * An auth error has no cluster ID. If the ID is needed, an empty Txn follows, which etcd answers without a token.
+ * An auth error carries no cluster ID. If the ID is needed, the probe then sends an empty Txn, for which etcd requires
+ * no token.
  */
 export function probe(channel: Channel, options: ProbeOptions, done: (end: UnaryEnd<Identified>) => void): void {
   const { knownId, timeoutMs, needsIdentity } = options;

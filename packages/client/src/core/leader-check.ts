@@ -1,9 +1,10 @@
 /**
- * Finds out whether the member on a connection has a leader. A member that is cut off from its peers still answers
- * ordinary probes, so the check is an extra request that requires a leader. It is sent just before a probe.
+ * Finds out whether the member on a connection has a leader. Ordinary probes cannot show this, because a member answers
+ * them even when it is cut off from its peers. So just before a probe, the client sends a "check", which is a request
+ * that requires a leader.
  *
- * Without a leader, etcd refuses the check. Quorate instead delays it while an election may still succeed. So the
- * leader also counts as missing if the probe is answered before the check.
+ * An etcd member without a leader refuses the check. A Quorate member delays its response for as long as an election
+ * may still succeed. So the leader also counts as missing if the probe is answered before the check.
  */
 import { ClusterService } from "@quorate/proto";
 import { NO_LEADER } from "./failures.ts";

@@ -1,13 +1,15 @@
 /**
- * Implements locks and elections as a queue of keys, compatibly with etcd's `concurrency` package and its Lock and
- * Election services. Each contender puts the key `NAME/LEASE` with its own lease. The oldest key holds the lock, and
- * every other contender waits for the deletion of its predecessor. The key's create revision is the fencing token.
+ * Implements locks and elections as a queue of keys. The keys are compatible with etcd's `concurrency` package and with
+ * its Lock and Election services. Each contender puts the key `NAME/LEASE` with its own lease. The oldest key holds the
+ * lock, and every other contender waits for the deletion of its predecessor. The key's create revision is the fencing
+ * token.
  *
- * A semaphore is the same queue with `limit` holders. A waiter cannot become a holder before one of its `limit` nearest
- * predecessors has left, so it watches only those keys.
+ * A semaphore is the same queue with `limit` holders. A waiter watches only the `limit` keys directly ahead of its own,
+ * because one of those keys must be deleted before the waiter can become a holder.
  *
- * A contender leaves the queue by revoking its lease. That also makes a delayed duplicate of its put fail, which would
- * otherwise create a key that nobody releases. This is why contenders do not share a session.
+ * A contender leaves the queue by revoking its lease, so contenders cannot share a session. Deleting only the key would
+ * not be safe: a delayed duplicate of the put could recreate the key, and nobody would release it. Once the lease is
+ * revoked, such a put fails.
  */
 import { concatBytes, equalBytes, hasCode, prefixEnd } from "@quorate/base";
 import {
@@ -38,7 +40,7 @@ export type LockRequest = {
   readonly limit?: number;
 };
 
-/** A lock that is held. Closing the session releases the lock, and losing the session loses it. */
+/** A lock that is held. Closing the session releases the lock. If the session is lost, the lock is lost too. */
 export type Hold = { readonly key: Uint8Array; readonly token: number; readonly session: LeaseSession };
 
 type Interval = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
@@ -152,7 +154,10 @@ function includes(holders: readonly KeyValue[], token: number): boolean {
   return holders.some(({ createRevision }) => createRevision === token);
 }
 
-/** Returns the rows of a lock's keys, and throws if one has no lease, because it would block the lock forever. */
+/**
+ * Returns `rows` unchanged, but throws if a key has no lease. Such a key never expires, so it would block the lock
+ * forever.
+ */
 function leased(rows: readonly KeyValue[]): readonly KeyValue[] {
   const stray = rows.find(({ lease }) => lease === 0n);
   if (stray === undefined) return rows;
@@ -163,7 +168,10 @@ function leased(rows: readonly KeyValue[]): readonly KeyValue[] {
   );
 }
 
-/** Ends the lock's session if its key is deleted, its lease is revoked, or a restore brings back an earlier holder. */
+/**
+ * Ends the lock's session when the lock is lost. That happens if the key is deleted, if the lease is revoked, or if a
+ * restore brings back an earlier holder.
+ */
 function watchOwnKey(rpc: Rpc, { name, limit }: Pick<LockRequest, "name" | "limit">, hold: Hold): void {
   const { key, token, session } = hold;
   const check = { compare: [createdAt(key, token)], success: [rangeOp(holderRequest(name, limit))], failure: [] };

@@ -36,11 +36,13 @@ import {
 export type OnChanges = (events: readonly Event[], revision: number) => void;
 
 /**
- * Besides outages, these errors are retried, because they can go away. Endpoints can belong to two clusters in the
- * middle of a restore, and an operator can correct a password.
+ * The mirror retries after these errors, as it does after an outage, because they can be temporary. For example, the
+ * endpoints can belong to two clusters in the middle of a restore, and an operator can correct a password.
  */
 const RETRIED: readonly string[] = ["ClusterMismatch", "AuthFailed", "Internal"];
-/** After listing the range, the copy counts as current for this long while the watch is being established. */
+/**
+ * After the range has been listed, the watch must be established within this time. Otherwise `isCurrent` becomes false.
+ */
 const CONNECT_MS = 1_000;
 /**
  * While waiting for a revision, the mirror first sends this many rounds of progress requests on its watch. After that
@@ -100,7 +102,10 @@ export class Mirror {
     return this.#replace(new Map(rows.map((row) => [latin1FromBytes(row.key), row])), revision);
   }
 
-  /** Keeps the copy up to date after `load`. Throws only if neither reloading nor a new login can fix an error. */
+  /**
+   * Keeps the copy up to date. Call `load` first. Errors are retried if reloading or a new login may fix them, and are
+   * thrown otherwise.
+   */
   *follow(onChanges: OnChanges, onStatus: OnStatus = ignore): Task<never> {
     this.#onChanges = onChanges;
     this.#onStatus = onStatus;

@@ -1,6 +1,6 @@
 /**
- * A namespace shows only the keys under a prefix, with the prefix removed: it is added to requests and stripped from
- * responses. The client's `namespace` and the gRPC proxy's `--namespace` both use it.
+ * A namespace shows only the keys under a prefix. The prefix is added to the keys in requests, and stripped from the
+ * keys in responses. This file implements both the client's `namespace` and the gRPC proxy's `--namespace`.
  */
 import { prefixEnd } from "@quorate/base";
 import {
@@ -35,7 +35,7 @@ export type Translation<Req = unknown, Res = unknown> = {
 
 /**
  * `isAbsolute` marks a request or comparison whose keys are already complete, so that namespaces add no prefix. The
- * response to such a request must contain no keys.
+ * response to such a request must contain no keys, because the namespace would still strip them.
  */
 export type MaybeAbsolute<Request> = Request & { readonly isAbsolute?: true };
 

@@ -7,9 +7,11 @@ import { DONE, type Operation, race } from "./task.ts";
 const NEEDS_READ: readonly string[] = ["Compacted", "ClusterChanged", "ClusterMismatch", "AuthFailed"];
 
 /**
- * Waits until `keys` have a change after `revision` for which `matters` returns true, or until such a change may have
- * been missed. So the wait also ends whenever the watch reconnects: an etcd cluster may have been restored and have
- * passed `revision` again, which the watch cannot detect.
+ * Waits for a change of `keys` after `revision`. Changes for which `matters` returns false are ignored.
+ *
+ * The wait also ends if a change may have been missed, which includes every reconnection of the watch. During the
+ * interruption, an etcd cluster may have been restored and have passed `revision` again. The watch cannot detect such a
+ * restore.
  */
 export function nextChange(
   rpc: Rpc,

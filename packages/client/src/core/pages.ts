@@ -1,4 +1,6 @@
-/** Reads a range of keys in pages. All pages are read at the revision of the first, and a restore is detected. */
+/**
+ * Reads a range of keys in pages, all at the revision of the first page. A restore between two pages causes an error.
+ */
 import { concatBytes } from "@quorate/base";
 import {
   type KeyValue,
@@ -16,8 +18,8 @@ import { type Rpc, refreshHistory } from "./rpc.ts";
 import { attempt, perform, type Task } from "./task.ts";
 
 /**
- * Pages start at this size and then grow, as far as the size of the values allows. Few large pages are cheaper, because
- * etcd counts all remaining keys of the range for each page.
+ * Pages start at this size and then grow, unless the values are large. Large pages are cheaper overall, because etcd
+ * counts all remaining keys of the range for each page.
  */
 const FIRST_PAGE_KEYS = 100;
 const MAX_PAGE_KEYS = 20_000;

@@ -16,8 +16,9 @@ export type RequestOptions = {
   /** Applying this write twice is the same as applying it once, so it may be repeated like a read. */
   readonly isIdempotent?: boolean | undefined;
   /**
-   * Makes the request fail with `ClusterChanged`, without being sent, if the cluster may have been restored since an
-   * earlier read. Pass the value that `history.doubts`, the count of possible restores, had at that read.
+   * Guards a request that depends on an earlier read. Pass the value that `history.doubts` had at that read. If the
+   * value has changed since, the cluster may have been restored. The request is then not sent, and fails with
+   * `ClusterChanged`.
    */
   readonly doubts?: number | undefined;
   /** Called if a failed attempt of this write may have been applied, even if a later attempt succeeds. */

@@ -112,8 +112,9 @@ export class EndpointPool<C extends Channel = Channel> {
   }
 
   /**
-   * Returns the next ready endpoint in round-robin order. If no endpoint is ideal, it falls back on these, in order: a
-   * member of the other role, a slow member, a member that recently failed a request, a leaderless member, a learner.
+   * Returns the next ready endpoint in round-robin order. If no endpoint is ideal, the fallbacks are, from best to
+   * worst: a member that does not match `wantsReplica`, a slow member, a member that recently failed a request, a
+   * leaderless member, and a learner.
    * @param acceptsLearner whether a learner may be returned at all.
    * @param accepts returns false for connections that must not be used.
    * @param wantsReplica true prefers a read replica, false prefers a voter, and undefined has no preference.
@@ -146,9 +147,9 @@ export class EndpointPool<C extends Channel = Channel> {
   }
 
   /**
-   * Whether a watch should move from `endpoint` to a better endpoint that is ready. It should if its member is slow, or
-   * if its member is a voter although the client prefers read replicas.
-   * @param isHeavy whether the watch receives so much data that it may itself make its member seem slow.
+   * Returns true if a watch should leave `endpoint` and a better endpoint is ready. A watch should leave a slow member.
+   * It should also leave a voter if the client prefers read replicas.
+   * @param isHeavy whether the watch receives enough data to make any member seem slow. Slowness is then ignored.
    */
   hasBetterThan(endpoint: Endpoint, isHeavy: boolean): boolean {
     const isSlow = this.slow.has(endpoint) && !isHeavy;

@@ -34,7 +34,10 @@ export type StreamListener<Res> = {
 };
 
 export interface Stream<Req> {
-  /** Changes whenever a part of a response arrives. A channel with `hasSocketPerCall` must provide it. */
+  /**
+   * A counter that changes whenever part of a response arrives. It is required if each call has its own socket, as with
+   * `fetch`. Probes then use other sockets, so only this counter shows that the stream is still alive.
+   */
   readonly progress?: number;
   /** Sends a further request on the stream. The `fetch` transport cannot do that, and drops the request. */
   write(request: Req): void;
@@ -58,8 +61,9 @@ export interface Channel {
   /** Set if each call may use its own socket, as with `fetch`. One call can then succeed while another is cut off. */
   readonly hasSocketPerCall?: boolean;
   /**
-   * Set in a browser, where the client does not check whether the member has a leader. A browser has few sockets, and
-   * cannot be made to close a working socket in order to reach another member.
+   * Set in a browser, where the client skips the check whether the member has a leader. The check would occupy one of
+   * the browser's few sockets. Also, the client could not make the browser close a working socket to reach another
+   * member.
    */
   readonly isInBrowser?: boolean;
   /** Sends a ping, whose reply changes `progress`. This works even when the connection accepts no more calls. */
@@ -67,8 +71,8 @@ export interface Channel {
   /** Closes the idle sockets that a new channel to the same endpoint would otherwise reuse. */
   discardIdleSockets?(): void;
   /**
-   * Sends one request and expects one response, also for the streaming method LeaseKeepAlive. Ends with
-   * DeadlineExceeded after `timeoutMs`, which may be infinite.
+   * Sends one request and expects one response. Lease renewals use this too, although LeaseKeepAlive is a streaming
+   * method. The call ends with DeadlineExceeded after `timeoutMs`, which may be infinite.
    */
   unary<Req, Res>(
     method: RpcMethod<Req, Res>,

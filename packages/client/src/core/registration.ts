@@ -2,9 +2,8 @@
  * Keeps a key in existence while this client runs. The key is put with a session's lease, and is put again whenever it
  * goes missing.
  *
- * A new registration overwrites the key whoever owns it, so that a restarted process replaces its predecessor. After
- * that, it leaves the key alone while the key has another lease. Otherwise two processes with the same key would
- * overwrite each other forever.
+ * The first put overwrites any existing key, so that a restarted process replaces its predecessor. Later puts do not
+ * overwrite a key that has another lease. Otherwise two processes with the same key would overwrite each other forever.
  */
 import { type Cancel, equalBytes, hasCode } from "@quorate/base";
 import { type KeyValue, KVService } from "@quorate/proto";
@@ -132,8 +131,8 @@ export class KeptKey {
   }
 
   /**
-   * Falls back to the last stored value after the cluster has refused an update, for example as too large. Otherwise
-   * the refused value would prevent the key from ever being put again.
+   * Falls back to the last stored value after the cluster has refused a new value, for example because it is too large.
+   * Without the fallback, every later put would be refused too, and a missing key could never be recreated.
    */
   #giveUpValue(error: ClientError): void {
     this.#stored = { ...this.#stored, number: this.#wanted.number };
@@ -158,8 +157,8 @@ export class KeptKey {
     const revision = result.value.header?.revision ?? 0;
     const row = firstKey(result.value, 0);
     const isOwn = row === undefined || row.lease === session.id;
-    // If the key has another lease but is older than our own last write, a restore has brought it back, so take it over
-    // again. etcd, which has no history ID, gives no other sign of the restore.
+    // A key that is older than our own last write must have come back in a restore. If it has another lease, take it
+    // over again. etcd has no history ID, so it gives no other sign of the restore.
     const isRestored = !isOwn && row.modRevision < this.#ownRevision;
     this.#history = isRestored ? undefined : history;
     if (isRestored) return yield* this.#store();
@@ -173,10 +172,11 @@ export class KeptKey {
   }
 
   /**
-   * Writes an updated value to the key that this registration owns. The write fails, and this returns false, if the key
-   * has changed since it was read. That keeps a delayed duplicate of the write from undoing a later update.
+   * Writes an updated value to the key that this registration owns. Returns false, without writing, if the key has
+   * changed since it was read. This condition keeps a delayed duplicate of the write from undoing a later update.
    *
-   * Nothing is written until `update` has been called, so a value that someone else has put with `keepLease` stays.
+   * Nothing is written before the first call of `update`. Until then, someone else can change the value with
+   * `keepLease`, and the change stays.
    */
   *#replace({ key, lease, modRevision, value: old }: KeyValue, { number, value }: Version): Task<boolean> {
     if (number === 0 || equalBytes(old, value)) return true;

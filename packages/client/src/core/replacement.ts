@@ -1,11 +1,15 @@
 /**
- * Looks for a better connection to the same address, while the current connection stays open.
+ * Looks for a better connection to the same address, while the current connection stays open. The current connection
+ * has one of four defects:
  *
- *     defect      why another connection may help                        the new connection is used if
- *     silent      A NAT or a firewall has dropped the connection.        it responds first
- *     stale       A load balancer may choose another member.             that member is current
- *     disputed    DNS had an old address, which another cluster has.     it leads to another cluster
- *     leaderless  A load balancer may choose another member.             that member has a leader
+ * - "silent": Nothing arrives, perhaps because a NAT or firewall has dropped the connection. A new connection is better
+ *   if it responds first.
+ * - "stale": The member's data is out of date. Behind a load balancer, a new connection may reach a member that is up
+ *   to date.
+ * - "disputed": The endpoints disagree about their cluster. DNS may have returned an old address that now belongs to
+ *   another cluster. A new connection is better if it reaches a different cluster than the current connection does.
+ * - "leaderless": The member has no leader. Behind a load balancer, a new connection may reach a member that has a
+ *   leader.
  */
 import { type Connection, PROBE_TIMEOUT_MS, TICK_MS } from "./connection.ts";
 import { differ, type Identified, identityOf, probeOutcomeOf } from "./identity.ts";
@@ -53,8 +57,8 @@ export class Replacement<C extends Channel> {
         this.#candidates.delete(connection);
         return { connection, end };
       }
-      // Close the unsuitable connection before the next dial. Keep it if it leads to another member that has not yet
-      // said whether it has a leader, because an election may be about to end.
+      // This connection is no better, so close it before the next dial. Make an exception if it reaches a different
+      // member whose leader check is still pending. That member may be about to finish an election.
       if (isDue && !(connection.leader.isPending && isOtherMember(connection, present))) this.#discard(connection);
     }
     if (!isDue || this.#candidates.size >= MAX_DIALS) return undefined;

@@ -48,8 +48,8 @@ export class Retries {
   }
 
   /**
-   * The time left until the deadline. An immediate first attempt gets exactly the configured timeout, so that the
-   * timeout header is the same for most requests.
+   * The time left until the deadline. If the request has not waited yet, this is exactly the configured timeout. That
+   * way, most requests have the same timeout header.
    */
   get remainingMs(): number {
     return this.#hasWaited ? Math.max(0, this.#deadlineMs - this.#deps.host.now()) : this.#needs.timeoutMs;
@@ -105,8 +105,8 @@ export class Retries {
 
   /** Reacts to a failure by avoiding the endpoint or discarding the token. Returns whether a retry may succeed. */
   learn({ endpoint, connection, headers }: Route, { code, remedy }: Failure): boolean {
-    // A request logs in only once for consecutive "user name is empty" errors. Any other failure resets that limit,
-    // because the new token may also expire during an outage.
+    // The error "user name is empty" triggers only one login in a row. Allow another login after any other failure,
+    // because the new token may have expired during an outage.
     if (remedy !== "firstToken") this.#hasTriedFirstToken = false;
     if (remedy === "otherMember") connection.avoid();
     else if (remedy === "voter") {
@@ -118,8 +118,8 @@ export class Retries {
       // Retry only once, because "user name is empty" is also the error for adding a user without a name.
       const isFirst = !this.#hasTriedFirstToken;
       this.#hasTriedFirstToken = true;
-      // Also retry a request that had no token. A client that authenticates by certificate needs none, but gets this
-      // error if auth is enabled while its request is in flight.
+      // Also retry a request that had no token. A client that authenticates by certificate needs no token, but still
+      // gets this error if someone turns auth on while the request is in flight.
       return (
         isFirst && (this.#deps.login.reject(headers) || (code === "Unauthenticated" && headers.token === undefined))
       );
@@ -155,8 +155,8 @@ export class Retries {
   }
 
   /**
-   * Returns the operation that waits for an endpoint to become usable. With `failsFast`, it throws instead unless some
-   * endpoint is still connecting or may respond again.
+   * Returns the operation that waits for an endpoint to become usable. With `failsFast`, the request waits only for
+   * endpoints that are connecting or unresponsive. If there are none, this throws.
    */
   #endpointChange(): Operation<undefined> {
     const { pool } = this.#deps;

@@ -41,7 +41,10 @@ export type OnStatus = (interruption: ClientError | undefined) => void;
  */
 export const IDEMPOTENT: RequestOptions = { isIdempotent: true, isPartOfWrite: true, attemptMs: 2_000 };
 
-/** A restore and restart take at least this long, so a history ID that was confirmed more recently is still valid. */
+/**
+ * Restoring and restarting a cluster takes at least this long. So a history ID needs no new check for this long after
+ * it was confirmed.
+ */
 const MIN_RESTORE_MS = 250;
 
 /**

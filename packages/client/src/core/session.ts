@@ -38,15 +38,19 @@ const MS = 1_000;
 const TRUSTED_PART = 0.9;
 const RENEW_PART = 1 / 3;
 /**
- * The first renewal is sent within this time, whatever the TTL. A member that falls behind disconnects its clients,
- * except those that hold a lease. A grant protects the connection for only 5 s, unless a renewal follows.
+ * The first renewal is sent within this time, whatever the TTL. A member that falls behind disconnects its clients, but
+ * spares the clients that hold a lease. After a grant, the member treats the client as a lease holder for only 5 s, so
+ * a renewal must arrive before then.
  */
 const FIRST_RENEWAL_MS = 4_000;
 /**
  * A renewal that is unanswered after this fraction of the TTL is sent again, to another member or on another socket.
  */
 const ATTEMPT_PART = 1 / 8;
-/** If granting or renewing took more than this fraction of the TTL, the lease is renewed before a session starts. */
+/**
+ * A new session needs a lease with enough time left. If the grant or renewal took more than this fraction of the TTL,
+ * the lease is first renewed again.
+ */
 const FRESH_PART = 1 / 2;
 /** Renewals are retried after these errors as well as after outages, because the lease may still exist. */
 const RETRIED: readonly string[] = ["Internal", "AuthFailed"];

@@ -29,9 +29,7 @@ const SLOW_MS = 50;
 const FACTOR = 3;
 /** A call that covers more keys than this may be slow at any member, so it is no reason to compare their speeds. */
 const MAX_ROUTINE_KEYS = 1_000;
-/**
- * The reads that compare the members' speeds follow a user's call by this long, so fast members can commit it first.
- */
+/** A speed comparison starts this long after a user's call. That gives fast members time to commit the call's write. */
 const DELAY_MS = 20;
 const TIMEOUT_MS = 2_000;
 /** The pause between two speed comparisons doubles, within these limits, for as long as their results stay the same. */
@@ -50,8 +48,8 @@ const PASSES_TO_RECOVER = 5;
 const READ = { linearizable: true };
 
 /**
- * The record of a member that has lost a speed comparison. The member is slow once it has lost two in a row. The record
- * is deleted after it passes `passesLeft` comparisons in a row, which is always at least 1.
+ * The record of a member that has lost a speed comparison. After two losses in a row, the member counts as slow. The
+ * record is deleted when the member passes the next `passesLeft` comparisons. `passesLeft` is always at least 1.
  */
 type Standing = { readonly passesLeft: number; readonly isSlow: boolean };
 
@@ -82,8 +80,8 @@ export class SlowMembers {
   }
 
   /**
-   * Call this before each attempt of a call. If the members' speeds are due to be compared, it schedules the reads for
-   * that, which use this call's auth token.
+   * Call this before each attempt of a call. It schedules a speed comparison if one is due. The comparison's reads use
+   * the auth token in `headers`.
    * @returns the current time, to be passed to `ended`.
    */
   sending(path: string, isWrite: boolean, headers: CallHeaders): number {
@@ -149,7 +147,8 @@ export class SlowMembers {
     }
     this.#standings = standings;
     this.#pauseMs = pauseMs;
-    // Add jitter. A throttled member gets the CPU at fixed intervals, and would seem fast if every read arrived then.
+    // Add jitter. A throttled member gets the CPU at fixed intervals, and would seem fast if the reads kept the same
+    // rhythm.
     this.#dueMs = this.#host.now() + pauseMs + this.#host.random.below(MIN_PAUSE_MS);
   }
 }

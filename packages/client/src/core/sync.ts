@@ -12,8 +12,9 @@ export type SyncOptions = {
   /**
    * `replace` uses the members' advertised URLs instead of the configured endpoints.
    *
-   * `extend` adds the advertised URLs, but only if they include a configured endpoint. If they do not, the client is
-   * behind a proxy or a port mapping, and the advertised URLs may be unreachable or lead to another server.
+   * `extend` adds the advertised URLs to the configured endpoints, provided that the two lists overlap. Without an
+   * overlap, the client is behind a proxy or a port mapping. The advertised URLs may then be unreachable, or lead to
+   * another server.
    */
   readonly mode: "replace" | "extend";
   /** Called after each round, with the error if the member list could not be read. */

@@ -2,8 +2,8 @@
  * Makes one client's updates of the same key take turns, so that they do not conflict with each other. This only saves
  * retries, and correctness does not depend on it.
  *
- * If a turn lasts too long, all waiting updates are released. That avoids a deadlock if the user's function is itself
- * waiting for one of them.
+ * The user's function for one update may itself await another update of the same key, which would deadlock. So if a
+ * turn lasts too long, all waiting updates are allowed to run.
  */
 import type { Cancel } from "@quorate/base";
 import { MAX_PENDING_CALLS, overloaded } from "./call-window.ts";

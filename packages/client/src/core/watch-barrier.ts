@@ -1,6 +1,7 @@
 /**
- * Holds back a write until the watches that were started before it are established. A watch without a start revision
- * begins when its member receives it, so a write through another member could otherwise overtake it and be missed.
+ * Holds back each write until all earlier watches of this client are established. A watch without a start revision
+ * begins when its request reaches a member. A later write could reach another member first, and the watch would then
+ * miss that write.
  */
 import type { Cancel } from "@quorate/base";
 import { DONE, ignore, type Operation, type Result } from "./task.ts";

@@ -77,9 +77,9 @@ export function reportedStateOf({ version, isReplica, report }: ReportedMember):
 }
 
 /**
- * Makes up a state for a member that responds but sends no report: etcd, an older release, or a member under repair.
- * Its applied index is taken from the leader's replication progress. The other values are placeholders that trigger no
- * advice, and must not be displayed.
+ * Makes up a state for a member that responds but sends no report. Such a member runs etcd or an older release, or is
+ * being repaired. Its applied index is taken from the leader's replication progress. The other values are placeholders
+ * that trigger no advice, and must not be displayed.
  */
 function assumedState({ ID, version, isRepairing }: ReportedMember, { members }: ClusterReport): MemberState {
   const rafts = members.flatMap(({ report }) => report?.raft ?? []);

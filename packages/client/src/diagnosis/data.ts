@@ -18,7 +18,8 @@ export function checkCorruption(cluster: Observations): Problem[] {
   const damaged = members.find((member) => member.id === id);
   if (id === 0n || ids.length > 1 || (damaged !== undefined && members.length === 1))
     return problem("no majority agrees on the data", { text: "Restore every member from a snapshot" });
-  // Do not advise removing the corrupt member yet. A removal needs a leader, whose election may need that member.
+  // Do not advise removing the corrupt member yet. A removal needs a leader, and electing a leader may need the corrupt
+  // member's vote.
   if (!hasLeader(cluster)) {
     const text = "Keep all data directories. When the cluster has a leader again, run this check again";
     return problem(`it names ${damaged === undefined ? idToHex(id) : labelOf(damaged)}`, { text });

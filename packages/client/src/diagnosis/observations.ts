@@ -37,7 +37,8 @@ export type MemberState = {
    */
   readonly repair?: { readonly isInProgress: boolean; readonly recent: number } | undefined;
   /**
-   * Set while a Quorate member is much slower than its peers. The times are absent if this was read from its metrics.
+   * Set while a Quorate member is much slower than its peers. `ownMs` and `peersMs` are absent if the observer learned
+   * of the slowness from the member's metrics.
    */
   readonly slowness?: { readonly cause: string; readonly ownMs?: number; readonly peersMs?: number } | undefined;
   /** Whether the member has disconnected from clients and peers until its disk has space. Only Quorate reports this. */
@@ -55,8 +56,12 @@ export type MemberState = {
 
 export type ObservedCertificate = {
   /**
-   * What the certificate is used for. "server" and "peer" are a member's client port and peer port, and "peer-client"
-   * is for its connections to peers. "client" is the user's own certificate, and "ca" has signed any of the others.
+   * What the certificate is used for:
+   * - "server": a member's client port.
+   * - "peer": a member's peer port.
+   * - "peer-client": a member's outgoing connections to its peers.
+   * - "client": the user's own connections.
+   * - "ca": signing any of the other certificates.
    */
   readonly use: "server" | "peer" | "peer-client" | "client" | "ca";
   readonly subject: string;
@@ -120,9 +125,10 @@ export function labelOf({ name, id, endpoint }: ObservedMember): string {
 }
 
 /**
- * Returns true if any member credibly reports a leader. A member that is disconnected or short of CPU may still name
- * its last leader. So a report is ignored if its sender has disconnected because of a full disk (`isAway`), or if the
- * named member says that it is not the leader.
+ * Returns true if any member credibly reports a leader. A member that is disconnected or short of CPU may still name a
+ * former leader. So a report is ignored in two cases:
+ * - The reporting member has disconnected because its disk is full (`isAway`).
+ * - The supposed leader says that it is not the leader.
  */
 export function hasLeader({ members }: Observations): boolean {
   const isDenied = ({ leaderId }: MemberState): boolean =>

@@ -1,6 +1,7 @@
 /**
- * Checks whether the members can be reached, from here and by each other. A member that cannot be reached from here may
- * still be healthy, so its removal is advised only if the other members have lost contact with it too.
+ * Checks whether the members can be reached, both from this program and from their peers. A member that this program
+ * cannot reach may still be healthy. So the advice is to remove a member only if its peers have lost contact with it
+ * too.
  */
 import { idToHex } from "@quorate/base";
 import { refusedCertificate } from "../connect-problems.ts";
@@ -119,8 +120,8 @@ export function checkResponse(member: ObservedMember, cluster: Observations): Pr
 }
 
 /**
- * Returns true if the cluster is in contact with the member. If the leader reports its connections, only that report
- * counts.
+ * Returns true if the cluster is in contact with the member. The leader's list of connected peers decides. If that list
+ * is unavailable, the other members' lists are used.
  */
 function isInContact(member: ObservedMember, cluster: Observations): boolean {
   const leader = leaderOf(cluster);
@@ -143,8 +144,8 @@ function adviceForMissing(member: ObservedMember, cluster: Observations): Step[]
   const check = `read its log and check the path to ${placeOf(member)}`;
   if (cluster.members.some((peer) => isConnected(peer, member) || dialFailureOf(peer, member)?.provesRunning))
     return [{ text: `Its process still runs, so ${check}, and to the other members. If it hangs, restart it` }];
-  // Advise removing the missing member only if some member that has a leader can confirm that it is not connected.
-  // Otherwise the missing member may be healthy on the other side of a network partition.
+  // The missing member may be healthy on the other side of a network partition. So advise its removal only if there is
+  // a witness: a member that has a leader, and that reports which peers it is connected to.
   const isWitnessed = cluster.members.some(({ state }) => state?.hasLeader && state.connected !== undefined);
   const remove = (text: string): Step[] => (isWitnessed ? memberCommand(member, cluster, "remove", text) : []);
   if (member.isReplica === true) {

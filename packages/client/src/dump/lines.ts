@@ -64,8 +64,8 @@ async function* asUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
     if (convert !== undefined) yield convert(chunk);
     else {
       head = concatBytes([head, chunk]);
-      // Detecting the encoding needs two bytes. Do not wait after a lone line feed, which is an empty line typed by a
-      // user.
+      // Detecting the encoding needs two bytes, so wait for more input. A lone line feed is the exception: a user has
+      // typed an empty line, which must be delivered now.
       if (head.length < 2 && head[0] !== LF) continue;
       convert = converterFor(head);
       yield convert(head);
@@ -76,7 +76,7 @@ async function* asUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
 
 /**
  * Detects the encoding from the first two bytes. Without a BOM, the first character is assumed to be ASCII. Returns a
- * function that converts each chunk to UTF-8, and that must be called without a chunk at the end of the input.
+ * function that converts each chunk to UTF-8. At the end of the input, call that function once without a chunk.
  */
 function converterFor([first, second]: Uint8Array): (chunk?: Uint8Array) => Uint8Array {
   const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0);

@@ -19,7 +19,10 @@ export type Listener = {
   readonly onReset: (front: Front) => void;
   /** Called after the copy has changed. `unclaimed` names the jobs whose claims were deleted. */
   readonly onAdvance: (unclaimed: readonly string[]) => void;
-  /** Called when a job was delayed until the time `due`, and with Infinity when the queue's key `clock` is created. */
+  /**
+   * Called with the due time whenever a job is delayed. It is also called when the queue's key `clock` is created, and
+   * `due` is then Infinity.
+   */
   readonly onTimer: (due: number) => void;
   /** The watch or a read has failed, and both will start again. */
   readonly onError: (error: ClientError) => void;

@@ -49,14 +49,15 @@ export function wasDelayed({ createRevision }: FreeJob): boolean {
 /**
  * Builds the transaction that undoes a claim request. If the request has claimed a job, the claim is deleted and the
  * job's attempt count is restored.
- * @param fences whether to guard against a claim request that is still in flight. The keys that the request compares
- *   are then rewritten, so that it fails if it arrives later.
+ * @param fences set this if the claim request may still be in flight. The transaction then rewrites the keys that the
+ *   claim request compares, so that a late claim request fails.
  */
 export function withdrawal(layout: Layout, { jobs, mark }: ClaimRequest, fences: boolean): TxnRequest {
   const undo = (job: FreeJob): RequestOp => {
     const { name, note } = job;
-    // Restore the attempt count, which is in the job's timer key if that exists, and otherwise under `tries/`. The
-    // transaction checks this itself, because a client of release 0.2.1 may have moved a delayed job to `jobs/`.
+    // Restore the attempt count. The count is in the job's timer key, or under `tries/` if the job has no timer key.
+    // The transaction tests which case applies, because a client of release 0.2.1 may have moved a delayed job to
+    // `jobs/` since we read it.
     const putBack = txnOp({
       compare: [createdAt(layout.key(DUE, name), 0)],
       success: [layout.putTries(name, note.attempts)],

@@ -74,10 +74,14 @@ export class Claim {
   readonly #applied: Record<"ack" | "move", Applied> = { ack: "no", move: "no" };
   /** Counts this consumer's pending writes that may delete the claim. */
   #endings = 0;
-  /** Set if `verify` must run again once our pending writes, which may delete the claim themselves, have finished. */
+  /**
+   * Set if `verify` was postponed because one of our pending writes may delete the claim. `verify` runs again after
+   * those writes.
+   */
   #mustVerify = false;
   /**
-   * Makes calls of `move` run one at a time. Each call raises its flag when it ends, and the next call waits for it.
+   * Makes calls of `move` run one at a time. The latest call raises this flag when it ends, and the next call waits for
+   * the flag.
    */
   #moving: Flag | undefined;
 
@@ -221,8 +225,8 @@ export class Claim {
   }
 
   /**
-   * Sends the write that delays or fails the job. Returns true if the write must be rebuilt and sent again: the claim
-   * still exists, but the queue's clock or the key that holds the job's value has changed.
+   * Sends the write that delays or fails the job. Returns true if the caller must try again. That happens if the claim
+   * still exists but another comparison has failed, because the queue's clock was deleted or the job's value was moved.
    */
   *#sendMove(move: Move, timeoutMs: number | undefined): Task<boolean> {
     const txn = { ...(yield* this.#moveRequest(move, timeoutMs)), failure: this.#reads() };
@@ -253,7 +257,8 @@ export class Claim {
 
   /**
    * Returns the operations that delete the job's keys under `jobs/`, `claims/` and `tries/`.
-   * @param ifDelayed further key prefixes to delete from if the job's value was under `delayed/` when it was claimed.
+   * @param ifDelayed further prefixes under which to delete the job's key. They apply only if the job's value was under
+   *   `delayed/` at the time of the claim.
    */
   #leave(...ifDelayed: readonly Folder[]): RequestOp[] {
     return this.queue.layout.deleteFrom(this.name, "jobs", "claims", "tries", ...(this.#wasDelayed ? ifDelayed : []));

@@ -1,7 +1,9 @@
 /**
- * Sends the transactions with which a consumer acknowledges and claims jobs. It owns each claim until the job is
- * delivered, and withdraws the claim if no caller wants the job any more. Several transactions can be in flight without
- * competing, because each reserves its jobs in the local copy of the queue (`Front`).
+ * Sends the transactions with which a consumer acknowledges and claims jobs. The `Claimer` owns each claim until the
+ * job is delivered, and withdraws the claim if no caller wants the job any more.
+ *
+ * Several transactions can be in flight at once. They never compete for a job, because each transaction reserves its
+ * jobs in the local copy of the queue (`Front`).
  */
 import { KVService, newKeyValue, type TxnResponse } from "@quorate/proto";
 import { type ClientError, isRecoverable } from "../errors.ts";
@@ -38,19 +40,26 @@ export type ClaimBatch = {
 };
 
 const MAX_OPS = 32;
-/** After another consumer has won the race for a job, claim requests name fallback jobs for this many batches. */
+/**
+ * When this consumer loses the race for a job, it adds fallback jobs to its claim requests. It keeps doing so for this
+ * many batches.
+ */
 const CONTESTED_BATCHES = 16;
 const JOBS_PER_REQUEST = 8;
 /**
- * Limits the total size of the job values that one batch fetches. A batch may always fetch `bytes`. It may fetch more
- * if the transfer is expected to take at most `timePart` times the call timeout or the lease's TTL, whichever is less.
+ * Limits the total size of the job values that one batch fetches. A batch may always fetch `bytes`. A larger batch is
+ * allowed if its transfer is expected to be fast enough. The transfer may take the fraction `timePart` of the call
+ * timeout or of the lease's TTL, whichever is shorter.
  */
 const BATCH_BUDGET = { bytes: 64 * 1024, timePart: 1 / 4 };
 
 export class Claimer {
   /** The claims of the jobs that were delivered and are still held, by job name. */
   readonly held: Map<string, Claim> = new Map();
-  /** The unique value in the key of each claim that this consumer is requesting, holding or undoing. */
+  /**
+   * The marks of the claims that this consumer is requesting, holding or undoing. A mark is the unique value stored in
+   * a claim's key.
+   */
   readonly marks: Set<string> = new Set();
   /**
    * The limit on the claims in one transaction, and separately on its acknowledgements. It is halved when a member
@@ -86,8 +95,8 @@ export class Claimer {
   }
 
   /**
-   * Ensures that all jobs that are unclaimed now are delivered before any newer job, even if the local copy of the
-   * queue does not show them yet. It has no effect without `keepsOrder`.
+   * Ensures that no newer job is delivered ahead of a job that is unclaimed now. This includes jobs that the local copy
+   * of the queue does not show yet. The call has no effect without `keepsOrder`.
    */
   requireOrder(): void {
     this.#orderMs = this.#deps.queue.rpc.host.now();

@@ -1,10 +1,10 @@
 /**
- * Delayed jobs need a clock that all clients share. Their own clocks differ, and etcd has no call for the time. So we
- * grant a lease of 90 days, never renew it, and read its age in whole seconds.
+ * Delayed jobs need a clock that all clients share. The clients' own clocks differ, and etcd has no call for the time.
+ * So we grant a lease of 90 days, never renew it, and read its age in whole seconds.
  *
- * An election or a restore resets that age. So clients save the time now and then, and the first client that sees a new
- * term or history ID starts a new lease from the saved time. If another client knew a much later time, it corrects the
- * timers of the delayed jobs (`lag.ts`).
+ * An election or a restore resets that age, so clients save the time regularly. The first client that sees a new term
+ * or history ID restarts the clock from the saved time, with a new lease. This sets the clock back. A client that had
+ * already read a much later time compensates by making the delayed jobs due earlier (`lag.ts`).
  *
  * Invariant: this clock may run slow but never fast, so no job starts early.
  */
@@ -129,7 +129,8 @@ export class QueueClock {
   }
 
   /**
-   * Returns true if another client has restarted the clock from a much earlier time than this client had already read.
+   * Returns true if this client has noticed that a restart set the clock far back, and has yet to correct the due
+   * times.
    */
   lags({ saved }: Reading): boolean {
     return this.#lag?.lease === saved.lease;
@@ -177,8 +178,9 @@ export class QueueClock {
   }
 
   /**
-   * Returns the start time for a new clock: the time at which the next due job was delayed, or 0 if no job is delayed.
-   * Delayed jobs exist without a clock only if the key `clock` was deleted, or was left out when the queue was copied.
+   * Returns the start time for a new clock, which is normally 0. But delayed jobs may already exist if the key `clock`
+   * was deleted, or was left out of a copy of the queue. In that case, this finds the job that is due first, and
+   * returns the time at which its delay began.
    */
   *#timeOfFirstTimer(): Task<number> {
     const read = together([rangeOp({ ...this.#layout.timersFrom(), limit: 1 })]);
@@ -222,8 +224,9 @@ export class QueueClock {
   }
 
   #remember({ lease, previous, revision }: Saved, time: number): void {
-    // Compute how far a restart has set the clock back, less 1 s because `time` is rounded down. If this client has
-    // seen the lease before, there was no new restart: the responses have only arrived out of order.
+    // Compute how far a restart has set the clock back. Subtract 1 s, because `time` is rounded down. Ignore the result
+    // if this client has seen the lease before. In that case there was no new restart, and responses have only arrived
+    // out of order.
     const seconds = this.#timeKnownAfter(previous) - time - 1;
     if (seconds >= MIN_LAG_SECONDS && !this.#known.leases.includes(lease))
       this.#lag = { lease, revision, seconds, next: "" };

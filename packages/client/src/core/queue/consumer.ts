@@ -1,7 +1,7 @@
 /**
- * A consumer serves one client's calls that are waiting for a job from one queue. The calls share one watch, and one
- * entry in the wait list, where consumers line up for jobs. One request can claim jobs for several calls. The consumer
- * also notifies the holder of a job when its claim is lost.
+ * A consumer fetches jobs from one queue for the waiting calls of one client. The calls share one watch. They also
+ * share one entry in the wait list, where consumers line up for jobs. One request can claim jobs for several calls. If
+ * the claim on a delivered job is lost, the consumer notifies the job's holder.
  */
 import type { Cancel } from "@quorate/base";
 import { KVService } from "@quorate/proto";
@@ -40,8 +40,8 @@ export type ConsumerPlan = LeasePlan & { readonly serves: "take" | "serial worke
 
 /**
  * A call that is waiting for a job. `isBrief` means that its timeout is short, so the caller is probably polling.
- * Consumers take turns by writing a key under `waiters/`, but polling an empty queue should cause no writes. So for
- * brief calls, the key is written only once another consumer has won a race for a job.
+ * Polling an empty queue should cause no writes, but joining the wait list is a write. So a consumer that has only
+ * brief calls joins the list only after it has lost a race for a job.
  */
 type Waiting = { readonly isBrief: boolean; readonly done: (result: Result<Claim>) => void };
 
@@ -196,7 +196,7 @@ export class Consumer {
 
   /**
    * Handles an error of a background task. Calls of `take` fail unless the error is recoverable. Workers stop only for
-   * a `FATAL` error, and are notified of other errors if they are waiting for a job.
+   * a `FATAL` error. Other errors are reported to the workers, but only while some worker is waiting for a job.
    */
   #report(error: ClientError): void {
     const cause = underlying(error) as ClientError;
@@ -205,8 +205,8 @@ export class Consumer {
   }
 
   /**
-   * Picks the oldest waiting call to receive a job. Claims are not tied to calls, so a job that was claimed for a call
-   * that has timed out goes to the next call.
+   * Picks the oldest waiting call to receive a job. Claims are not tied to calls. If a call times out while a job is
+   * being claimed, the next call gets that job.
    */
   readonly #nextReceiver = (): ((claim: Claim) => void) | undefined => {
     const [call] = this.#calls;

@@ -12,8 +12,9 @@ type OnOpen = (close: () => Task<void>) => Cancel;
 export class Consumers {
   /**
    * Raised while this client's workers may start a "suspect", which is a job whose last attempts ended without a
-   * result. Such a job may be crashing its process, or may only have run beside a job that did. To tell which, only one
-   * suspect runs at a time: the flag is lowered from the request for its claim until its attempt has ended.
+   * result. A suspect may have crashed its process, or another job in the same process may have caused the crashes. To
+   * find the culprit, only one suspect runs at a time. The flag is lowered when the claim on a suspect is requested,
+   * and raised when the attempt ends.
    */
   readonly noSuspect: Flag = new Flag(true);
   readonly #open = new Map<string, Consumer>();

@@ -13,7 +13,7 @@ export function errorTextOf(cause: unknown): string {
   }
 }
 
-/** Lists an error and its nested causes. Errors from `fetch` and an `AggregateError` have their details only there. */
+/** Lists an error and its nested causes. A `fetch` error or an `AggregateError` says little without its causes. */
 function withCauses(thrown: unknown): unknown[] {
   const all = new Set([thrown]);
   for (const error of all) {

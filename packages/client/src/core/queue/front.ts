@@ -73,7 +73,9 @@ export class Front {
   readonly #separatesSuspects: boolean;
   /** The keys of the jobs that have been read so far, by job name. These are all jobs that sort before `#bound`. */
   readonly #entries = new Map<string, Entry>();
-  /** The sorted names of the unclaimed jobs, except those in `#suspects` and those that a pending request may claim. */
+  /**
+   * The sorted names of the unclaimed jobs. Suspects are left out, and so are jobs that a pending request has reserved.
+   */
   readonly #free: string[] = [];
   /**
    * The sorted names of the unclaimed jobs that are suspected of crashing their workers. They do not count towards
@@ -143,7 +145,8 @@ export class Front {
 
   /**
    * Adds the next page of jobs to the local copy.
-   * @param missed the watch's updates that arrived while the page was being read, for jobs that the copy lacked then.
+   * @param missed the updates that the watch reported while the page was being read. They could not be applied then,
+   *   because the copy did not have their jobs yet.
    */
   addPage({ rows, end, revision }: Page, missed: readonly Update[]): void {
     this.#bound = end;
@@ -189,9 +192,10 @@ export class Front {
   }
 
   /**
-   * Hides jobs from `peek` while a request tries to claim them, or shows them again. A reservation also ends when the
-   * watch reports a change of the job. Such a change follows every attempt to claim the job: either the attempt has
-   * changed the job, or it failed because the job had already changed.
+   * Reserves jobs for a claim request, or releases them. `peek` skips reserved jobs.
+   *
+   * A reservation also ends when the watch reports a change of the job. So a job needs no release once the cluster has
+   * tried to claim it: a successful claim changes the job, and a claim fails only if the job has already changed.
    */
   setReserved(jobs: readonly FreeJob[], isReserved: boolean): void {
     for (const { name, revision, isSuspect } of jobs)
@@ -205,8 +209,8 @@ export class Front {
   }
 
   /**
-   * Returns true if the claim made at `revision` may already be deleted. The caller must then check the claim itself,
-   * because the watch has either ended or has already reported the deletion.
+   * Returns true if the claim made at `revision` may already be deleted. The watch will not report such a deletion any
+   * more, so the caller must read the claim's key.
    */
   mayHaveEnded(name: string, revision: number): boolean {
     if (this.#isClosed) return true;
@@ -317,8 +321,9 @@ function freeJobOf(name: string, entry: Entry, isSuspect: boolean): FreeJob {
 function noteOf({ jobs, tries, [DUE]: due }: Entry): FreeJob["note"] {
   if (jobs === undefined) return noteIn(due);
   // A finished attempt moves the job out of `jobs/`, so normally all attempts counted under `tries/` are unfinished.
-  // But a client of release 0.2.1 may move the job back, and recreate that key with the old count. Each claim writes
-  // the key once, so the key's version limits the number of unfinished attempts.
+  // But a client of release 0.2.1 may move the job back, and recreate its `tries/` key with a count that includes
+  // finished attempts. Each claim writes that key once, so the key's version is an upper bound on the unfinished
+  // attempts.
   const attempts = triesIn(tries);
   return { attempts, unfinished: Math.min(attempts, tries?.version ?? 0) };
 }

@@ -43,16 +43,18 @@ export function ackOp(claim: Claim): RequestOp {
 }
 
 /**
- * Builds a stand-in for a push or acknowledgement, which is replaced before the transaction is sent. It deletes the
- * empty key, so it counts as a write, and a member would refuse it if it were ever sent.
+ * Builds a placeholder for a push or acknowledgement. The real operation replaces it before the transaction is sent.
+ * The placeholder is a deletion, so that it counts as a write. Its key is empty, so that a member would refuse a
+ * placeholder that was sent by mistake.
  */
 function placeholder(step: Step): JobOp {
   return { ...deleteOp(new Uint8Array(0)), step };
 }
 
 /**
- * Sends a transaction that contains pushes or acknowledgements. The caller must run `closeAcked` afterwards. That is a
- * separate step because it fires the job's abort signal, which could otherwise cancel this transaction.
+ * Sends a transaction that contains pushes or acknowledgements. The caller must run `closeAcked` afterwards. That step
+ * is separate because it fires the job's abort signal. If the user has passed that signal to the transaction, firing it
+ * here would cancel the transaction.
  * @throws `LockLost` if the transaction acknowledges a job that this consumer has lost.
  */
 export function* sendWithJobs(txn: TxnRequest, { rpc, timeoutMs, send }: Sender): Task<TxnResponse> {
@@ -85,8 +87,8 @@ export function* sendWithJobs(txn: TxnRequest, { rpc, timeoutMs, send }: Sender)
       for (const { step, result } of applied(response)) result.name = prepared.pushes.get(step)?.name;
       return { ...inner, header: response.header };
     }
-    // The transaction failed because a job's claim or a queue's clock was deleted. `inner` has checked only the claims.
-    // If they still exist, the clock was the cause, so try again.
+    // The transaction failed because a job's claim or a queue's clock was deleted. The failure branch compares only the
+    // claims, and `inner` is its result. If the claims still exist, the clock was the cause, so try again.
     if (!inner.succeeded) throw jobLost();
   }
 }
@@ -127,8 +129,9 @@ function pushRequest(
   name: string,
   time: Time | undefined,
 ): TxnRequest {
-  // Check that no job has this name. As a side effect, the comparisons make the push larger than the later request that
-  // ends the job's delay. So if the push fits a member's size limit, that request fits too.
+  // Check that no job has this name. These comparisons also serve as padding. When a job's delay ends, another request
+  // is sent, which must fit the member's size limit. The padding makes the push the larger of the two requests, so an
+  // oversized job is refused now.
   const compare = layout.areMissing(name);
   const success =
     time === undefined || delayMs === 0

@@ -18,8 +18,9 @@ type Push = BatchedCall<Uint8Array, string>;
 const MAX_PUSH_JOBS = 64;
 const MAX_PUSH_BYTES = 256 * 1024;
 /**
- * Each push searches for the last job in the queue. The search starts at the previous push's job, but only if that push
- * was this recent. The member sorts all jobs in the searched range, so an older start would be expensive.
+ * A push must find the last job in the queue. If the previous push is at most this old, the search starts at that
+ * push's position. Starting at an older position would be expensive, because the member sorts all jobs in the searched
+ * range.
  */
 const RECENT_MS = 1_000;
 /** ":" sorts directly after the digits, so it ends the range of all job names. */
@@ -59,8 +60,8 @@ export class JobQueue {
   }
 
   /**
-   * Returns the number that starts the names of new jobs, and so determines their order. It is normally the current
-   * revision, but must exceed the last job's number, which can be higher if jobs were copied from another cluster.
+   * Returns the position for new jobs, which is normally the current revision. Jobs that were copied from another
+   * cluster can have higher positions. In that case, the result is one more than the position of the last job.
    */
   *#nextPosition(timeoutMs: number | undefined): Task<number> {
     const { rpc, layout } = this;
@@ -97,7 +98,10 @@ export class JobQueue {
     else throw error;
   }
 
-  /** Builds a push that may be retried. A retry duplicates the jobs only if all of them were finished meanwhile. */
+  /**
+   * Builds a push that may be retried. The retry does nothing if any of the jobs is still in the queue. If all of the
+   * jobs were finished meanwhile, the retry pushes them again.
+   */
   #pushRequest(calls: readonly Push[], names: readonly string[]): TxnRequest {
     const areMissing = this.layout.areMissing(names[0]!, names.at(-1));
     return {

@@ -11,8 +11,8 @@ import { allSettled, perform, type Task } from "../task.ts";
 import { type Layout, noteIn, numberAtStart, sortable } from "./layout.ts";
 
 /**
- * Describes a clock that was set back: jobs that were delayed at or before `revision` would start too late, by the
- * amount in `seconds`. This holds only while the queue's clock uses `lease`.
+ * Records that the queue's clock was set back by `seconds`. Jobs that were delayed at or before `revision` would start
+ * that much too late. The record is valid only while the clock uses `lease`.
  */
 export type Lag = {
   readonly lease: string;

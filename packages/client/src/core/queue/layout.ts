@@ -32,7 +32,7 @@ export type Note = {
   readonly error?: string | undefined;
   /** The time at which the job's delay began, in seconds on the queue's clock. */
   readonly since?: number;
-  /** The number of most recent attempts that have stored no result, including an attempt that is still running. */
+  /** Counts the attempts since the last attempt that stored a result. A running attempt is included. */
   readonly unfinished?: number;
 };
 
@@ -65,7 +65,8 @@ export class Layout {
   }
 
   /**
-   * Returns the range of the timer keys whose due time is at least `from`. The default omits delays that have ended.
+   * Returns the range of the timer keys whose due time is at least `from`. By default, the range omits only the keys
+   * under `DUE`.
    */
   timersFrom(from = 1): Range {
     return { ...this.range("timers"), key: this.key("timers", sortable(from)) };
@@ -96,9 +97,10 @@ export class Layout {
   }
 
   /**
-   * Builds the puts for a waiting job. A job with a user-given ID always gets a key under `tries/`, because a consumer
-   * of release 0.2.0 deletes neither that key nor the key under `ids/` when it finishes the job. Newer consumers notice
-   * the leftover key under `tries/`, and then free the ID.
+   * Builds the puts for a waiting job. If the user gave the job an ID, the job always gets a key under `tries/`.
+   *
+   * The reason is that a consumer of release 0.2.0 does not free the ID when it finishes a job. Such a consumer also
+   * leaves the `tries/` key behind. Newer consumers notice that stray key, and then free the ID.
    */
   putWaiting(name: string, value: Uint8Array, attempts: number): RequestOp[] {
     const job = putOp({ key: this.key("jobs", name), value });

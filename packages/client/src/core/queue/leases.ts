@@ -21,7 +21,8 @@ export class SpareLeases {
   }
 
   /**
-   * The name of this consumer's key under `waiters/`. It is the ID of the first lease, to which the key is attached.
+   * The name of this consumer's key under `waiters/`. The key is attached to the first spare lease, and is named after
+   * that lease's ID.
    */
   get place(): string | undefined {
     return this.#spares[0]?.id.toString(16);
@@ -33,7 +34,8 @@ export class SpareLeases {
   }
 
   /**
-   * Grants the leases for `count` claims. Throws only if it ends up with no lease, since a cluster may limit leases.
+   * Grants the leases for `count` claims. A cluster may limit the number of leases, so some grants may fail. This
+   * throws only if no lease at all is available.
    */
   *grant(count: number): Task<void> {
     const length = Math.max(0, (this.isShared ? 1 : count) - this.#spares.length);

@@ -1,6 +1,8 @@
 /**
- * Removes stray keys from a queue. A consumer of release 0.2.0 finishes a job without deleting its attempt count and
- * its ID. A tool that copies keys without their leases creates claims that would never expire.
+ * Removes stray keys from a queue. Such keys arise in these ways:
+ * - A consumer of release 0.2.0 finishes a job, but does not delete the job's attempt count or ID.
+ * - A tool copies the queue's keys without their leases, so the copied claims never expire.
+ * - A claim on a shared lease outlives its attempt (see `removeAbandoned`).
  */
 import { latin1FromBytes } from "@quorate/base";
 import { type Compare, type KeyValue, KVService, LeaseService } from "@quorate/proto";
@@ -20,7 +22,7 @@ export function* freeIdIfDone(queue: JobQueue, id: string): Task<void> {
   const [row] = (yield* perform(readForWrite(rpc, { key }))).kvs;
   if (row === undefined) return;
   const compare = layout.areMissing(latin1FromBytes(row.value));
-  // The result of the range is unused. It is there because a read-only transaction without one is not linearizable.
+  // A read-only transaction is linearizable only if it contains a range. So add a range, and ignore its result.
   const check = { compare, success: [rangeOp({ key, countOnly: true })], failure: [] };
   if ((yield* perform(rpc.call(KVService.txn, check))).succeeded) yield* removeUnchanged(queue, row, ...compare);
 }
@@ -34,8 +36,9 @@ export function* removeLeftover(queue: JobQueue, { folder, name, modRevision }: 
 }
 
 /**
- * Deletes the claims on a shared lease that the consumer no longer holds. They would otherwise block their jobs for as
- * long as the lease is renewed. Such a claim was abandoned, could not be deleted earlier, or came back in a restore.
+ * Deletes the claims that are still attached to the shared lease although the consumer no longer holds their jobs.
+ * These claims would block the jobs for as long as the lease is renewed. A claim is left over if it was abandoned, if
+ * its deletion failed, or if a restore brought it back.
  */
 export function* removeAbandoned(queue: JobQueue, lease: bigint, { held, marks }: Claimer): Task<void> {
   const { rpc, layout } = queue;

@@ -2,8 +2,8 @@
  * Returns delayed jobs to the queue when they are due. It keeps the queue's clock running while any job is delayed, and
  * deletes the clock afterwards.
  *
- * Every consumer has a timekeeper. To avoid duplicate writes, each waits a while before a write, so that the consumers
- * ahead of it in the wait list can make that write first.
+ * Every consumer has a timekeeper, and they all plan the same writes. To avoid duplicates, a timekeeper pauses before
+ * it writes. The pause lets the consumers further ahead in the wait list go first.
  */
 import { type KeyValue, KVService } from "@quorate/proto";
 import type { ClientError } from "../errors.ts";
@@ -16,8 +16,8 @@ import type { JobQueue } from "./job-queue.ts";
 import { noteIn } from "./layout.ts";
 
 /**
- * A write that any consumer may make. Its `id` stays the same until the write is made, so a consumer can measure how
- * long it has been waiting for the others to make it.
+ * A write that any consumer may make. `id` stays the same until some consumer makes the write. The timekeeper uses `id`
+ * to measure how long the write has been outstanding.
  */
 type Write = { readonly kind: "write"; readonly id: string; readonly task: Task<void>; readonly graceMs?: number };
 type Plan = Write | { readonly kind: "wait"; readonly ms: number };
@@ -37,8 +37,8 @@ const REFUSALS: readonly string[] = ["NoSpace", "Corrupt", "RequestTooLarge", "P
 
 export class Timekeeper {
   /**
-   * Raised while the timekeeper is not in a series of writes. The consumer waits for this flag before it stops, because
-   * it could otherwise leave the queue's clock and its lease behind unused.
+   * Lowered during a series of writes, and raised otherwise. The consumer waits for this flag before it stops. Stopping
+   * in the middle of a series could leave an unused clock and its lease in the cluster.
    */
   readonly resting: Flag = new Flag(true);
   readonly #queue: JobQueue;
@@ -145,8 +145,9 @@ export class Timekeeper {
   }
 
   /**
-   * Saves the clock's time, and then returns the due jobs to the queue. Both are done together because on a slow link
-   * the time may need saving after every reading, so the jobs would otherwise never get their turn.
+   * Saves the clock's time, and then returns the due jobs to the queue. On a slow link, the time may need saving after
+   * every reading. If saving were a step of its own, `#plan` would always choose it, and the jobs would never be
+   * returned.
    */
   *#save(reading: Reading, due: readonly KeyValue[]): Task<void> {
     yield* this.#queue.clock.maintain(reading);

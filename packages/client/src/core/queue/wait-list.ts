@@ -45,8 +45,9 @@ export class WaitList {
   }
 
   /**
-   * Returns the wait list entries to delete: this consumer's entry, and the entries ahead of it, whose consumers have
-   * not acted in time. If those consumers are still alive, they join the list again.
+   * Leaves the wait list, and returns the entries that the caller must delete. These are this consumer's entry and all
+   * entries ahead of it. The consumers ahead have not acted in time, so they may be dead. If they are alive, they join
+   * the list again.
    */
   leave(): string[] {
     const places = this.#own === undefined ? [] : [this.#own, ...this.#ahead];

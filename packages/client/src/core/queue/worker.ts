@@ -46,7 +46,8 @@ export class QueueWorker {
   readonly #consumers: Consumers;
   readonly #plan: WorkPlan;
   /**
-   * The abort reason for all finished attempts. It is shared, because creating an error costs more than a short job.
+   * The abort reason for all finished attempts. It is shared, because creating an error takes longer than running a
+   * short job.
    */
   readonly #over = new ClientError("Closed", "the attempt is over");
   readonly #stopping = new Flag();
@@ -167,8 +168,8 @@ export class QueueWorker {
   }
 
   /**
-   * Returns true if to keep trying to store a result. A lease that seems lost may still exist, because the cluster
-   * extends leases after an outage. So the worker gives up only if the claim seems lost and the worker is also
+   * Returns true if the worker should keep trying to store a result. A claim that seems lost may still exist, because
+   * the cluster extends leases after an outage. So the worker gives up on such a claim only when the worker is
    * stopping.
    */
   #mayRetry({ session }: Claim): boolean {
