@@ -1,6 +1,6 @@
 /**
- * Picks the endpoint for a new connection: round-robin among the active ones, or by SRV priority and weight. An
- * endpoint that failed is skipped until it recovers, unless no other is left. Does no I/O.
+ * Picks the endpoint for a new connection. The reachable endpoints take turns, unless SRV records give them priorities
+ * and weights. An endpoint that has failed is used only as a last resort until it recovers. This file does no I/O.
  */
 
 export type Endpoint = {

@@ -37,7 +37,8 @@ export function dial({ host, port }: Endpoint, done: (result: DialResult) => voi
   socket.once("connect", () => {
     if (settle()) done({ kind: "connected", socket });
   });
-  // This listener stays after the connection is made, because the socket's new owner listens only for "close".
+  // Keep this listener after the connection is made. The socket's new owner listens only for "close", and an "error"
+  // event without a listener would crash the process.
   socket.on("error", (error: NodeJS.ErrnoException) => {
     const isLocalError = LOCAL_ERRORS.includes(error.code ?? "");
     if (settle()) done({ kind: "failed", error: firstOf(error), isLocalError });
@@ -48,7 +49,10 @@ export function dial({ host, port }: Endpoint, done: (result: DialResult) => voi
   };
 }
 
-/** Unwraps the AggregateError that a host with several addresses causes, because that error has no message. */
+/**
+ * If all addresses of a host fail, Node reports an AggregateError, which has no message. This returns the first of the
+ * underlying errors instead.
+ */
 function firstOf(error: Error): Error {
   const first: unknown = error instanceof AggregateError ? error.errors[0] : undefined;
   return first instanceof Error ? first : error;

@@ -5,7 +5,10 @@
 import type { ClientError, Credentials } from "@quorate/client";
 import { type Metadata, type Status, StatusCode } from "@quorate/grpc";
 
-/** clientv3 retries even a write after this message, because it means that nothing was sent. */
+/**
+ * The status for a call that reached no member. etcd's Go client recognizes this message, and then retries the call
+ * even if it is a write.
+ */
 export const NOT_SENT: Status = { code: StatusCode.Unavailable, message: "there is no connection available" };
 
 export function credentialsOf(metadata: Metadata): Credentials {

@@ -1,8 +1,8 @@
 /**
  * Serves /health and /proxy/health, which check that requests through the proxy succeed.
  *
- * The proxy has no credentials, so its checks get an auth error if auth is enabled. That counts as healthy, because a
- * member without a leader would have failed the request before checking auth.
+ * The proxy has no credentials, so its checks get an auth error if auth is enabled. That error counts as healthy,
+ * because it shows that the member has a leader. A member without a leader refuses the request before it checks auth.
  */
 
 import {

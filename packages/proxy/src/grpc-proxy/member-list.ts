@@ -1,7 +1,7 @@
 /**
- * Answers MemberList with the registered proxies, or with only this proxy. With the real member list, a client that
- * syncs its endpoints would bypass the proxy. Each proxy is registered under a key, in the format of etcd's `naming`
- * package.
+ * Answers MemberList with the addresses of proxies. With the real member list, a client that syncs its endpoints would
+ * bypass the proxy. The response lists the registered proxies, or only this proxy if none is registered. Each
+ * registration is a key in the format of etcd's `naming` package.
  */
 
 import { prefixEnd } from "@quorate/base";
@@ -56,9 +56,9 @@ function identityQueryIn(bytes: Uint8Array): MemberListRequest | undefined {
 }
 
 /**
- * Quorate's client sends a special MemberList request to learn the cluster ID and the history ID (which changes at each
- * restore). If that request is linearizable, it is forwarded. Otherwise it is a liveness probe, which the proxy answers
- * itself because it must succeed even while no member is reachable.
+ * Answers the special MemberList request with which Quorate's client learns the cluster ID and the history ID. The
+ * history ID changes at each restore. A linearizable request is forwarded to a member. Any other request is a liveness
+ * probe. The proxy answers probes itself, because they must succeed even while no member is reachable.
  */
 function identify(deps: MemberListDeps, query: MemberListRequest, call: Parameters<LocalHandler>[1]): void {
   const { memberList } = ClusterService;
@@ -72,7 +72,10 @@ function identify(deps: MemberListDeps, query: MemberListRequest, call: Paramete
   });
 }
 
-/** Returns the cached cluster ID and history ID. They are reported as pending if members disagree, or none is ready. */
+/**
+ * Returns the cached cluster ID and history ID. If the members disagree about these IDs, or no member is ready, the
+ * response has only `isHistoryPending`.
+ */
 function knownIdentity({ client: { history, pool } }: MemberListDeps): MemberListResponse {
   const isKnown = !history.isDisputed && pool.statuses.some(({ state }) => state === "ready");
   if (!isKnown) return newMemberListResponse({ isHistoryPending: true });

@@ -52,7 +52,10 @@ export function connectMembers(
   return core;
 }
 
-/** Logs when the endpoints belong to different clusters. The proxy's clients only see that no member is available. */
+/**
+ * Logs an error if the endpoints belong to different clusters. Only the log shows this cause, because the proxy's
+ * clients are just told that no member is available.
+ */
 function logMismatches(core: ClientCore<GrpcChannel>, logger: StructuredLogger): void {
   core.history.doubted(() => {
     logMismatches(core, logger);

@@ -1,7 +1,7 @@
 /**
- * Forwards a call that has a single request from a client to a member, as raw bytes and with backpressure. A failed
- * call is retried on another member only if it is a read or certainly had no effect. Otherwise the client gets the
- * member's status.
+ * Forwards a client's call to a member, as raw bytes and with backpressure. This handles every method that has a single
+ * request. A failed call is retried on another member only if it is a read or certainly had no effect. Otherwise the
+ * client gets the member's status.
  */
 import type { Cancel } from "@quorate/base";
 import { classify, type GrpcChannel, ignore } from "@quorate/client";
@@ -105,8 +105,9 @@ export class ProxiedCall implements MemberNeeds {
   }
 
   /**
-   * Called when the proxy stops using this member's connection. It cancels the call to the member, except for a write
-   * or a partly received finite response, such as a snapshot, which may still complete.
+   * Cancels the call to the member, because the proxy has stopped using that member's connection. Two kinds of call
+   * keep running, because they may still complete: a write, and a call that has begun to receive a finite response,
+   * such as a snapshot.
    */
   #leave(): void {
     if (!ENDLESS.test(this.#method.upstream.path) && (this.#hasResponded || this.#kind() === "write")) return;

@@ -31,8 +31,8 @@ type Watch = {
   /** Collects the fragments of a response, to be joined for a client that does not accept fragments. */
   fragments: WatchResponse[];
   /**
-   * Set while the watch is not connected to a member, if the client requires a leader (`hasleader` metadata). A timer
-   * will then end the stream with `status`, unless `cancel` is called first.
+   * Set while the watch is not connected to a member, but only for a client that requires a leader (`hasleader`
+   * metadata). If the outage lasts too long, a timer ends the stream with `status`. `cancel` stops that timer.
    */
   outage: { status: Status; readonly cancel: Cancel } | undefined;
 };
@@ -41,7 +41,10 @@ type Watch = {
 const NO_WATCH_ID = -1;
 const DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
 const NO_LEADER: Status = { code: StatusCode.Unavailable, message: "etcdserver: no leader" };
-/** If the client requires a leader, its stream fails when a watch finds no member with a leader for this long. */
+/**
+ * How long a watch may search for a member that has a leader. After that, the stream fails if the client requires a
+ * leader.
+ */
 const LEADER_WAIT_MS = 5_000;
 /**
  * How long to wait for the members' progress responses. A member ignores a progress request if the watch is catching
@@ -165,7 +168,10 @@ export class ProxiedWatches {
       this.#forward(watch, { ...response, events: watch.fragments.splice(0).flatMap(({ events }) => events) });
   }
 
-  /** Records the revision of a progress response. It forwards only periodic notifications that the client asked for. */
+  /**
+   * Records the revision of a progress response. The response is forwarded only if it is a periodic notification and
+   * the client has set `progressNotify`.
+   */
   #onProgress(watch: Watch, response: WatchResponse): void {
     const revision = response.header?.revision ?? 0;
     if (revision < watch.revision) return;

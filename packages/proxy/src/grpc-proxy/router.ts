@@ -24,7 +24,10 @@ export type LocalHandler = (request: Uint8Array, call: ServerCall<Uint8Array, Ui
 export type RouterDeps = ProxiedCallDeps & {
   readonly client: Pick<ClientCore, "actAs" | "host" | "pool">;
   readonly metrics: GrpcMetrics;
-  /** By method path: `translations` apply --namespace to keys, and `own` has the handlers that replace forwarding. */
+  /**
+   * Both maps are indexed by method path. `translations` adds the --namespace prefix to keys and strips it again. `own`
+   * has the handlers for the methods that the proxy answers itself.
+   */
   readonly translations: ReadonlyMap<string, Translation>;
   readonly own: ReadonlyMap<string, LocalHandler>;
 };
@@ -42,7 +45,8 @@ export function proxyRouter(deps: RouterDeps): Router {
 }
 
 /**
- * The proxy answers gRPC reflection itself, because it has fewer services than a member, and etcd has no reflection.
+ * The proxy answers gRPC reflection itself. Forwarding would not work: a Quorate member would list services that the
+ * proxy lacks, and an etcd member does not support reflection.
  */
 function addReflection(router: Router, methods: readonly AnyMethod[], metrics: GrpcMetrics): void {
   for (const method of REFLECTION_METHODS) {
