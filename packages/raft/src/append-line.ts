@@ -1,8 +1,9 @@
 /**
- * Orders the log writes of a raft node with asynchronous storage writes. Appends go to the log at once and in order,
- * and `onAppended` is called for an append only after it and all earlier appends are durable. The server, the simulator
- * and `quorate/replicate` all write through this class. This class is responsible for the order of the writes, and the
- * log for making them durable.
+ * Orders the log writes of a raft node that uses asynchronous storage writes. The server, the simulator and
+ * `quorate/replicate` all write through this class.
+ *
+ * The class passes each append to the log at once and in order, and the log makes the append durable. The class calls
+ * `onAppended` only when the append and all earlier appends are durable.
  */
 import { assert, RingQueue } from "@quorate/base";
 import type { Entry, HardState, Message, Snapshot } from "@quorate/proto";
@@ -22,9 +23,11 @@ export type Append = {
 };
 
 /**
- * A member's persistent log. It performs writes in the order of the calls, and calls `done` when a write is complete:
- * synced if `mustSync` is set, otherwise just written. If a write fails, `done` is not called for that write or for any
- * later write, and the log's owner must stop the member.
+ * A member's persistent log. It performs writes in the order of the calls. It calls `done` once the data is written
+ * and, if `mustSync` is set, synced.
+ *
+ * If a write fails, the log does not call `done` for that write or for any later write. The log's owner must then stop
+ * the member.
  */
 export type DurableLog = {
   readonly save: (
@@ -40,7 +43,7 @@ export type DurableLog = {
   readonly saveSnapshot: (snapshot: Snapshot, done: () => void) => void;
 };
 
-/** A position in the queue of pending writes. `then` runs once `isDone` is set here and in all earlier positions. */
+/** One pending write in the queue. The `then` callback runs once this slot and all earlier slots are done. */
 type Slot = { isDone: boolean; readonly then: () => void };
 
 export class AppendLine {

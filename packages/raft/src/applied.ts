@@ -1,6 +1,6 @@
 /**
- * Reacts to the application having applied entries or a snapshot: advances the applied index, and leaves a joint
- * configuration that has `autoLeave` set.
+ * Updates raft after the application has applied entries or a snapshot. Raft advances the applied index. If the
+ * configuration is joint and has `autoLeave` set, the leader also proposes to leave that configuration.
  */
 import { hasCode, messageOf } from "@quorate/base";
 import { EntryType, MessageType, newEntry, newMessage, type Snapshot } from "@quorate/proto";
@@ -25,9 +25,11 @@ export function appliedSnapshot(r: Raft, snapshot: Snapshot): void {
 }
 
 /**
- * Proposes the empty configuration change that leaves the joint configuration. The proposal has no payload, so the
- * limit on uncommitted size never drops it. A leadership transfer can drop it. In that case this leader proposes it
- * again after applying the next entry, or the next leader proposes it.
+ * Proposes the empty configuration change that leaves the joint configuration.
+ *
+ * The proposal has no payload, so it cannot exceed the limit on uncommitted size. But a leader drops all proposals
+ * during a leadership transfer. If the transfer fails, this leader tries again after it applies the next entry. If the
+ * transfer succeeds, the new leader makes the proposal.
  */
 function leaveJointAutomatically(r: Raft): void {
   const entry = newEntry({ type: EntryType.EntryConfChangeV2 });

@@ -66,9 +66,10 @@ export function confChangeOfEntry(entry: Entry): ConfChangeAny | undefined {
 }
 
 /**
- * Returns whether a V2 change enters a joint configuration, leaves it, or needs none ("simple"). With the automatic
- * transition, an empty list of changes leaves it, and a single change is simple. Everything else enters a joint
- * configuration. This corresponds to etcd's EnterJoint and LeaveJoint.
+ * Classifies a V2 change, like etcd's EnterJoint and LeaveJoint:
+ * - An empty list of changes with the automatic transition leaves the joint configuration.
+ * - A single change with the automatic transition is "simple", and needs no joint configuration.
+ * - Any other V2 change enters a joint configuration.
  */
 export function confChangeIntent(change: ConfChangeV2): "leave" | "simple" | "enterAutoLeave" | "enterExplicit" {
   const { ConfChangeTransitionAuto, ConfChangeTransitionJointExplicit } = ConfChangeTransition;

@@ -39,8 +39,8 @@ export type Config = {
    */
   readonly applied?: Index;
   /**
-   * Lets raft continue during disk writes. Storage work is then sent as messages to local threads, which respond with
-   * messages, and `advance` is not called.
+   * Lets raft continue during disk writes. Raft sends its storage work as messages to local threads, and the threads
+   * respond with messages. The application does not call `advance` in this mode.
    */
   readonly asyncStorageWrites?: boolean;
   /**
@@ -52,8 +52,8 @@ export type Config = {
   /** Limit on the encoded size of the entries in one MsgApp. Default: 1 MiB. 0 means one entry per message. */
   readonly maxSizePerMsg?: number;
   /**
-   * Limit on the encoded size of committed entries that were returned in a Ready and are not yet applied. 0 means
-   * `maxSizePerMsg`; if that is 0 too, one entry at a time.
+   * Limit on the encoded size of the committed entries that the application has received but not yet applied. If this
+   * option is 0, the limit is `maxSizePerMsg`. If both options are 0, raft delivers one entry at a time.
    */
   readonly maxCommittedSizePerReady?: number;
   /** Limit on the payload bytes proposed and not yet applied. Further proposals are dropped. 0 means no limit. */
@@ -87,9 +87,9 @@ export type Config = {
    */
   readonly commitInVoteRequests?: boolean;
   /**
-   * Makes it safe to remove one of two voters. If the leader is the voter to be removed, it drops the proposal and
-   * transfers the leadership, so the application must propose the removal again. The leader syncs the commit index that
-   * covers the removal before it applies the removal or sends that index to its peers.
+   * Makes it safe to remove one of two voters. A leader that is asked to remove itself drops the proposal and transfers
+   * the leadership. The application must then propose the removal again. When the removal commits, the leader first
+   * syncs the new commit index to disk. Only then does it apply the removal or send that index to peers.
    */
   readonly protectsLastVoter?: boolean;
   /**
@@ -137,7 +137,7 @@ export function resolveConfig(config: Config): ResolvedConfig {
     asyncStorageWrites: config.asyncStorageWrites ?? false,
     unsafeEarlyVoteRequests: config.unsafeEarlyVoteRequests ?? false,
     maxSizePerMsg,
-    // Fall back to 1 byte, which lets the log return one entry at a time. With 0 it would never return an entry.
+    // A limit of 0 would stop the log from returning any entry. A limit of 1 byte makes it return one at a time.
     maxCommittedSizePerReady: config.maxCommittedSizePerReady || maxSizePerMsg || 1,
     maxUncommittedEntriesSize: config.maxUncommittedEntriesSize || Number.POSITIVE_INFINITY,
     maxInflightMsgs: config.maxInflightMsgs,

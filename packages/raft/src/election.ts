@@ -95,9 +95,9 @@ export function handleVoteRequest(r: Raft, m: Message): void {
 }
 
 /**
- * Advances the commit index from a vote request, on a follower that may not campaign. That lets a learner find out that
- * its promotion is committed. This is safe if our log has the candidate's last entry, because the two logs are then
- * identical up to that entry.
+ * Advances the commit index to the value in a vote request, so that a learner can find out that its promotion is
+ * committed. Only followers that cannot campaign do this. Our log must contain the candidate's last entry, which proves
+ * that the two logs are identical up to that entry.
  */
 function learnCommit(r: Raft, { index, logTerm, commit }: Message): void {
   if (r.state !== StateType.Follower || promotable(r)) return;
@@ -108,15 +108,15 @@ function learnCommit(r: Raft, { index, logTerm, commit }: Message): void {
 export function rejectVote(r: Raft, m: Message): void {
   const last = r.log.lastEntryId();
   r.logger.info(describeVoteRequest(r, m, last)("rejected", "from"));
-  // A member started from a snapshot without a HardState is at term 0, which is invalid in a response. It uses the term
-  // of its last entry instead.
+  // A member that started from a snapshot without a HardState is at term 0. A response must not have term 0, so such a
+  // member sends the term of its last entry instead.
   const term = Math.max(r.term, last.term);
   send(r, newMessage({ type: responseTo(m.type), to: m.from, term, reject: true }));
 }
 
 /**
- * Returns true if a vote request must be ignored because of the leader lease: with check-quorum, a member that had
- * contact with a leader within the election timeout does not help to replace it (thesis 4.2.3).
+ * Returns true if the leader lease requires this member to ignore a vote request (thesis 4.2.3). The lease applies only
+ * with `checkQuorum`. It lasts for one election timeout after the member last heard from its leader.
  */
 export function inLease(r: Raft, m: Message): boolean {
   if (isTransferCampaign(m)) return false;
@@ -153,8 +153,8 @@ function describeVoteRequest(r: Raft, m: Message, last: EntryId): VoteLine {
 }
 
 /**
- * Returns true if a committed configuration change is not applied yet. This member must not campaign then, because its
- * configuration is outdated, and the change may even remove it.
+ * Returns true if a committed configuration change is not applied yet. In that case this member must not campaign. Its
+ * configuration is outdated, and the change may even remove the member from the cluster.
  */
 function hasUnappliedConfChanges(r: Raft): boolean {
   const { applied, committed } = r.log;

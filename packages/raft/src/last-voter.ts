@@ -9,8 +9,8 @@
  * 2. While the removal is pending, the leader syncs each Ready before it sends the messages, and it applies the removal
  *    only once the commit index is synced. So the leaving voter never receives a commit index that is not on the
  *    leader's disk.
- * 3. The remaining voter does not vote for the leaving voter, unless the leaving voter's log is more up to date, so
- *    that no other member can win.
+ * 3. The remaining voter votes for the leaving voter only if the leaving voter's log is more up to date than its own.
+ *    In that case the remaining voter could not win the election itself.
  */
 import { ConfChangeType, type Entry, EntryType, type Message, MessageType, newMessage } from "@quorate/proto";
 import { confChangeAsV2, confChangeOfEntry } from "./conf-change.ts";
@@ -58,9 +58,9 @@ export function requiredLeader(r: Raft, entries: readonly Entry[]): NodeId {
 }
 
 /**
- * With only two voters, the removal of the other voter must not be applied until a commit index that covers it is on
- * disk (rule 2 above). If the log has such a removal and it is uncommitted, this sets `applyLimit` just before it. A
- * leader calls this when it is elected, and after it appends a configuration change.
+ * Delays the removal of the other voter until a commit index that covers the removal is on disk (rule 2 above). If the
+ * log has an uncommitted removal, this function sets `applyLimit` to the index before that entry. A leader calls the
+ * function when it is elected, and after it appends a configuration change.
  */
 export function guardPendingRemoval(r: Raft): void {
   const removal = pendingRemoval(r);

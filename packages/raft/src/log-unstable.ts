@@ -20,8 +20,8 @@ export class Unstable {
   /** True if the snapshot was returned in a Ready and is being written. */
   snapshotInProgress = false;
   /**
-   * Entries before this index are already being written. Invariant: offset <= offsetInProgress <= offset +
-   * entries.length.
+   * Entries before this index are already being written.
+   * Invariant: offset <= offsetInProgress <= offset + entries.length.
    */
   offsetInProgress: Index;
   readonly #logger: Logger;
@@ -72,8 +72,9 @@ export class Unstable {
   }
 
   /**
-   * Drops the entries up to `id`, which are now durable. Does nothing if the entry at that index now has another term,
-   * which means that it was replaced while it was being written (the ABA problem).
+   * Drops the entries up to `id`, which are now durable. A new leader may have replaced the entry at `id.index` during
+   * the write (the ABA problem). The replacement has a different term and is not durable yet, so in that case nothing
+   * is dropped.
    */
   stableTo(id: EntryId): void {
     const term = this.maybeTerm(id.index);

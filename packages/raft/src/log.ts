@@ -30,7 +30,7 @@ export class RaftLog {
   /** Limit on the encoded size of the entries that are being applied. */
   readonly #maxApplyingEntriesSize: number;
   #applyingEntriesSize = 0;
-  /** While this is true, raft delivers no more committed entries, until the application has applied earlier entries. */
+  /** True while raft holds back committed entries because the application has not finished the earlier entries. */
   applyingEntriesPaused = false;
 
   constructor(storage: Storage, logger: Logger, maxApplyingEntriesSize: number = Number.POSITIVE_INFINITY) {
@@ -97,9 +97,9 @@ export class RaftLog {
   }
 
   /**
-   * Returns true if a log that ends with `other` is at least as up to date as this one: a higher last term wins, and
-   * with equal terms the longer log. Voting only for such logs ensures that a leader has all committed entries (thesis
-   * 3.6.1).
+   * Returns true if a log whose last entry is `other` is at least as up to date as this log. The log with the higher
+   * last term is more up to date. If the terms are equal, the longer log is more up to date. Members vote only for
+   * candidates that pass this test, so every leader has all committed entries (thesis 3.6.1).
    */
   isUpToDate(other: EntryId): boolean {
     const last = this.lastEntryId();
@@ -142,7 +142,10 @@ export class RaftLog {
     return this.lastIndex();
   }
 
-  /** Returns the index of the first of `entries` that the log lacks or has with another term, or 0 if there is none. */
+  /**
+   * Returns the index of the first given entry that is missing from the log or has a different term there. Returns 0 if
+   * all entries match.
+   */
   findConflict(entries: readonly Entry[]): Index {
     for (const { term, index } of entries) {
       const held = this.termOrUndefined(index);
@@ -156,9 +159,9 @@ export class RaftLog {
   }
 
   /**
-   * Finds the last entry up to `index` whose term is at most `term`. If another log has `term` at `index`, the two logs
-   * cannot match after the entry found. The returned term is 0 if it is unknown, because the index is compacted or past
-   * the end of the log.
+   * Finds the last entry at which this log could match a peer's log, given that the peer has `term` at `index`. Terms
+   * never decrease along a log, so the result is the last entry up to `index` whose term is at most `term`. If the
+   * search reaches an index that is compacted or past the end of the log, it returns that index with term 0.
    */
   findConflictByTerm(index: Index, term: Term): EntryId {
     for (let i = index; i > 0; i--) {

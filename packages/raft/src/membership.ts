@@ -15,8 +15,8 @@ import { NONE } from "./types.ts";
  * Applies a committed change. A change takes effect when its entry is applied, so every member switches at the same
  * index.
  *
- * Divergence from etcd: every member ignores an invalid change and logs a warning. etcd panics, and does so again after
- * each restart, because the change is still in the log. A leader appends such a change only if validation is disabled.
+ * A leader appends an invalid change only if validation is disabled. Every member then ignores the change and logs a
+ * warning. Divergence: etcd panics instead. It panics again after each restart, because the change is still in the log.
  */
 export function applyConfChange(r: Raft, change: ConfChangeV2): ConfState {
   const { replaced } = r;

@@ -1,6 +1,6 @@
 /**
- * An in-memory `Storage`. Tests use it alone; a real application keeps one next to its WAL, so that raft reads from
- * memory. The application writes to it in the order that `Ready` describes.
+ * An in-memory `Storage`. Tests need no other storage. A real application writes to both a WAL and a MemoryStorage, so
+ * that raft can read from memory. `Ready` describes the order of the writes.
  */
 import { assert } from "@quorate/base";
 import {
@@ -72,8 +72,8 @@ export class MemoryStorage implements Storage {
   }
 
   /**
-   * Replaces the log with `snapshot`. An empty storage accepts a snapshot that has only a ConfState, which sets up a
-   * cluster without bootstrap entries.
+   * Replaces the log with `snapshot`. To set up a cluster without bootstrap entries, pass an empty storage a snapshot
+   * that has only a ConfState.
    * @throws RaftError `SnapOutOfDate` if the current snapshot is at least as new.
    */
   applySnapshot(snapshot: Snapshot): void {

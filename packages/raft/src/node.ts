@@ -1,13 +1,15 @@
 /**
- * Node puts queues in front of a RawNode, so that many callers can share it. It is etcd's Node without goroutines: a
- * call queues its input and schedules a turn (`run`), which steps everything that is queued and builds one Ready. So
- * all proposals from one turn of the event loop share one append, one sync and one message per follower.
+ * Node puts queues in front of a RawNode, so that many callers can share the RawNode. It corresponds to etcd's Node,
+ * but has no goroutines. Each call queues its input and schedules `run`, which passes all queued input to raft and
+ * builds one Ready. As a result, all proposals from one turn of the event loop share one append, one sync and one
+ * message per follower.
  *
  *   propose --> propc --+
  *   step -----> recvc --+--> run: step ... --> Ready --> onReady (the application) --> advance --> next Ready
  *   tick -----> ticks --+
  *
- * It owns the queues and the RawNode. It never does I/O and never blocks; the host decides when a turn runs.
+ * Node owns the queues and the RawNode. It does no I/O and never blocks. The application's `schedule` callback decides
+ * when `run` is called.
  */
 import { messageOf, RingQueue } from "@quorate/base";
 import {
@@ -116,8 +118,8 @@ export class Node {
   }
 
   /**
-   * Like `propose`, but the payload is never forwarded. It fails with `ProposalDropped` unless this member is the
-   * leader of `term` when the proposal leaves the queue.
+   * Like `propose`, but never forwards the proposal. This member must be the leader of `term` when the proposal leaves
+   * the queue. Otherwise the proposal fails with `ProposalDropped`.
    */
   proposeAsLeader(data: Uint8Array, term: number, done?: ProposalDone): Proposal {
     checkBytes("data", data);
@@ -224,7 +226,7 @@ export class Node {
     this.#advancePending = !this.#config.asyncStorageWrites;
     if (this.#config.trace?.active) this.#traceReady(ready);
     this.#deps.onReady(ready);
-    // Raft may have work left, such as more entries to apply. Schedule another run, or it would wait for new input.
+    // Raft may have work left, such as more entries to apply. Without another run, that work would wait for new input.
     if (!this.#advancePending && this.#raw.hasReady()) this.#wake();
   }
 

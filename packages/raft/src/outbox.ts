@@ -45,13 +45,13 @@ function carriesOwnTerm(type: MessageType): boolean {
 }
 
 /**
- * Returns true for messages that must wait until this member's state is durable. An acknowledgement or a vote that a
- * crash could undo would break safety. Rejections need not wait, but do, so that responses to a peer stay in order.
+ * Returns true for messages that must wait until this member's state is durable. Raft would be unsafe if a member could
+ * send an acknowledgement or a vote and then forget it in a crash. Rejections wait too, but only to keep the responses
+ * to a peer in order.
  *
- * Divergence: with async storage writes a vote request waits too, because it depends on the candidate's own vote and
- * log. etcd sends the request while they are still being written, and if a crash loses them, the candidate can become
- * leader twice in one term. Synchronous writes need no such rule, because every message is sent after its Ready is
- * saved.
+ * Divergence: with async storage writes, a vote request also waits until the candidate's own vote and log are durable.
+ * etcd sends the request during that write. If a crash then loses the write, the candidate can become leader twice in
+ * one term. Synchronous writes need no such rule, because every message is sent after its Ready is saved.
  */
 function leavesAfterAppend({ config }: Raft, type: MessageType): boolean {
   switch (type) {

@@ -24,13 +24,16 @@ export type Raft = {
   readonly log: RaftLog;
   readonly tracker: ProgressTracker;
   /**
-   * The configuration from before a received snapshot, kept until that snapshot is saved and applied. If the
-   * application is still applying configuration changes from before the snapshot, they modify this tracker instead of
+   * The configuration that a received snapshot replaced. It is kept until the snapshot is saved and applied, because
+   * the application may still be applying older configuration changes. Those changes modify `replaced` instead of
    * `tracker`.
    */
   replaced: ProgressTracker | undefined;
 
-  /** The current term. It never decreases, and is saved with `vote` before any message that depends on them is sent. */
+  /**
+   * The current term, which never decreases. The member saves `term` and `vote` before it sends any message that
+   * depends on them.
+   */
   term: Term;
   /** The candidate that this member voted for in `term`, or NONE. */
   vote: NodeId;
@@ -46,8 +49,8 @@ export type Raft = {
   /** Ticks since the last heartbeat; leaders only. */
   heartbeatElapsed: number;
   /**
-   * The election timeout in ticks. It is drawn again from [electionTick, 2 * electionTick) whenever the member becomes
-   * follower, candidate or leader, which makes split votes unlikely.
+   * The election timeout in ticks. It is random so that split votes are unlikely. The member draws a new value from
+   * [electionTick, 2 * electionTick) whenever it becomes follower, candidate or leader.
    */
   randomizedElectionTimeout: number;
 

@@ -78,7 +78,8 @@ export class RawNode {
     for (const { id } of peers) checkId("id of a peer", id);
     const r = this.#raft;
     if (r.log.storage.lastIndex() !== 0) throw new RaftError("Bootstrap", "can't bootstrap a nonempty Storage");
-    // A Ready includes the HardState only if it differs from `#prev`, so clear it there for the first Ready.
+    // A Ready includes the HardState only if it has changed. Clear the previous HardState, so that the first Ready
+    // includes the initial HardState.
     this.#prev = { ...this.#prev, hardState: newHardState() };
     becomeFollower(r, 1, NONE);
     const changes = peers.map(({ id, context }) =>
@@ -281,9 +282,9 @@ export class RawNode {
   }
 
   /**
-   * Prepares the messages that `advance` will pass to raft when storage writes are synchronous. They are the responses
-   * that the storage threads would otherwise send, in the same order: this member's votes and acknowledgements to
-   * itself, then the append response, then the apply response.
+   * Prepares the messages that `advance` will pass to raft. Synchronous storage writes use no storage threads, so these
+   * messages take the place of the threads' responses. They have the same order: first this member's votes and
+   * acknowledgements to itself, then the append response, and then the apply response.
    */
   #planAdvance(ready: Ready): void {
     if (this.#stepsOnAdvance.length !== 0) fail("two accepted Ready structs without call to Advance");
@@ -314,8 +315,9 @@ export class RawNode {
     if (m.type === MessageType.MsgStorageApplyResp && last !== undefined && last.index > Math.max(applied, applying)) {
       throw new RaftError("InvalidMessage", `raft: invalid message: applied index ${last.index} was not handed out`);
     }
-    // Raft rejects a response for an entry that no Ready has contained, unless the response is from an older term. The
-    // entry of such a response may have been replaced and appended again since, and `step` ignores it anyway.
+    // A response from an older term is exempt from the next check. Its entry may have been overwritten and then
+    // appended again, so the entry can look unwritten although the response is genuine. `step` ignores that entry
+    // anyway.
     const isCurrent = m.term === 0 || m.term >= this.#raft.term;
     const isUnwritten = m.index >= unstable.offsetInProgress && unstable.maybeTerm(m.index) === m.logTerm;
     if (m.type === MessageType.MsgStorageAppendResp && isCurrent && isUnwritten) {

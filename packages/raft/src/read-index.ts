@@ -15,9 +15,9 @@ import { type Index, NONE } from "./types.ts";
  * @throws RaftError `TooManyReads`.
  */
 export function handleReadIndex(r: Raft, m: Message): void {
-  // Until it commits an entry of its own term, a leader does not know how far earlier leaders committed, so the read
-  // must wait. Divergence: etcd skips this wait if there is only one voter. But a single voter's commit index can also
-  // be too low, if a crash lost the unsynced index or if another member was the leader before.
+  // A new leader does not know the true commit index until it commits an entry of its own term, so the read must wait.
+  // Divergence: etcd skips this wait if there is only one voter. But even a single voter's commit index can be too low.
+  // A crash may have lost the unsynced index, or another member may have been the previous leader.
   if (!committedEntryInCurrentTerm(r)) {
     if (r.pendingReadIndexMessages.length >= MAX_PENDING_READS) throw tooManyReads();
     r.pendingReadIndexMessages.push(m);

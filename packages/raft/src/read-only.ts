@@ -1,7 +1,7 @@
 /**
- * Tracks the reads that wait for a heartbeat quorum (thesis 6.4). Reads are numbered in order of arrival. A heartbeat
- * carries the number of the newest read (8 bytes, little endian), and the response echoes it. A number that a quorum
- * has echoed confirms all reads up to it. Each term gets a new instance, so the numbers restart.
+ * Tracks the reads that wait for a quorum of heartbeat responses (thesis 6.4). Reads are numbered in order of arrival.
+ * A heartbeat carries the number of the newest read (8 bytes, little endian), and the response echoes that number. Once
+ * a quorum has echoed the number N, all reads up to N are confirmed. The numbering restarts in each term.
  */
 import type { Message } from "@quorate/proto";
 import { RaftError } from "./errors.ts";
@@ -32,7 +32,7 @@ export class ReadOnly {
   }
 
   /**
-   * Returns the next heartbeat's context, which is the newest read's sequence number, or undefined if no read waits.
+   * Returns the context for the next heartbeat: the newest read's number. Returns undefined if no read is waiting.
    */
   heartbeatContext(): Uint8Array | undefined {
     if (this.#unconfirmed.length === 0) return undefined;

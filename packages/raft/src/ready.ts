@@ -9,11 +9,14 @@ import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD, type ReadState, type SoftState
  * A batch of work for the application; do not modify it. Handle it in this order: make `hardState`, `entries` and
  * `snapshot` durable; send `messages`; apply `snapshot` and `committedEntries`; call `advance`.
  *
- * With async storage writes, only deliver each message to its recipient, which may be a local storage thread, and never
- * call `advance`. Each thread processes its messages in order. The append thread makes `entries`, `snapshot` and the
- * HardState (`storedHardState`) durable, and the apply thread applies `entries`. The thread then delivers the message's
- * `responses`, to this member and to peers. Every message that must wait for the disk is among those responses, so all
- * others can be sent at once. `splitReady` presents the same work without thread addresses.
+ * With async storage writes, the application only delivers `messages`, and never calls `advance`. Some messages are
+ * addressed to one of two local storage threads. Each thread must process its messages in order:
+ * - The append thread makes the message's `entries`, `snapshot` and HardState (`storedHardState`) durable.
+ * - The apply thread applies the message's `entries`.
+ *
+ * When a thread has finished a message, it delivers the message's `responses` to this member and to peers. Those
+ * responses include everything that must wait for the disk, so all of the Ready's `messages` can be sent at once.
+ * `splitReady` separates the work for the two threads from the messages to peers.
  */
 export type Ready = {
   /** Present if the leader or the role changed. It need not be saved. */
@@ -160,9 +163,11 @@ function sentAfterAppend(r: Raft, work: AppendWork): Message[] {
  * Builds the response that tells raft that its log is durable up to the current last entry. Returns undefined if there
  * is nothing to acknowledge.
  *
- * The response names the last entry of the whole log, and carries the current term. The term prevents an ABA problem:
- * if an entry is overwritten and then appended again in a later term, the response to the first write must not mark the
- * second write as durable. Within one term the log only grows, so acknowledging the last entry covers all earlier ones.
+ * The response names the last entry of the whole log. Within one term the log only grows, so that entry covers all
+ * earlier entries.
+ *
+ * The response also carries the current term, to prevent an ABA problem. An entry can be overwritten and then appended
+ * again in a later term. The response to the first write must not mark the second write as durable.
  */
 export function storageAppendResponse(r: Raft, snapshot: Snapshot | undefined): Message | undefined {
   const hasEntries = r.log.hasNextOrInProgressUnstableEntries();

@@ -13,9 +13,9 @@ import { type Progress, ProgressState } from "./tracker/progress.ts";
 import { type LogSlice, logSliceProblem, type NodeId } from "./types.ts";
 
 /**
- * Appends entries to the leader's log in its term. The leader acknowledges them to itself as a follower would, and that
- * acknowledgement is delivered once they are durable. Returns false, and appends nothing, if they would exceed the
- * limit on uncommitted size.
+ * Appends entries to the leader's log with the current term. The leader sends itself an acknowledgement, just as a
+ * follower would send one. That acknowledgement is delivered once the entries are durable. If the entries would exceed
+ * the limit on uncommitted size, the function appends nothing and returns false.
  */
 export function appendEntry(r: Raft, entries: readonly Entry[]): boolean {
   if (!increaseUncommittedSize(r, entries)) {
@@ -159,7 +159,10 @@ function availableSnapshot(r: Raft, to: NodeId): ReturnType<Raft["log"]["snapsho
   }
 }
 
-/** Sends every peer a heartbeat. If reads are pending, it has a context that the peers echo to confirm those reads. */
+/**
+ * Sends every peer a heartbeat. If reads are pending, the heartbeat carries a context. The peers echo the context to
+ * confirm those reads.
+ */
 export function bcastHeartbeat(r: Raft): void {
   const context = r.readOnly.heartbeatContext();
   for (const peer of r.tracker.peers) if (peer.id !== r.id) sendHeartbeat(r, peer, context);

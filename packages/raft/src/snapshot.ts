@@ -42,7 +42,8 @@ export function restore(r: Raft, snapshot: Snapshot): boolean {
     warnNotInConfState(r, confState);
     return false;
   }
-  // Validate before changing any state, so that an invalid ConfState rejects the message and does not stop the member.
+  // Validate the ConfState before changing any state. If it is invalid, raft can then reject the message and keep
+  // running.
   restoreConfState(r.tracker, index, confState);
   if (r.log.matchTerm({ term, index })) {
     const last = r.log.lastEntryId();
@@ -77,7 +78,10 @@ function warnNotInConfState(r: Raft, confState: ConfState): void {
   );
 }
 
-/** Returns true if `id` is a voter or a learner. Ids in `learnersNext` are covered, as they are in `votersOutgoing`. */
+/**
+ * Returns true if `id` is a voter or a learner. `learnersNext` needs no check, because all of its ids are also in
+ * `votersOutgoing`.
+ */
 function isMember(confState: ConfState, id: NodeId): boolean {
   return confState.voters.includes(id) || confState.learners.includes(id) || confState.votersOutgoing.includes(id);
 }

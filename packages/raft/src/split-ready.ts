@@ -1,6 +1,6 @@
 /**
- * Splits a Ready of asynchronous storage writes into work for the log, the state machine and the network. Callers then
- * need to know neither the addresses of the storage threads nor the rules for syncing.
+ * Splits a Ready into work for the log, the state machine and the network, for a node that uses asynchronous storage
+ * writes. Callers then need not know the addresses of the storage threads or the rules for syncing.
  */
 import { type Entry, type Message, MessageType } from "@quorate/proto";
 import type { Append } from "./append-line.ts";
@@ -37,9 +37,10 @@ function appendOf({ hardState, snapshot, mustSync }: Ready, { entries, responses
 }
 
 /**
- * Returns false for a response that can be dropped from a write without new entries, term or vote. Raft adds a
- * MsgStorageAppendResp to every write while any entries are not yet durable, but the write that had those entries
- * already carries it. Without the duplicate, nobody needs to wait for a write of only the commit index.
+ * Decides which responses to keep when a write has no new entries, term or vote. As long as some entries are not
+ * durable, raft adds a MsgStorageAppendResp to every write. Here that response is a duplicate, because the earlier
+ * write of those entries has the same response. Dropping the duplicate avoids waiting for a write that only updates the
+ * commit index.
  */
 function isNeeded(response: Message): boolean {
   return response.type !== MessageType.MsgStorageAppendResp;

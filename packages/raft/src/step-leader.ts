@@ -98,8 +98,8 @@ function handlePropose(r: Raft, m: Message): void {
   const { pendingConfIndex } = r;
   const entries = m.entries.map((entry, i) => admitConfChange(r, entry, r.log.lastIndex() + i + 1));
   if (!appendEntry(r, entries)) {
-    // Restore `pendingConfIndex`, so that a dropped configuration change does not block the next change or its own
-    // retry.
+    // The dropped entries may include a configuration change. Restore `pendingConfIndex`, or the leader would treat
+    // that change as pending and refuse further changes.
     r.pendingConfIndex = pendingConfIndex;
     throw proposalDropped("too much is waiting to be applied (maxUncommittedEntriesSize)");
   }
@@ -128,8 +128,8 @@ function handleAppendRejected(r: Raft, peer: Progress, m: Message): void {
 function handleAppendAccepted(r: Raft, peer: Progress, m: Message): void {
   const last = r.log.lastIndex();
   if (m.index > last) throw invalidMessage(`MsgAppResp acknowledges index ${m.index} beyond the last index ${last}`);
-  // Ignore an acknowledgement that does not advance `match`, unless the peer is in the Probe state. There it shows that
-  // the logs match, so the peer can enter the Replicate state.
+  // An acknowledgement normally counts only if it advances `match`. In the Probe state, an acknowledgement of `match`
+  // itself counts too. It shows that the logs match, so the peer can enter the Replicate state.
   const isProgress = peer.maybeUpdate(m.index) || (peer.match === m.index && peer.state === ProgressState.Probe);
   if (!isProgress) return;
   updateProgressState(r, peer, m.index);

@@ -64,8 +64,9 @@ function stepByRole(r: Raft, m: Message): void {
 }
 
 /**
- * Compares the message's term with ours, and becomes follower if it is higher (thesis 3.3). Returns false if the
- * message needs no further handling: it is stale, or it requests a vote while this member still hears from a leader.
+ * Compares the message's term with this member's term. A higher term normally makes this member a follower (thesis
+ * 3.3). Returns false if the message needs no further handling. That is the case for a stale message, and for a vote
+ * request that arrives while this member still hears from a leader.
  */
 function checkTerm(r: Raft, m: Message): boolean {
   // Local messages and forwarded requests have term 0.
@@ -101,15 +102,15 @@ function isFromLeader(m: Message): boolean {
 function handleLowerTerm(r: Raft, m: Message): void {
   const { checkQuorum, preVote } = r.config;
   if ((checkQuorum || preVote) && (m.type === MessageType.MsgApp || m.type === MessageType.MsgHeartbeat)) {
-    // The sender is a leader with a lower term, so this member cannot follow it. Nor can this member depose it by
-    // campaigning, because check-quorum or pre-vote prevents that. Respond with our higher term, which makes the leader
-    // step down, so that this member can rejoin after the next election (thesis 4.2.3).
+    // The sender is a leader with a lower term, so this member cannot follow it. Check-quorum or pre-vote also keeps
+    // this member from forcing an election, so the member would stay cut off. Respond with our higher term to make the
+    // leader step down. This member can then rejoin after the next election (thesis 4.2.3).
     send(r, newMessage({ type: MessageType.MsgAppResp, to: m.from }));
   } else if (m.type === MessageType.MsgPreVote) {
     rejectVote(r, m);
   } else if (m.type === MessageType.MsgStorageAppendResp) {
-    // This write began in an older term, so its entries may have been overwritten since, and are not marked as durable.
-    // Its snapshot is still accepted, because a snapshot holds only committed state.
+    // This write began in an older term. Its entries may have been overwritten since then, so do not mark them as
+    // durable. Its snapshot is still valid, because a snapshot holds only committed state.
     if (m.index !== 0) {
       r.logger.info(
         `${x(r.id)} [term: ${r.term}] ignored entry appends from a ${messageTypeName(m.type)} message with lower term [term: ${m.term}]`,

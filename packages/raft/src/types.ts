@@ -33,8 +33,9 @@ export function stateTypeName(state: StateType): string {
 export type CampaignType = "preElection" | "election" | "transfer";
 
 /**
- * How reads are confirmed. `safe` asks a quorum, and is linearizable. With `leaseBased`, a member responds alone for as
- * long as it considers itself the leader. As in etcd's raft, such a read can be stale even with perfect clocks:
+ * How the leader confirms a read. With `safe`, the leader asks a quorum, and the read is linearizable. With
+ * `leaseBased`, a member that considers itself the leader asks no other member. As in etcd's raft, a lease-based read
+ * can be stale even with perfect clocks:
  * - The target of a leadership transfer is elected without waiting for the lease to expire.
  * - A partitioned leader can take two election timeouts to step down, but the other members can elect a new leader
  *   after only one timeout.

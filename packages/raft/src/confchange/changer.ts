@@ -135,8 +135,9 @@ export class Changer {
   #initProgress(draft: Draft, id: NodeId, isLearner: boolean): void {
     (isLearner ? draft.learners : draft.incoming).add(id);
     const { maxInflight, maxInflightBytes } = this.#tracker;
-    // A new peer is probed from the end of the log; if its log is empty, it rejects the probe and gets earlier entries
-    // or a snapshot. It starts as active, so that check-quorum gives it one round to respond.
+    // The leader starts probing a new peer at the end of the leader's log. A peer with an empty log rejects that probe,
+    // and then receives earlier entries or a snapshot. The peer is marked as recently active, because the next quorum
+    // check may run before the peer has had time to respond.
     const next = Math.max(this.#lastIndex, 1);
     draft.progress.set(
       id,

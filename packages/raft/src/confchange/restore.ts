@@ -1,6 +1,7 @@
 /**
- * Rebuilds a configuration from the ConfState of a snapshot or of the storage, by replaying changes that produce it.
- * For a joint configuration the changes add the outgoing voters one by one, and then enter joint consensus in one step.
+ * Rebuilds a configuration from a saved ConfState. It starts with an empty configuration and applies a series of
+ * changes. To rebuild a joint configuration, it adds the outgoing voters one by one, and then enters joint consensus in
+ * one step.
  */
 import { type ConfChangeSingle, ConfChangeType, type ConfState, newConfChangeSingle } from "@quorate/proto";
 import { RaftError } from "../errors.ts";

@@ -39,7 +39,10 @@ export class JointConfig {
     return this.outgoing.size === 0 ? incoming : Math.min(incoming, this.outgoing.committedIndex(acked));
   }
 
-  /** A vote is won if both the incoming and the outgoing majority grant it, and lost once either cannot grant it. */
+  /**
+   * A vote is won once both the incoming and the outgoing voters grant it by a majority. It is lost once a majority
+   * becomes impossible in either set.
+   */
   voteResult(votes: (id: NodeId) => boolean | undefined): VoteResult {
     const incoming = this.incoming.voteResult(votes);
     const outgoing = this.outgoing.voteResult(votes);

@@ -84,7 +84,10 @@ export class MajorityConfig {
     return `(${this.#ids.map((id) => id.toString(16)).join(" ")})`;
   }
 
-  /** A bar chart of the acknowledged indexes: one line per voter, with a bar as long as its rank. etcd's Describe. */
+  /**
+   * Draws a bar chart with one line per voter, like etcd's Describe. The length of a voter's bar is the number of
+   * voters that have acknowledged a lower index.
+   */
   describe(acked: AckedIndexer): string {
     const n = this.#ids.length;
     if (n === 0) return "<empty majority quorum>";

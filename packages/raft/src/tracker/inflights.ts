@@ -1,6 +1,6 @@
 /**
- * The sliding window of appends that were sent to a peer and not yet acknowledged. It has a hard limit on messages and
- * a soft limit on payload bytes: the message that crosses that limit is still sent.
+ * The sliding window of appends that were sent to a peer and not yet acknowledged. The window limits both the number of
+ * messages and their payload bytes. The byte limit is soft, so the last message may exceed it.
  *
  *   start                start + count
  *     v                    v
@@ -48,7 +48,7 @@ export class Inflights {
     this.#bytes += bytes;
   }
 
-  /** Stops counting as in flight every message whose last entry has an index of at most `to`. */
+  /** Removes the acknowledged messages from the window: those whose last index is at most `to`. */
   freeLE(to: Index): void {
     while (this.#count > 0 && this.#indexes[this.#start]! <= to) {
       this.#bytes -= this.#sizes[this.#start]!;
