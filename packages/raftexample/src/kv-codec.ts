@@ -4,8 +4,8 @@
  *   proposal  | origin 8 bytes | sequence u32 | key length u32 | key | value |
  *   dump      | count u32 | (key length u32 | key | value length u32 | value)* |
  *
- * All numbers are big endian. `origin` identifies one run of one process, so that an entry replayed after a restart
- * never completes a new request.
+ * All numbers are big endian. `origin` is a random id that changes each time the process starts. Sequence numbers
+ * restart with the process, so without `origin` a replayed entry could be mistaken for a new request.
  */
 import { assert, CodedError, type Slab, viewOf } from "@quorate/base";
 
@@ -36,7 +36,10 @@ export const ORIGIN_BYTES = 8;
 const PUT_HEADER_BYTES = ORIGIN_BYTES + 8;
 
 const utf8Encoder = new TextEncoder();
-/** Keeps a leading byte order mark. Dropping it would merge two keys, and make the computed snapshot size wrong. */
+/**
+ * This decoder keeps a leading byte order mark. Otherwise two keys that differ only in that mark would become the same
+ * key, and the computed snapshot size would be wrong.
+ */
 const utf8Decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** Encodes a proposal as entry data, in memory allocated from `slab`. */

@@ -1,7 +1,7 @@
 /**
- * A dump is the encoding of all key-value pairs at one point in time, for a snapshot. It is written in batches while
- * commits continue. It is copy-on-write: before the store changes a pair, it passes the old value to the dump, which
- * writes that value instead of the live one.
+ * A dump encodes all key-value pairs as they were at one point in time, for a snapshot. The dump is written in batches,
+ * and the store keeps applying commits between the batches. So before the store changes a pair, it passes the old value
+ * to the dump. The dump then writes the old value instead of the current value (copy-on-write).
  */
 import { assert } from "@quorate/base";
 import { DumpWriter } from "./kv-codec.ts";

@@ -54,7 +54,10 @@ export class KvStore {
   readonly #options: KvStoreOptions;
   readonly #proposeC: Channel<ProposeRequest>;
   #pairs = new Map<string, Uint8Array>();
-  /** Memory for encoded proposals. Its blocks can be large, because log compaction frees neighbours together. */
+  /**
+   * Memory for encoded proposals. The blocks can be large, because a block holds consecutive proposals, and log
+   * compaction frees those at about the same time.
+   */
   readonly #proposals = new Slab(PROPOSAL_BLOCK_BYTES);
   /** Memory for stored values. Its blocks are small, because one long-lived value keeps its whole block in memory. */
   readonly #values = new Slab(VALUE_BLOCK_BYTES);
@@ -163,7 +166,10 @@ export class KvStore {
     this.#dumps.delete(dump);
   }
 
-  /** Replaces all pairs with a snapshot's. Any `StoreDump` in progress keeps the old map, which no longer changes. */
+  /**
+   * Replaces all pairs with the pairs of a snapshot. A dump in progress is unaffected, because it keeps reading the old
+   * map.
+   */
   replace({ pairs, sizeBytes }: Dump): void {
     this.#dumps.clear();
     this.#pairs = pairs;

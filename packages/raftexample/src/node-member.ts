@@ -84,7 +84,7 @@ export async function startMember(options: Options, deps: MemberDeps): Promise<M
   return running;
 }
 
-/** Detects a port in use before anything is written to disk. If a port is taken after this check, `listen` fails. */
+/** Checks that both ports are free, so that a port conflict is reported before anything is written to disk. */
 async function checkPorts(options: Options): Promise<void> {
   for (const { port, host } of [peerAddress(options), { port: options.port, host: API_HOST }]) {
     const probe = createServer((socket) => socket.destroy());

@@ -126,7 +126,7 @@ export class RaftNode {
     this.#snapshots.received(index);
     // Copy the data: the WAL takes ownership of what it is given, and the store needs the data too.
     await wal.saveSnapshot({ ...snapshot, data: snapshot.data && new Uint8Array(snapshot.data) });
-    // Save the snapshot's index as the commit index, because the Ready's commit index may cover unsaved entries.
+    // The Ready's commit index may cover entries that are not saved yet. For now, save the snapshot's index instead.
     await wal.save(hardState && { ...hardState, commit: index }, [], true);
     this.#snapshots.saved(snapshot);
   }
