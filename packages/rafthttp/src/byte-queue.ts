@@ -2,8 +2,8 @@
  * A queue that receives bytes in chunks and returns them as frames. A frame within one chunk is returned as a view of
  * that chunk, and a frame that spans chunks is copied.
  *
- * A view keeps its whole chunk in memory, but that wastes little. A chunk is only one read from the socket, and the
- * entries decoded from it are neighbours in the log, which releases them in order.
+ * A view keeps its whole chunk in memory, but little memory is wasted. A chunk is only one read from the socket. Its
+ * entries are also consecutive in the log, so the log releases them at about the same time.
  */
 import { assert, EMPTY_BYTES } from "@quorate/base";
 import { Reader } from "@quorate/proto";

@@ -12,8 +12,8 @@ export const Header = {
 } as const;
 
 /**
- * A header that only Quorate sends and reads. A stream dialled with this header gets a body without chunked encoding,
- * which ends when the connection closes. Both ends can then use the socket directly, bypassing Node's HTTP layer.
+ * A header that only Quorate sends and reads. It asks for a stream without chunked encoding. The body of such a stream
+ * ends when the connection closes. Both ends can then use the socket directly, bypassing Node's HTTP layer.
  */
 export const BARE_STREAM = "X-Quorate-Bare-Stream";
 

@@ -1,11 +1,13 @@
 /**
  * Decides when a long request to a peer, such as a snapshot, has been lost with its connection.
  *
- * A lack of progress does not prove that the request is lost. The kernel's buffers hide the progress of a slow link,
- * and the receiver may be saving or computing. Only the receiver knows whether it is waiting for bytes, and it drops a
- * request whose bytes have stopped. So a sender that sees no progress asks the receiver, on a new connection, whether
- * it still has the request. We call that question an inquiry. Interim responses on the same connection would be
- * simpler, but some reverse proxies fail on them.
+ * The sender cannot tell from a lack of progress that the request is lost. The kernel's buffers hide the progress of a
+ * slow link, and the receiver may be busy saving or computing. Only the receiver knows whether it is waiting for bytes.
+ * It drops a request if no bytes arrive for too long.
+ *
+ * So a sender that sees no progress opens a new connection, and asks whether the receiver still has the request. We
+ * call that question an inquiry. It would be simpler for the receiver to send interim (1xx) responses on the original
+ * connection, but some reverse proxies cannot handle those.
  */
 import type { Cancel } from "@quorate/base";
 
@@ -15,9 +17,8 @@ import type { Cancel } from "@quorate/base";
  */
 export const STALLED_READ_TIMEOUTS = 3;
 /**
- * The sender of a stalled request asks the receiver whether it still has the request, and gives up after this many
- * responses that it does not. One report is not enough, because the request or its response may still have been in
- * transit.
+ * The sender gives up after the receiver has reported this many times that it does not have the request. One report is
+ * not enough, because the request or its response may still have been in transit.
  */
 const GONE_INQUIRIES = 2;
 /**
@@ -46,9 +47,9 @@ export class RequestWatchdog {
   readonly #after: (ms: number, wake: () => void) => Cancel;
   readonly #intervalMs: number;
   /**
-   * Multiplies the number of times that the sender asks about a stalled request before it gives up. It doubles with
-   * each consecutive lost request, because the request may not really be lost: the receiver cannot see a request that a
-   * proxy is still buffering.
+   * Multiplies the number of inquiries that the sender makes before it gives up. A proxy that buffers a request hides
+   * it from the receiver, so a healthy request can look lost. The factor therefore doubles each time the sender gives
+   * up, which gives the next attempt more time.
    */
   #backoffFactor = 1;
 
@@ -66,9 +67,9 @@ export class RequestWatchdog {
       const decide = (result: InquiryResult): void => {
         if (isOver) return;
         if (result === "open" || progress !== request.progress()) return wait(0);
-        // These results do not show that the request is lost, so keep waiting. On a congested link, asking the receiver
-        // can time out while the request still advances. And once the whole body is sent, the receiver may just be
-        // busy.
+        // Neither result shows that the request is lost, so keep waiting. An inquiry can time out on a congested link
+        // while the request still advances. A receiver that does not support inquiries may just be busy with a body
+        // that was sent in full.
         if (result === "unreachable" || (result === "unsupported" && !request.isSending())) return wait(misses);
         const limit = this.#backoffFactor * (result === "gone" ? GONE_INQUIRIES : BLOCKED_INQUIRIES);
         if (misses + 1 < limit) return wait(misses + 1);

@@ -35,7 +35,8 @@ export type StreamEncoder = { readonly encode: (out: OutputBuffer, m: Message | 
 export type StreamDecoder = { readonly push: (chunk: Uint8Array) => Message[] };
 
 /**
- * The message that keeps an idle connection alive. It encodes to two bytes as in etcd 3.7, and all releases read it.
+ * The message that keeps an idle connection alive. Its encoding is the same two bytes that etcd 3.7 sends. All etcd
+ * releases can decode it.
  */
 const LINK_HEARTBEAT: Message = newMessage({ type: MessageType.MsgHeartbeat, explicitZeros: 0 });
 

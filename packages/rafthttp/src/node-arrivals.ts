@@ -1,7 +1,7 @@
 /**
- * Reads a request's body in batches, each with all chunks that arrived since the previous batch. For a long body, the
- * overhead of awaiting every chunk would exceed the cost of processing the bytes. A request is dropped if its sender
- * stops sending.
+ * Reads a request's body in batches. Each batch has all the chunks that arrived since the previous batch. Awaiting each
+ * chunk of a long body separately would cost more than processing the bytes. A request is dropped if its sender stops
+ * sending.
  */
 import type { IncomingMessage } from "node:http";
 import { STALLED_READ_TIMEOUTS } from "./lost-requests.ts";
@@ -10,7 +10,7 @@ import { STALLED_READ_TIMEOUTS } from "./lost-requests.ts";
 const MAX_WAITING_BYTES = 2 * 1024 * 1024;
 
 /**
- * Yields the body in batches. If the caller stops iterating, the connection stays open, so it can still respond.
+ * Yields the body in batches. Stopping the iteration leaves the connection open, so the caller can still respond.
  * @throws if the body ends early, or if no bytes arrive for too long. The time that the caller spends on a batch does
  * not count towards that timeout.
  */

@@ -5,7 +5,10 @@ import { LogDeduplicator, tlsReason } from "@quorate/tls";
 /** Called with a peer's URL and the reason why the peer does not respond. */
 export type OnUnreachable = (url: string, why: string) => void;
 
-/** Error codes that reveal no cause: the peer closed the connection without a reason, or before we read its reason. */
+/**
+ * These error codes do not say why the peer closed the connection. Either the peer sent no reason, or the connection
+ * closed before we could read the reason.
+ */
 const UNCLEAR: ReadonlySet<string> = new Set(["ECONNRESET", "EPIPE"]);
 /** A connection reset is reported only after this many in a row, because each restart of a peer causes a few. */
 const MAX_UNCLEAR = 10;

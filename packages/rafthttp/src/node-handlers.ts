@@ -154,7 +154,7 @@ function countPart({ findPeer }: HandlerDeps, request: IncomingMessage, part: Ui
 
 /**
  * Passes a message to raft. If the message is refused, responds with a 500, closes the connection and returns false.
- * That is what etcd actually does, although its code intends a 403. A sender must handle both statuses.
+ * etcd also responds with a 500, although its code is meant to send a 403. A sender must handle both statuses.
  */
 function process(deps: HandlerDeps, m: Message, response: ServerResponse): boolean {
   try {
@@ -265,8 +265,8 @@ function refuse(response: ServerResponse, status: number, body: string): void {
 }
 
 /**
- * Refuses a request whose body may still be arriving. The rest is discarded until the read timeout, because closing a
- * connection with unread bytes resets it, and the response would be lost.
+ * Refuses a request whose body may still be arriving. Closing a connection with unread bytes would reset it, and the
+ * sender would lose the response. So this function reads and discards the rest of the body, for up to one read timeout.
  */
 function refuseEarly(
   deps: HandlerDeps,

@@ -1,7 +1,9 @@
 /**
- * Lets a sender ask whether the receiver still has a long-running request, such as a snapshot, and lets the receiver
- * respond. `lost-requests.ts` explains the need for this inquiry. A long request carries a random ID in a header. A GET
- * of /quorate/requests/<ID> gets 204 while the receiver has that request, and 410 otherwise.
+ * Implements both sides of an inquiry, in which a sender asks whether the receiver still has a long request, such as a
+ * snapshot. `lost-requests.ts` explains why inquiries are needed.
+ *
+ * A long request carries a random ID in a header. The inquiry is a GET of /quorate/requests/<ID>. The receiver responds
+ * with 204 if it still has the request, and with 410 otherwise.
  */
 import { randomUUID } from "node:crypto";
 import type { ClientRequest, RequestListener } from "node:http";
@@ -13,8 +15,7 @@ const INQUIRY_PATH = "/quorate/requests/";
 const INQUIRY_TIMEOUT_MS = 10_000;
 
 /**
- * Wraps a server's request listener, so that a peer can ask whether the server is still handling a long-running request
- * of that peer, such as a snapshot.
+ * Wraps a server's request listener, so that the server tracks long requests and responds to inquiries about them.
  */
 export function withInquiries(listener: RequestListener): RequestListener {
   /** The IDs of the long requests in progress. Each connection has at most one, so the set is bounded. */

@@ -10,7 +10,10 @@ import type { TlsOptions } from "./tls-options.ts";
 const MAX_CONNECTIONS = 1_024;
 const HEADERS_TIMEOUT_MS = 10_000;
 const KEEP_ALIVE_MS = 60_000;
-/** These connection limits are one below the server's own limit, so that Node always accepts the next connection. */
+/**
+ * The limits for `guardHttp`. Node drops new connections once the server has `MAX_CONNECTIONS`. These limits are one
+ * lower, so that Node always accepts the next connection and `guardHttp` decides which connection to close.
+ */
 const BOUNDS = { maxConnections: MAX_CONNECTIONS - 1, maxNewcomers: MAX_CONNECTIONS - 1, handshakeTimeoutMs: 10_000 };
 
 /** Called with the reason and the origin of a refused connection. */

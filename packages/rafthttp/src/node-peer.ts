@@ -1,7 +1,10 @@
 /**
- * Manages the connections to one peer: the writers and readers of both streams, the pipeline, the snapshot sender, and
- * the loop that hands received messages to raft (steps 24 and 27 of the path of a write). A "remote" is a Peer without
- * streams, which is used to respond to a sender that is not yet known as a member.
+ * Manages the connections to one peer (steps 24 and 27 of the path of a write). A Peer has a writer and a reader for
+ * each of the two streams, a pipeline, and a snapshot sender. It also runs the loop that passes received messages to
+ * raft.
+ *
+ * A "remote" is a Peer without streams. The transport uses a remote to respond to a sender that it does not yet know as
+ * a member.
  */
 import type { ServerResponse } from "node:http";
 import { type Logger, messageOf, RingQueue, type Timers, type TracePoints } from "@quorate/base";

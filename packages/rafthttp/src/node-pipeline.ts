@@ -12,8 +12,8 @@ import type { UrlPicker } from "./peer-state.ts";
 export const PIPELINE_PATH = "/raft";
 
 /**
- * A body above this size may need a longer timeout. The socket accepts it long before a slow link has delivered it, so
- * the connection looks idle during the transfer.
+ * A body above this size may need a longer timeout. On a slow link, the kernel buffers the body long before the peer
+ * receives it, so the connection looks idle during the transfer.
  */
 const LARGE_BYTES = 64 * 1024;
 const MAX_BACKOFF_FACTOR = 64;

@@ -89,9 +89,9 @@ function closeIfRefused(request: http.ClientRequest): void {
 }
 
 /**
- * If a request gets no response in time, closes the idle connections to that peer that have had no response since the
- * request was sent. A firewall that has dropped one idle connection has probably dropped them all, and each dead
- * connection would make another request time out.
+ * Closes a peer's idle connections if a request to that peer gets no response in time. A firewall that has dropped one
+ * idle connection has probably dropped them all, and each dead connection would make another request time out. A
+ * connection stays open if it has received a response since the request was sent.
  */
 function discardIdleIfSilent(request: http.ClientRequest, agent: http.Agent, ms: number): void {
   request.once("socket", (socket) => {
@@ -173,10 +173,12 @@ class SecureDials {
 }
 
 /**
- * Returns the TLS options for dialling, without the key and certificates, which the secure context already holds.
- * Node's agent would include them in the name of its connection pool, which it builds and hashes several times per
- * request. Renewed certificates still need a new pool, so the renewal count goes into `sessionIdContext`. That option
- * is part of the pool's name too, and has no other effect on a client.
+ * Returns the TLS options for dialling. Node's agent builds the name of a connection pool from these options, and
+ * hashes that name several times per request. To keep the name short, the options omit the key and the certificates.
+ * The secure context already holds them.
+ *
+ * Renewed certificates still need a new pool, so the renewal count goes into `sessionIdContext`. That option is part of
+ * the pool's name, and has no other effect on a client.
  */
 function dialOptionsOf(tls: Partial<TlsOptions>, renewals: number): ConnectionOptions {
   const { cert: _cert, key: _key, ca: _ca, ...options } = secureContextOf(tls);

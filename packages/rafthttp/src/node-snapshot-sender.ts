@@ -4,9 +4,10 @@
  *
  *   | length u64 | raftpb.Message (MsgSnap) | backend bytes ... to the end of the body |
  *
- * To use a format other than etcd's, the sender checks that a GET of /raft/snapshot/<format> returns 204, and then
- * posts to that path. This is safe even if the peer is replaced between the two requests by a program that does not
- * know the format, because that program does not know the path either and refuses the POST.
+ * To use a format other than etcd's, the sender first sends a GET to /raft/snapshot/<format>. If the response is 204,
+ * the sender posts the snapshot to the same path. Between the two requests, the peer could be replaced by a program
+ * that does not know the format. That is safe, because such a program does not know the path either, and refuses the
+ * POST.
  */
 import type { ClientRequest } from "node:http";
 import type { Message } from "@quorate/proto";

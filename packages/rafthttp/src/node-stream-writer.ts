@@ -1,7 +1,9 @@
 /**
- * The writing end of one stream to one peer (step 25 of the path of a write): a bounded queue, and a run loop that
- * encodes what is queued into one buffer and writes it once. It writes to a connection that the peer dialled. If the
- * peer dials again, the new connection replaces the old connection and gets a new encoder.
+ * The writing end of one stream to one peer (step 25 of the path of a write). Messages wait in a bounded queue. A loop
+ * encodes the queued messages into one buffer, and sends the buffer in a single write.
+ *
+ * The writer uses a connection that the peer dialled. If the peer dials again, the new connection replaces the old
+ * connection and gets a new encoder.
  */
 import type { ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
@@ -41,7 +43,7 @@ export class StreamWriter {
    * shows that it is alive, which restarts the write timeout.
    */
   #blockedAt: number | undefined;
-  /** The total bytes received from the peer when the heartbeat timer last fired. An increase shows that it is alive. */
+  /** The total bytes received from the peer, as of the last heartbeat. A higher total means that the peer is alive. */
   #receivedBytes = 0;
   #endsInEmptyAppend = false;
 
@@ -115,8 +117,8 @@ export class StreamWriter {
   }
 
   /**
-   * Reuses the output buffer's memory if all earlier writes are complete. This is checked just before the next write,
-   * because a TLS write never completes synchronously.
+   * Reuses the output buffer's memory if all earlier writes are complete. A TLS write never completes synchronously, so
+   * a check right after a write would always fail. The writer therefore checks just before the next write.
    */
   #reclaim(): void {
     if (this.#response !== undefined && bodyOf(this.#response).writableLength === 0) this.#out.reclaim();

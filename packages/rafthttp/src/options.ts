@@ -28,7 +28,10 @@ export type SnapshotSink = {
 /** Stores received snapshots. `openSink` starts storing the database of the snapshot at the raft index `index`. */
 export type SnapshotStore = {
   readonly openSink: (index: number) => Promise<SnapshotSink>;
-  /** Returns the store for snapshots in a format other than etcd's, or undefined if this member does not accept it. */
+  /**
+   * Returns the store for a snapshot format other than etcd's. Returns undefined if this member does not accept the
+   * format.
+   */
   readonly forFormat?: (format: string) => SnapshotStore | undefined;
 };
 
@@ -113,7 +116,10 @@ export type PeerStats = {
   sentBytes: number;
   receivedMessages: number;
   receivedBytes: number;
-  /** Received bytes of snapshots, and of messages that were not yet complete. They show progress on a slow link. */
+  /**
+   * The bytes received as parts of snapshots or of unfinished messages. On a slow link, this counter shows progress
+   * before a whole message has arrived.
+   */
   partialBytes: number;
   /** Why the last dial of a stream has failed. It is undefined if that dial succeeded. */
   dialError?: string | undefined;

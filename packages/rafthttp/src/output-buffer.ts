@@ -1,6 +1,6 @@
 /**
- * A growing buffer that stream encoders append frames to, and that goes to a socket as one write. Long values can be
- * added by reference instead of being copied. The output is then a list of arrays, called pieces.
+ * A growing buffer for outgoing frames. Stream encoders append frames, and the stream writer sends them in one write.
+ * Long values can be added by reference instead of being copied. The output is then a list of arrays, called pieces.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 
@@ -79,8 +79,8 @@ export class OutputBuffer {
   }
 
   /**
-   * Appends a value without a copy. It must not change until it is sent, and the caller must read the output with
-   * `pieces`.
+   * Appends a value by reference. The value must not change until it is sent. The caller must read the output with
+   * `pieces`, because `take` omits such values.
    */
   share(value: Uint8Array): void {
     this.#cut();
