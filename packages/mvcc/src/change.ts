@@ -12,7 +12,7 @@ export type Change = {
   readonly replaced?: Revision | undefined;
 };
 
-/** Decides which changes a large transaction does not report to the watchers, to save memory. */
+/** Lets a large transaction save memory by leaving some changes out of its report to the watchers. */
 export interface ChangeFilter {
   omits(key: string): boolean;
 }

@@ -1,15 +1,15 @@
 /**
- * Decides when a store should write its next checkpoint, a copy of the key index on disk that speeds up a restart. The
- * cost of a checkpoint grows with the size of the index, so a checkpoint is due when the changes since the previous
- * checkpoint reach a fixed share of that size. That keeps the cost per write constant as the store grows.
+ * Decides when a store should write its next checkpoint. A checkpoint is a copy of the key index on disk, which speeds
+ * up a restart. A larger index costs more to write, so it is written less often: the changes since the previous
+ * checkpoint must reach a fixed share of the index's size. The cost per change then stays constant as the store grows.
  */
 import type { Store } from "./store.ts";
 
 /** At startup, adding one backend row to the index takes about as long as reading this many bytes. */
 const ROW_COST_BYTES = 1024;
 /**
- * A restart loads the saved index (the checkpoint), and replays the rows written since. An idle member saves a new
- * checkpoint once the cost of that replay, in bytes read, reaches this share of the index's size. A busy member waits
+ * A restart loads the checkpoint, and then replays all newer rows. The cost of that replay is measured in bytes read.
+ * An idle member writes a new checkpoint once the cost reaches this share of the index's size. A busy member waits
  * until the cost is `BUSY_FACTOR` times as high.
  */
 const IDLE_SHARE = 1 / 4;
@@ -30,7 +30,7 @@ export class CheckpointPolicy {
   #saved: Position;
   #revisionAtLastPoll = -1;
 
-  /** @param minReplayBytes The least reading, in bytes, that a new checkpoint of the index should save at a restart. */
+  /** @param minReplayBytes A replay that reads fewer bytes than this is too short to justify a new checkpoint. */
   constructor(store: Store, minReplayBytes: number) {
     const { revision, finishedCompactRev } = store.openedWith;
     this.#store = store;

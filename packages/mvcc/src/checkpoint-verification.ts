@@ -10,7 +10,7 @@ import { readCount } from "./revision-list.ts";
 import { readRowHead } from "./row-head.ts";
 import type { Store } from "./store.ts";
 
-/** Up to this many keys, and up to this many lease attachments, are compared with their rows in the backend. */
+/** The size of each sample that is compared with the backend: one sample of keys and one of lease attachments. */
 export const SAMPLED_KEYS = 1_024;
 const SLICE_KEYS = 1_024;
 

@@ -1,14 +1,13 @@
 /**
- * Writes and reads a checkpoint, which is a copy of the in-memory indexes on disk, so that a restart need not read
- * every row. A checkpoint is only a cache, so it is rejected if there is any doubt about it, and the indexes are then
- * rebuilt from the rows.
+ * Writes and reads checkpoints. A checkpoint is an on-disk copy of the in-memory indexes, which saves a restart from
+ * reading every row. It is only a cache. If a checkpoint fails any check, the indexes are rebuilt from the rows.
  *
  *     frame    u32 checksum | u32 payload length | u32 kind | payload        the CRC-32C continues from frame to frame
  *     frames   leaves of the key index ... | leaves of the lease attachments ... | summary (four f64)
  *
- * Leaves are copied in key order while writes continue. So a checkpoint has every change up to the revision at which it
- * began, and some later ones. Replaying the rows after that revision completes it, provided that no compaction has
- * removed any of them.
+ * The writer copies the leaves of the B+ trees in key order while the store keeps changing. If the copy begins at
+ * revision R, the checkpoint has every change up to R, but only some later changes. A restart replays the rows after R
+ * to complete the indexes. That works only if no compaction has removed any of those rows.
  */
 import { type BackendReader, crc32c, viewOf } from "@quorate/base";
 import { MvccError } from "./errors.ts";

@@ -1,9 +1,12 @@
 /**
- * Removes the rows that a compaction has made unreadable, a few at a time. Unless etcd's HashKV is needed, it reads
- * only the rows that it removes, to subtract them from the store's running checksum (digest.ts). Rows are deleted in
- * revision order, which is their order in the backend. So a commit rewrites few pages, and a tombstone is never removed
- * before the put that it hides. Readers cannot observe the progress, because reads of compacted revisions are already
- * rejected. A compaction that is interrupted by a restart starts again from the beginning.
+ * Removes the rows that a compaction has made unreadable, a few at a time. Readers cannot observe the progress, because
+ * reads of compacted revisions are already rejected. After a restart, an unfinished compaction starts again.
+ *
+ * A compaction reads each row that it removes, to subtract the row from the store's checksum (digest.ts). It reads
+ * other rows only if etcd's HashKV is needed.
+ *
+ * Rows are removed in revision order. That is also their order in the backend, so a commit rewrites few pages. The
+ * order also ensures that a put is removed before the tombstone that hides it.
  *
  *     schedule(R) --> [all rows up to R: etcd's hash] --> index: list rows --> remove them --> index: drop revisions
  *                 --> finishedCompactRev = R --> next R, if one is scheduled
@@ -120,8 +123,8 @@ export class Compaction {
   }
 
   /**
-   * Removes the obsolete rows found so far from the backend, and returns true once none is left. A row may be missing,
-   * because a compaction that was interrupted by a restart has already removed it.
+   * Removes the obsolete rows found so far from the backend. Returns true once all of them are removed. If a restart
+   * interrupted this compaction, some of the rows may already be gone.
    */
   #remove({ listed }: ObsoleteRows, budget: Budget, isOver?: () => boolean): boolean {
     while (listed.size > 0 && budget.left > 0) {

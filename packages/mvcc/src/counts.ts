@@ -1,6 +1,6 @@
 /** A store's counters, for metrics only: plain numbers that the store writes and the server reads. */
 
-/** A member keeps one set of counters, so that they continue when a snapshot replaces its store. */
+/** The member owns these counters, so they keep their values when a snapshot replaces the store. */
 export type StoreCounts = {
   /** The number of range requests, including those inside transactions. */
   rangeTotal: number;

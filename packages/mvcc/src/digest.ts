@@ -1,19 +1,23 @@
 /**
- * The digest with which Quorate members compare their data: the sum of a hash of each row, modulo 2^32. A write adds
- * its rows and a compaction subtracts those that it removes, so neither reads any other row.
+ * Quorate members compare their data by a digest. The digest is the sum of the hashes of all rows, modulo 2^32. A write
+ * adds the hashes of its new rows, and a compaction subtracts the hashes of the rows that it removes. Neither needs to
+ * read any other row.
  *
  *   digest of a compaction = rows that existed when the store was opened
  *                          + rows written before the compaction was requested
  *                          - rows removed before the compaction finished
  *
- * The first term comes from a scan of the rows. Nothing is stored, so no other program can leave a stale digest behind.
- * Members exchange digests: a change to `rowDigest` needs a new peer endpoint.
+ * A background scan of the rows supplies the first term. The digest is never saved to disk, so it cannot become stale
+ * if another program changes the backend.
+ *
+ * All members must compute the digest in the same way. If you change `rowDigest`, exchange the new digests through a
+ * new peer endpoint, so that they are never compared with digests from older releases.
  */
 import { crc32c, crc32cOfView, mixHash } from "@quorate/base";
 
 /**
- * A checksum that members compare to detect corruption. It covers the rows that were written before the compaction was
- * requested, and that the compaction keeps.
+ * A checksum that members compare to detect corruption. It covers the rows that survive a compaction, except for rows
+ * written after the compaction was requested.
  */
 export type CompactionDigest = { readonly compactRevision: number; readonly digest: number };
 
@@ -41,8 +45,8 @@ export class StoreDigest {
   #removed = 0;
   #recount: Recount | undefined = undefined;
   /**
-   * The digests of recent compactions. They lack the rows that existed when the store was opened (`#opened`), which may
-   * not have been read yet. `list` adds that part.
+   * The digests of recent compactions, without the term `#opened`. That term may still be unknown when a compaction
+   * finishes, so `list` adds it later.
    */
   readonly #compactions: CompactionDigest[] = [];
 

@@ -1,7 +1,7 @@
 /**
- * Computes etcd's HashKV, a CRC-32C over the rows of the `key` bucket up to a revision. Rows that the last compaction
- * removes are skipped even if they are still stored, so that members agree however far each has got with removing them.
- * The hash is computed in slices. Writes continue meanwhile, but compaction waits.
+ * Computes etcd's HashKV, a CRC-32C over the rows of the `key` bucket up to the revision `rev`. Members remove
+ * compacted rows at different speeds, but must get the same hash. So the hash skips compacted rows even if they are
+ * still stored. The hash is computed in short steps. Writes continue between the steps, but compaction waits.
  *
  * A row is skipped if:
  * - its revision is above `rev`;
@@ -18,7 +18,7 @@ const BUCKET_NAME = Uint8Array.of(0x6b, 0x65, 0x79);
 
 export type HashResult = {
   readonly hash: number;
-  /** The revision of the compaction whose removed rows the hash leaves out, or -1 for none. */
+  /** The hash leaves out the rows that were compacted up to this revision. It is -1 if there was no compaction. */
   readonly compactRevision: number;
   /** The revision that was hashed. */
   readonly revision: number;
@@ -42,9 +42,9 @@ export type HashScope = {
 const MAX_REMEMBERED = 10;
 
 /**
- * The hashes that recent compactions computed. Each covers the store at the compaction's revision, with only the
- * previous compaction taken into account. Like etcd, we return such a hash when HashKV asks for exactly that revision,
- * so that members can be compared even if they compacted at different times.
+ * The hashes that recent compactions computed. A compaction at revision R hashes the store at R before it removes any
+ * rows. Like etcd, we return that saved hash when HashKV asks for exactly R. Members can then be compared even if they
+ * ran the compaction at different times.
  */
 export class CompactionHashes {
   readonly #newestLast: HashResult[] = [];
@@ -128,7 +128,7 @@ export class RowHasher {
   /** True if a key was deleted at exactly the hashed revision, so that the compaction keeps its tombstone. */
   #keepsDeletion = false;
   /**
-   * The key at which `#prepare` continues to look for a key that exists at the hashed revision. Undefined once done.
+   * The key at which `#prepare` resumes its search of the index, or undefined once the search has finished.
    */
   #keyCursor: string | undefined = "";
 
@@ -147,9 +147,9 @@ export class RowHasher {
   }
 
   /**
-   * Before any row is hashed, searches the index for a key that exists at the hashed revision, because etcd hashes
-   * different rows if there is none. Returns true if that search was already finished, and false if this call has spent
-   * its budget on the search.
+   * Searches the index for a key that exists at the hashed revision. The search must come first, because etcd hashes
+   * different rows if no such key exists. Returns true if an earlier call finished the search. A call that does any
+   * searching uses up the budget, and returns false.
    */
   #prepare(budget: number): boolean {
     if (this.#keyCursor === undefined) return true;

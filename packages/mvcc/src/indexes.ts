@@ -11,7 +11,10 @@ export type Indexes = {
    * disk.
    */
   readonly revision: number;
-  /** The last compaction that had finished when the indexes were saved. They have no revisions that it removed. */
+  /**
+   * The revision of the last compaction that finished before the indexes were saved. The indexes already reflect that
+   * compaction.
+   */
   readonly finishedCompactRev: number;
 };
 

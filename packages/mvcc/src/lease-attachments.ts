@@ -3,7 +3,7 @@ import { latin1FromBytes } from "@quorate/base";
 
 /** Keys are latin1 strings, which sort as their bytes do. */
 export interface LeaseAttachments {
-  /** Set by a wrapper, such as the lessor, to the lease index in which it records the attachments. */
+  /** The underlying lease index, if this object is a wrapper around that index. The lessor is such a wrapper. */
   readonly attachments?: LeaseAttachments;
   /** Attaches `key` to `lease`, replacing the key's previous lease. A lease of 0n detaches the key. */
   setLease(key: string, lease: bigint): void;

@@ -1,7 +1,9 @@
 /**
- * Does a compaction's work in the index. It first lists the rows to remove, and after their removal drops their
- * revisions from the index. Only a key with several revisions or a tombstone can have such rows. The leaves of the
- * index's B+ tree have `isMarked` set if they have such keys, so all other leaves can be skipped.
+ * Does the part of a compaction that concerns the index. It first lists the obsolete rows. After the caller has removed
+ * those rows from the backend, it drops their revisions from the index.
+ *
+ * A key can have obsolete rows only if it has several revisions or a tombstone. Every B+ tree leaf with such a key has
+ * `isMarked` set, so both passes skip the unmarked leaves.
  *
  * In this file a budget is measured in rows, and each operation on the index costs a fraction of a row.
  */
@@ -15,8 +17,8 @@ import type { TreeIndex } from "./tree-index.ts";
 
 const COST = { leaf: 1 / 128, key: 1 / 256, history: 1 / 16, revision: 1 / 64 } as const;
 /**
- * Limit on the obsolete rows that are collected before they are removed. That many take 16 MiB. A larger compaction
- * works in several rounds.
+ * Limit on the length of the list of obsolete rows. A full list takes 16 MiB. A larger compaction lists and removes its
+ * rows in several rounds.
  */
 const MAX_LISTED_ROWS = 1 << 20;
 
@@ -29,7 +31,7 @@ export class ObsoleteRows {
   /** The keys at which `list` and `drop` continue. Each is undefined once its pass over the index is finished. */
   #listFrom: string | undefined = "";
   #dropFrom: string | undefined = "";
-  /** If `list` stopped partway through a key's revisions, how many of those revisions it has added to `listed`. */
+  /** `list` can stop partway through a key's revisions. This is the number of that key's revisions listed so far. */
   #listedOfKey = 0;
 
   constructor(index: TreeIndex, rev: number, maxListed: number = MAX_LISTED_ROWS) {

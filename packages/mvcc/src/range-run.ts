@@ -5,7 +5,8 @@
  *     walk the index --each living key--> filter --in key order--> read its row --> sink
  *                                               \--any other-----> Selection --best first--> read its row --> sink
  *
- * Rows are read lazily: sorting by revision needs only the index, and so does a keys-only range of current rows.
+ * Rows are read from the backend only when needed. The index alone is enough to sort by revision, and to serve a
+ * keys-only range of current rows.
  */
 import { compareBytes, EMPTY_BYTES } from "@quorate/base";
 import { decodeKeyValue, encodeKeyValue, SortOrder, SortTarget, type Writer } from "@quorate/proto";
@@ -195,7 +196,7 @@ export class RangeRun {
     this.#limitBytes(row.length);
   }
 
-  /** Enforces `maxBytes`. Once the returned rows reach that size, their number becomes the limit. */
+  /** Enforces `maxBytes`. Once the result reaches that size, `#limit` is lowered to the number of rows returned. */
   #limitBytes(rowBytes: number): void {
     const { maxBytes } = this.#query;
     if (maxBytes === undefined) return;
@@ -223,8 +224,8 @@ export class RangeRun {
         // Copy the value, because a view would keep the row's whole buffer in memory during the sort.
         return decodeKeyValue(this.#rowAt(key.mainAt(at), key.subAt(at), budget)).value.slice();
       default:
-        // Keys are visited in order, so sorting by the count of keys so far sorts by key. An unknown sort target is
-        // treated in the same way. The API rejects such a target, but a log entry may still contain it.
+        // Keys are visited in order, so a key's position in the walk can serve as its sort value. An unknown sort
+        // target also sorts by key. The API rejects unknown targets, but a log entry may still contain one.
         return this.#passed;
     }
   }

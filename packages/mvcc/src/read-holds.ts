@@ -1,7 +1,7 @@
 /**
- * Keeps compaction from removing rows that a long read still needs. Each read is registered under the compaction
- * revision that was current when the read began. A compaction waits only for the reads that began before it was
- * requested, so new reads cannot starve it.
+ * Keeps compaction from removing rows that a long read still needs. When a read begins, it registers under the revision
+ * of the latest compaction. Only later compactions wait for that read. So a steady stream of new reads cannot delay a
+ * compaction forever.
  */
 import { assert } from "@quorate/base";
 

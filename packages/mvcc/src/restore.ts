@@ -108,8 +108,8 @@ export class Restore {
       listener: undefined,
       usages: undefined,
     };
-    // An index loaded from disk may have revisions that a later compaction removed. Passing the older compaction
-    // revision makes the store repeat the later compaction, which drops them.
+    // A compaction may have finished after the index was saved to disk. The loaded index then still has the compacted
+    // revisions. Report that compaction as unfinished, so that the store repeats it and drops those revisions.
     this.#store = new Store(state, Math.min(finished, this.#indexes.finishedCompactRev));
   }
 }

@@ -13,7 +13,7 @@ import { ValuelessRows } from "./valueless-rows.ts";
 const MAX_BYTES = 8 * 1024 * 1024;
 /** The memory overhead of one cached row, in addition to the row's own bytes. */
 const ENTRY_BYTES = 224;
-/** Rows above this size are not cached, because copying them costs more than looking them up. */
+/** Larger rows are not cached. Copying a large row into the cache costs more than the lookup that a hit would save. */
 const MAX_KEPT_BYTES = 1024;
 const SLAB_BYTES = 32 * 1024;
 /**

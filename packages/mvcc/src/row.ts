@@ -9,8 +9,9 @@ import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
 import { type RowHead, readRowHead } from "./row-head.ts";
 
 /**
- * Rows and events are allocated from shared blocks (slabs) of this size. A block is soon freed as a whole, because rows
- * are needed only until they are committed, and events only until watchers have received them.
+ * Rows and events are allocated from shared blocks (slabs) of this size. A block stays in memory while any part of it
+ * is in use, but its contents are short-lived. Rows are needed only until they are committed, and events only until
+ * watchers have received them.
  */
 const SLAB_BYTES = 64 * 1024;
 

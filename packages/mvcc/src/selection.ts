@@ -25,8 +25,8 @@ export class Selection<Order> {
   #open: Place<Order>[] = [];
   readonly #runs: Place<Order>[][] = [];
   /**
-   * The last of the `limit` best rows so far. A new row that does not sort before it cannot be in the result, and is
-   * dropped. It is tracked only for small limits.
+   * The row in position `limit` among the rows sorted so far. A new row can be in the result only if it sorts before
+   * this row, so `add` drops all other rows. This field is set only for small limits.
    */
   #last: Place<Order> | undefined = undefined;
   /** The sorted batches being merged. The batch whose next row sorts first is at the end, where `pop` takes it. */

@@ -1,7 +1,7 @@
 /**
- * Reads all rows of a store in the background: once after it is opened, and then once a day, because nothing else reads
- * old rows. The scan compares each row with the index and recomputes the store's checksum (digest.ts). It writes
- * nothing and delays nothing.
+ * Reads all rows of a store in the background, because damage to rarely read rows would otherwise go unnoticed. The
+ * scan runs after the store is opened, and then once a day. It compares each row with the index, and recomputes the
+ * store's checksum (digest.ts). It does not write to the backend, and no other operation waits for it.
  */
 import { setLeaseOfBytes } from "./lease-attachments.ts";
 import { mainOf, subOf } from "./revision.ts";
@@ -40,8 +40,8 @@ export class StoreScan {
     const { digest, rows, writing } = this.#state;
     if (this.#check === undefined && (writing || nowMs < this.#lastStepMs + restMs)) return "resting";
     const checksCheckpoint = !this.#hasCompleted && this.#state.openedWith.revision >= 0;
-    // The first scan of an index loaded from disk may attach keys to leases. Wait for the open transaction, because it
-    // may be revoking such a lease.
+    // If the index was loaded from disk, the first scan may attach keys to leases. An open transaction may be revoking
+    // one of those leases, so wait until the transaction ends.
     if (checksCheckpoint && writing) return "scanning";
     const check = this.#check ?? this.#begin();
     this.#lastStepMs = nowMs;
@@ -61,8 +61,9 @@ export class StoreScan {
   }
 
   /**
-   * Attaches a key to the lease that its newest row names, as rebuilding the index would. A missing attachment does not
-   * mean that the index loaded from disk is damaged: an imported row may name a lease that was only granted later.
+   * Attaches a key to the lease in its newest row, just as a rebuild of the index would. A saved index can lack this
+   * attachment without being damaged. The row may have been imported, and its lease granted only after the index was
+   * built.
    */
   #attach(row: Uint8Array): void {
     const { keyStart, keyEnd, lease } = readRowHead(row);

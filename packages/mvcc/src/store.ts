@@ -55,7 +55,7 @@ export class Store implements ReadView {
     return this.#state.index;
   }
 
-  /** The key and lease indexes, with the revision that they had if they were loaded from disk at startup. */
+  /** The key and lease indexes. If they were loaded from disk, `revision` is the revision at which they were saved. */
   get openedWith(): Indexes {
     return this.#state.openedWith;
   }

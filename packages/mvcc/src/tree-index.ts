@@ -132,8 +132,9 @@ export class TreeIndex {
   }
 
   /**
-   * Like `walk`, but skips deleted keys if `rev` is the current revision. At an older revision those keys may still
-   * exist. Each call checks this again, because a write between two steps of a read makes `rev` an older revision.
+   * Walks the keys for a read at revision `rev`. At the current revision, the walk skips deleted keys. At an older
+   * revision, it must visit them, because they may have existed then. Each call makes this choice again, because a
+   * write between two steps of a read advances the current revision.
    */
   walkAt(rev: number, from: string, to: string | undefined, visit: (index: KeyIndex) => boolean): string | undefined {
     if (rev < this.#newestMain) return this.walk(from, to, visit);

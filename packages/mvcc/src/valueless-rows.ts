@@ -1,7 +1,9 @@
 /**
- * Builds the rows of a keys-only range from the indexes, which hold every field of a key's newest row except its value.
- * Imported data can be an exception: if a row names a lease that does not exist, the index has no lease for its key. So
- * the indexes are used only after a scan has found no such row.
+ * Builds the rows of a keys-only range without reading the backend. The indexes hold every field of a key's newest row
+ * except the value.
+ *
+ * Imported data can break that rule. A row may name a lease that does not exist, and the lease index does not record
+ * such a lease. So rows are built from the indexes only after a scan has confirmed that the store has no such row.
  */
 
 import { sizeId, sizeNumber, Writer } from "@quorate/proto";
@@ -22,8 +24,8 @@ export class ValuelessRows {
   #lease = 0n;
   #keyLength = 0;
   /**
-   * The lease index, or undefined if no key in the range passed to `beginSlice` has a lease. That saves a lookup for
-   * each key.
+   * The lease index. `beginSlice` sets this to undefined if no key in its range has a lease, so that `prepare` can skip
+   * the lookup for each key.
    */
   #leasesOfSlice: LeaseIndex | undefined;
   /** The writer that was used last, with a view of its bytes. */

@@ -28,8 +28,8 @@ export const DEFAULT_CATCH_UP_LIMITS: CatchUpLimits = {
  */
 const MAX_QUEUED_BYTES = 256 * 1024;
 /**
- * A step normally serves the watcher that is furthest behind. One step in this many serves the watcher that is least
- * behind, so that new watchers with old start revisions cannot starve it.
+ * A step normally serves the watcher that is furthest behind. New watchers with old start revisions could then starve a
+ * watcher that has almost caught up. So one step in this many serves the watcher that is least behind.
  */
 const NEAREST_EVERY = 4;
 
@@ -42,9 +42,10 @@ export class CatchUp {
   }
 
   /**
-   * Reads a page (a run of consecutive revisions) that lagging watchers have missed. It queues the events for those
-   * whose streams have capacity, and advances their `minRev`. If the first revision has more than `maxEvents` changes,
-   * it queues nothing and returns that revision.
+   * Reads one page of history, and queues its events for the lagging watchers whose streams have capacity. It advances
+   * the `minRev` of those watchers.
+   * @returns Undefined normally. If the first revision to read has more than `maxEvents` changes, the method queues
+   *   nothing and returns that revision.
    */
   step(store: Store, behind: Iterable<Watcher>, limits: CatchUpLimits, maxEvents: number): number | undefined {
     const from = this.#next(behind);

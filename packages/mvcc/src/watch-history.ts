@@ -19,15 +19,18 @@ import type { Watcher } from "./watcher.ts";
  */
 export type PageLimits = { readonly revisions: number; readonly rows: number; readonly bytes: number };
 
-/** A read of past events stops before a revision with more changes than this, so that its size can be checked first. */
+/**
+ * A revision with more changes than this always starts a new page. The caller checks the size of a page's first
+ * revision, so it can refuse a huge revision before that revision is read into memory.
+ */
 const LARGE_REVISION = 1_000;
 const MAX_PAGES = 8;
 /** Limit on the bytes of past events in the cache. The events read last are cached even if they exceed it. */
 const MAX_KEPT_BYTES = 8 * 1024 * 1024;
 /**
- * A HistoryPage caches responses for each watched key range. It clears that cache once the responses together hold this
- * multiple of the page's own number of events. Each cached key range counts as one extra event, so that ranges without
- * events are limited too.
+ * Limits the responses that a HistoryPage caches for watched key ranges. A page of N events clears its cache once the
+ * cached responses hold `MAX_KEPT_COPIES * N` events. Each cached range counts as one extra event, so that ranges
+ * without events cannot grow the cache forever.
  */
 const MAX_KEPT_COPIES = 4;
 

@@ -1,7 +1,9 @@
 /**
- * The watchers of one client stream, and its single ordered queue of responses, with and without events. The stream
- * never waits for the client. If events do not fit in the queue, the WatchableStore delivers them later. The server
- * calls `take` while the client can accept responses, and reads no further requests while `congested` is true.
+ * Holds the watchers of one client stream, and one ordered queue for all responses to that client. The stream never
+ * waits for the client. If events do not fit in the queue, the WatchableStore delivers them later.
+ *
+ * The server calls `take` while the client can accept responses. It stops reading the client's requests while
+ * `congested` is true.
  */
 import { RingQueue } from "@quorate/base";
 import type { EventBatch } from "./event.ts";
@@ -96,10 +98,14 @@ export interface WatchedStore {
 }
 
 export class WatchStream implements WatcherQueue {
-  /** Called when the queue stops being empty. That can happen inside a transaction, so it must only schedule work. */
+  /**
+   * Called when a response is added to an empty queue. That can happen inside a transaction, so the callback must only
+   * schedule work for later.
+   */
   onReady: (() => void) | undefined = undefined;
   /**
-   * Called when the queue is full of events. It may `take` responses, but must not close the stream or cancel watches.
+   * Called when the queue is full of events. The callback may `take` responses, but must not close the stream or cancel
+   * watches.
    */
   onFull: (() => void) | undefined = undefined;
   /**

@@ -24,14 +24,19 @@ import {
 import type { Watcher } from "./watcher.ts";
 import { WatcherGroup } from "./watcher-group.ts";
 
-/** Changes normally go to the watchers at the end of the event loop's turn, but at once if this many are waiting. */
+/**
+ * Changes are normally published at the end of each turn of the event loop. Once this many changes are waiting, they
+ * are published immediately.
+ */
 const MAX_JOINED_CHANGES = 1_000;
 
 export class WatchableStore implements ChangeFilter, CommitListener, PreviousRows, WatchedStore {
   /**
-   * An approximate limit on the events of one revision, which must all be in memory at once. It is at least 1,000, and
-   * the server derives it from its memory limit. A watcher that needs more events is cancelled as if the revision were
-   * compacted, which makes its client list the keys again.
+   * An approximate limit on the number of events in one revision. The limit exists because all events of a revision
+   * must be in memory at once. The server derives the value from its memory limit, with a minimum of 1,000.
+   *
+   * A watcher that needs more events is cancelled as if the revision were compacted. Its client then lists the keys
+   * again.
    */
   maxRevisionEvents: number = Number.POSITIVE_INFINITY;
   #store: Store;
@@ -45,14 +50,14 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   #unpublished: Change[] = [];
   #unpublishedBytes = 0;
   /**
-   * A large transaction does not report changes that no up-to-date watcher needs. A watcher that becomes up to date
-   * after such an omission may need the omitted change, so it is added here, and later reads the revision from the
-   * backend. The set is undefined while the open transaction has omitted nothing.
+   * The watchers that became synced after the open transaction omitted a change. A large transaction omits the changes
+   * that no synced watcher needs, but these watchers may need them. They will read the revision from the backend
+   * instead. The set is undefined until the transaction omits a change.
    */
   #latecomers: Set<Watcher> | undefined = undefined;
   /**
-   * `#listed` counts the watched changes that `omits` has let the open transaction report. Once it reaches
-   * `maxRevisionEvents`, no more are reported, and `#overrun` collects the watchers that miss changes as a result.
+   * The number of changes that `omits` has kept in the open transaction. Once this number reaches `maxRevisionEvents`,
+   * all further changes are omitted. `#overrun` collects the watchers that miss those changes.
    */
   #listed = 0;
   readonly #overrun: Set<Watcher> = new Set<Watcher>();
@@ -159,9 +164,10 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   }
 
   /**
-   * Sends the unsynced (lagging) watchers some of the events that they have missed. Returns true if there is nothing
-   * more to do for now, because every watcher is synced or has a full stream. After false, the server calls it again in
-   * the next turn. After true, the server waits until streams have drained (etcd polls every 100 ms).
+   * Sends the unsynced watchers some of the events that they have missed.
+   * @returns False if more can be sent, in which case the server calls again in the next turn of the event loop. True
+   *   if every watcher is synced or has a full stream. The server then waits for a stream to drain, whereas etcd polls
+   *   every 100 ms.
    */
   syncUnsynced(limits: CatchUpLimits = DEFAULT_CATCH_UP_LIMITS): boolean {
     this.publish();

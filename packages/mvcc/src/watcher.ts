@@ -43,7 +43,7 @@ export type Watcher = {
   quiet: boolean;
 };
 
-/** Returns true if the watcher's filters accept a deletion (if `tombstone` is set) or a put (otherwise). */
+/** Returns true if the watcher's filters accept a change. `tombstone` is true for a deletion and false for a put. */
 export function wants(watcher: Watcher, tombstone: boolean): boolean {
   return tombstone ? !watcher.noDelete : !watcher.noPut;
 }

@@ -1,8 +1,9 @@
 /**
- * One write transaction: all its changes share a main revision, the next one, and are numbered in the order in which
- * they are made. The transaction sees its own changes, but other readers see none of them until it ends. It may stay
- * open for several turns of the event loop, and the backend must not commit during that time. There is no rollback, so
- * check everything that can fail before the first change.
+ * One write transaction. All of its changes get the store's next main revision, and consecutive sub revisions. The
+ * transaction sees its own changes, but other readers see none of them until the transaction ends.
+ *
+ * A transaction may stay open for several turns of the event loop, and the backend must not commit during that time.
+ * There is no rollback, so the caller must finish all checks before making the first change.
  */
 import { assert, bytesFromLatin1, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { decodeKeyValue, type KeyValue } from "@quorate/proto";
@@ -128,8 +129,8 @@ export class WriteTxn implements ReadView {
     const kv = { key: put.key, createRevision: created, modRevision: main, version, value, lease };
     this.#store({ main, sub, tombstone: false }, name, kv);
     leases.setLease(name, lease);
-    // In imported data, the lease that `ignoreLease` keeps may not exist, and the index then does not record it.
-    // Keys-only ranges would report the wrong lease from the index, so make them read the backend.
+    // `ignoreLease` keeps the lease from the previous row. An imported row may name a lease that does not exist, and
+    // the lease index does not record such a lease. Keys-only ranges must then read the backend to report the lease.
     if (put.ignoreLease && this.#state.openedWith.leases.leaseOf(name) !== lease) rows.valueless.distrustIndex();
     this.#operations++;
     counts.putTotal++;

@@ -1,7 +1,7 @@
 /**
- * Repacks pages, which means rewriting them without the gaps that removed records left, and with the longest possible
- * shared key prefix. That is how the tree makes space in a page, splits a page and merges two pages. Updating the
- * parent is left to the caller.
+ * Repacks pages. Repacking rewrites a page to close the gaps between its records, and recomputes the prefix that its
+ * keys share. The tree uses repacking to make space in a page, to split a page and to merge two pages. The caller must
+ * update the parent page.
  */
 import { KeyBuffer } from "./key-buffer.ts";
 import { entryBytes, Page } from "./page.ts";

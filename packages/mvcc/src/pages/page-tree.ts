@@ -1,7 +1,10 @@
 /**
- * An ordered map from byte strings to byte strings outside the JavaScript heap: a B+ tree of pages, with one small
- * object for each page. Each record has a weight of 0 or 1, and each page stores the total weight of its subtree. So
- * the records of weight 1 in a key range can be counted without visiting them.
+ * An ordered map from byte strings to byte strings, implemented as a B+ tree. The contents of the pages are outside the
+ * JavaScript heap, which holds only one small object per page.
+ *
+ * The caller gives each record a weight of 0 or 1. For example, the key index gives weight 0 to deleted keys. Each page
+ * stores the total weight of its subtree, so the tree can count the records of weight 1 in a range without visiting
+ * them.
  *
  * The tree has one cursor. `seek` moves it to a key; `insert`, `growValue`, `setWeight` and `remove` act on the record
  * at the cursor.
@@ -46,7 +49,7 @@ export class PageTree {
     return this.#root.weight;
   }
 
-  /** The total length of the keys of weight 1, with their prefixes. In the key index, these are the undeleted keys. */
+  /** The total length of all keys of weight 1. Each key counts in full, including the prefix that its page shares. */
   get weightedKeyBytes(): number {
     return this.#weightedKeyBytes;
   }
@@ -142,7 +145,7 @@ export class PageTree {
     return undefined;
   }
 
-  /** Like `walk`, but skips records of weight 0 (deleted keys, in the key index), and subtrees that have no others. */
+  /** Like `walk`, but visits only records of weight 1. It skips whole subtrees whose total weight is 0. */
   walkWeighted(from: string, to: string | undefined, visit: (leaf: Page, slot: number) => boolean): string | undefined {
     let rank = this.#weightBelow(from);
     let { leaf, slot } = this;
@@ -225,7 +228,7 @@ export class PageTree {
     return sum;
   }
 
-  /** Returns the leaf with the record of weight 1 that has exactly `rank` such records before it in key order. */
+  /** Returns the leaf that holds record number `rank`. Only records of weight 1 are numbered, from 0 in key order. */
   #leafAtRank(rank: number): Page {
     let page = this.#root;
     for (let left = rank; page.children !== undefined; ) {

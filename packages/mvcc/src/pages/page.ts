@@ -1,5 +1,6 @@
 /**
- * One node of a `PageTree`: sorted records in a slotted page, with the prefix that all keys share stored once.
+ * One node of a `PageTree`. It stores sorted records in a slotted page: a table at the start has one slot per record,
+ * and each slot points to its record. The prefix that all keys share is stored only once.
  *
  *     | slots, in key order -> |   free   | <- records, in any order | prefix |
  *
@@ -270,7 +271,10 @@ export class Page {
     return this.#top - this.count * SLOT_BYTES;
   }
 
-  /** Each record has a 32-bit slot. This masks the bits with its offset and weight; the rest hold the key's start. */
+  /**
+   * The mask for the low bits of a slot, which hold the record's offset and weight. The remaining bits hold the start
+   * of the key.
+   */
   get #offsetMask(): number {
     return ~(-2 << (32 - Math.clz32(this.size - 1)));
   }
@@ -307,7 +311,7 @@ export class Page {
     return skipLength(this.view, record) + readLength(this.view, record);
   }
 
-  /** Writes entry number `slot` of the page's table of offsets, so that it points to the record allocated last. */
+  /** Points the given slot at the most recently allocated record. */
   #writeSlot(slot: number, head: number, weight: number): void {
     this.view.setInt32(this.#slotAt(slot), (head & ~this.#offsetMask) | (this.#top << 1) | weight, true);
   }
