@@ -9,11 +9,14 @@ export type NormalEntry = { readonly index: number; readonly data: Uint8Array | 
 
 export type ApplyOptions = {
   /**
-   * Returns true if a caller on this member waits for the request's result. If not, the KeyValues for a response are
-   * not read. The entry changes the state in the same way in both cases.
+   * Returns true if a caller on this member is waiting for the request's result. If nobody is waiting, the machine
+   * skips reading the KeyValues for the response. The entry changes the state in the same way in both cases.
    */
   readonly isWanted: (requestId: bigint) => boolean;
-  /** Returns false if no caller on this member waits for any request, which saves decoding the request ids. */
+  /**
+   * Returns true if any caller on this member is waiting for a result. If nobody is waiting, the machine can skip
+   * decoding request ids.
+   */
   readonly isAnyWanted?: () => boolean;
   /** The backend's size in bytes, as it counts against the quota. */
   readonly sizeBytes: number;
@@ -41,7 +44,7 @@ export type Outcome =
   | {
       readonly kind: "done";
       readonly revision: number;
-      /** Describes the keys that a lease's revocation deleted, if a local caller waits for it. */
+      /** The keys that a lease revocation deleted. Set only if a caller on this member is waiting for the result. */
       readonly revoked?: RevokedKeys;
     }
   /**

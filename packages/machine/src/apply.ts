@@ -167,8 +167,9 @@ export class Machine {
   }
 
   /**
-   * Applies a simple put or transaction, or a request of etcd's v2 API, at once. For any other entry, it sets up
-   * `#inProgress` and returns undefined, and `#resumeEntry` does the work.
+   * Starts applying an entry. Simple puts, simple transactions and requests of etcd's v2 API finish at once, and return
+   * their result. For any other entry, this method sets `#inProgress` and returns undefined. `#resumeEntry` then does
+   * the work.
    */
   #applyData(index: number, data: Uint8Array, options: ApplyOptions): Applied | undefined {
     const plain = this.#plain.apply(data, options);
@@ -241,9 +242,12 @@ export class Machine {
   }
 
   /**
-   * Returns true if the request must be applied despite a NOSPACE alarm. etcd 3.5 applies a transaction whose puts are
-   * all in nested transactions. In a 3.5 cluster this member must do the same, or it would diverge. That does not hold
-   * during a downgrade to 3.5, which starts while the members still run a newer version.
+   * Returns true if the request must be applied despite a NOSPACE alarm. etcd 3.5 overlooks the puts in nested
+   * transactions, so it applies a transaction that has no other puts. In a 3.5 cluster this member must do the same, or
+   * its data would diverge.
+   *
+   * The exemption does not apply during a downgrade. The cluster version drops to 3.5 while the members still run a
+   * newer release, and that release refuses such a transaction.
    */
   #isExemptFromNoSpace(body: InternalRaftRequestBody): boolean {
     const { version, downgradeTo } = this.#parts.cluster;

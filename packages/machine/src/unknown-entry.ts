@@ -1,6 +1,6 @@
 /**
- * The error for a committed entry that this member cannot apply. Other members apply it, so skipping it would make this
- * member diverge. So this member stops, as etcd does at an unknown request.
+ * The error for a committed entry that this member cannot apply. The member cannot skip the entry, because its data
+ * would diverge from the members that do apply it. The member stops instead, as etcd does for an unknown request.
  */
 import { CodedError } from "@quorate/base";
 import { Reader } from "@quorate/proto";

@@ -136,8 +136,8 @@ function grantPermission(auth: AuthStore, { name, perm }: AuthRoleGrantPermissio
   if (!isRange(perm)) throw new MachineError("InvalidAuthMgmt");
   const role = findRole(auth, name);
   const permissions = role.keyPermission;
-  // Like etcd, look for an existing grant only in the first permission that has this start key. Any other range with
-  // that start key is appended, even if the role already has it.
+  // Several permissions can have the same start key. Like etcd, compare the new range only with the first of them. If
+  // the ranges differ, add a new permission, even if a later permission already has the same range.
   const at = permissions.findIndex(({ key }) => compareBytes(key, perm.key) >= 0);
   const known = permissions[at];
   const keyPermission =

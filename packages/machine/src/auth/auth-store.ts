@@ -38,8 +38,8 @@ export type Access = {
   readonly reads: KeySpans;
   readonly writes: KeySpans;
   /**
-   * Identifies the user's current password, and changes whenever the password is set. It is a checksum of the salted
-   * hash, so without the salt it does not help to guess the password.
+   * A checksum of the user's salted password hash. It changes whenever the password is set. The checksum does not help
+   * anyone to guess the password unless they also know the salt.
    */
   readonly passwordStamp: number;
 };
@@ -74,8 +74,8 @@ export class AuthStore {
   enable(): void {
     this.#backend.put("auth", AUTH_ENABLED_KEY, Uint8Array.of(1));
     this.#isEnabled = true;
-    // Drop any tokens from before auth was last disabled. Disabling clears them, but this member may have skipped that
-    // log entry by installing a snapshot.
+    // Disabling auth clears all tokens. But this member may have installed a snapshot and so skipped the entry that
+    // disabled auth. Clear the tokens here too, so that old tokens do not become valid again.
     this.tokens?.clear();
   }
 
@@ -86,7 +86,10 @@ export class AuthStore {
     this.#changed();
   }
 
-  /** The identity of a member's own requests, such as revoking an expired lease. It may do everything. */
+  /**
+   * The identity under which a member makes its own requests, for example to revoke an expired lease. This identity has
+   * all permissions.
+   */
   get ofMembers(): { readonly user: string; readonly authRevision: number; readonly isMember: true } {
     return { ...(this.#isEnabled ? { user: ROOT, authRevision: this.#revision } : NOBODY), isMember: true };
   }
@@ -159,8 +162,9 @@ export class AuthStore {
   }
 
   /**
-   * Returns who logged in with a valid simple token, and renews the token. It also checks that the password has not
-   * changed since the login, because installing a snapshot skips the entries that would have revoked the token.
+   * Renews a simple token and returns its login. Returns undefined if the token is unknown, or if the user's password
+   * has changed since the login. A password change normally revokes the token, but a member that installs a snapshot
+   * may skip that log entry.
    */
   useToken(token: string): Login | undefined {
     const login = this.tokens?.loginOf(token);

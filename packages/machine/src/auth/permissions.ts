@@ -1,6 +1,8 @@
 /**
- * Checks a request's permissions. Each member checks an entry when it applies it, so all agree; reads are checked where
- * they are served. The checked range comes from the same function as the range that is then read or written.
+ * Checks a request's permissions. Every member checks a write when it applies the entry, so all members reach the same
+ * result. A read is checked by the member that serves it.
+ *
+ * Both the check and the operation get their key range from `keyRange`, so they always cover the same keys.
  */
 import { type KeyRange, keyRange } from "@quorate/mvcc";
 import type {
@@ -43,8 +45,8 @@ export function checkRoot({ auth }: Pick<Judging, "auth">, requester: Requester)
 }
 
 /**
- * If auth is enabled, requires an existing user. The caller may have authenticated before the last change to users or
- * roles. As in etcd, that matters only for access to keys.
+ * If auth is enabled, requires an existing user. This check accepts a caller who authenticated before the last change
+ * to users or roles. As in etcd, only access to keys requires a current auth revision.
  * @throws MachineError `UserEmpty`, `PermissionDenied`, or `AuthOldRevision` if the user was deleted or got a new
  * password after the login.
  */
@@ -86,8 +88,8 @@ export function checkMaySeeLease(judging: Judging, requester: Requester, id: big
 }
 
 /**
- * Requires read access to a lease's keys. As in etcd, a root user passes even if users or roles have changed since it
- * authenticated.
+ * Requires read access to a lease's keys. As in etcd, a user with the root role passes even with an outdated auth
+ * revision.
  */
 export function checkMaySeeLeaseKeys(
   { auth }: Pick<Judging, "auth">,
@@ -172,8 +174,9 @@ function hasRootRole(auth: AuthStore, { user }: Requester): boolean {
 }
 
 /**
- * Rejects a caller whose password has changed since it logged in. The check runs only if the caller's auth revision is
- * older than this member's, because a newer login may use a password change that this member has not applied yet.
+ * Rejects a caller whose password has changed since the login. The check runs only if the caller's auth revision is
+ * older than this member's. A caller with a newer revision may have logged in with a new password that this member does
+ * not know yet.
  */
 function checkPassword(auth: AuthStore, { user, authRevision, passwordStamp }: Requester): void {
   if (passwordStamp === undefined || authRevision >= auth.revision) return;

@@ -1,7 +1,7 @@
 /**
  * etcd's simple tokens, which are short strings that identify a user. Tokens are issued through the log, so every
- * member knows them. They are kept only in memory. A token expires if it is not used, which each member tracks on its
- * own.
+ * member knows them. They are kept only in memory. An unused token expires, and each member tracks that expiry
+ * separately.
  */
 
 /** The user who logged in, and a checksum of the user's password hash at that time. */

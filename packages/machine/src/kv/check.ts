@@ -1,6 +1,6 @@
 /**
- * Validates KV requests. The checks look only at the request, never at stored data, and are the same for every way in
- * which a request can arrive. They run in etcd's order, so that a request with two faults gets the same error.
+ * Validates KV requests. The checks look only at the request, never at stored data. Every API uses these same checks.
+ * They run in etcd's order, so that a request with two faults gets the same error as in etcd.
  */
 import { latin1FromBytes } from "@quorate/base";
 import { IntervalTree, isEmptyRange, type KeyRange } from "@quorate/mvcc";

@@ -27,8 +27,8 @@ export function* allHold(view: ReadView, compares: readonly Compare[], budget: B
 function holds(view: ReadView, compare: Compare): boolean {
   const { key, target } = compare;
   const index = view.index.get(latin1FromBytes(key));
-  // The index describes the key's newest change. If that belongs to a transaction that is still open, the compare must
-  // read the older revision from the backend instead.
+  // The index describes the key's newest change. That change may belong to a transaction that is still open. In that
+  // case the compare must read the older revision from the backend.
   const isNewest = index === undefined || index.modMain <= view.currentRev;
   const needsRow = target === CompareTarget.VALUE || target === CompareTarget.LEASE;
   if (isNewest && !needsRow) return relates(compare, compareIndexed(index, compare));
@@ -83,7 +83,8 @@ export function indexedField(index: KeyIndex | undefined, target: CompareTarget)
 }
 
 /**
- * Compares a key's field with the value in the Compare, which defaults to 0 or empty. Negative if the field is less.
+ * Compares a key's field with the operand. The result is negative if the field is less. A missing operand counts as 0
+ * or as an empty value.
  */
 function compareField(kv: KeyValue, { target, targetUnion: named }: Compare): number {
   switch (target) {

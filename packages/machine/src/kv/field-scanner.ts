@@ -1,8 +1,10 @@
 /**
- * Finds protobuf fields without decoding them. It accepts only the canonical encoding, which is what our codec and Go's
- * write. A method that does not find its field at `pos` returns ABSENT and leaves `pos` alone. So a caller asks for the
- * fields that it knows, in order, and then checks that `pos` has reached the end of the message: that rejects unknown,
- * repeated and malformed fields alike.
+ * Finds protobuf fields without decoding them. The scanner accepts only the canonical encoding, which both our codec
+ * and Go's codec produce.
+ *
+ * If the requested field is not at `pos`, a method returns ABSENT and does not advance `pos`. A caller asks for each
+ * known field in order, and then checks that `pos` has reached the end of the message. An unknown, repeated or
+ * malformed field stops the scanner early, so that one check rejects all three.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 

@@ -1,6 +1,6 @@
 /**
- * The results of KV requests. Keys stay in their stored form, encoded KeyValues, so a response is built by copying.
- * `toTxnResponse` and its siblings decode them for callers that need objects.
+ * The results of KV requests. Results hold KeyValues in their stored encoding, so the server can copy them straight
+ * into a response. For callers that need objects, functions such as `toTxnResponse` decode the KeyValues.
  */
 import {
   type DeleteRangeResponse,

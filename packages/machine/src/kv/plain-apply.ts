@@ -1,8 +1,10 @@
 /**
- * The fast path of the state machine: applies puts and simple transactions, called "plain" (see plain-txn.ts), straight
- * from the entry's bytes. It handles success only. An entry that might fail or take long is declined before anything
- * changes, and takes the general path. Members may decline different entries, so both paths must have exactly the same
- * effect; the test compares them.
+ * The fast path of the state machine. It applies puts and "plain" transactions (see plain-txn.ts) straight from the
+ * entry's bytes.
+ *
+ * The fast path handles only entries that will succeed quickly. It declines any other entry before changing anything,
+ * and the general path in apply.ts takes over. The same entry may take different paths on different members, so both
+ * paths must have exactly the same effect. A test compares the two paths.
  */
 import { type Budget, keyRange, rowUnits, type Store, WRITE_UNITS, type WriteTxn } from "@quorate/mvcc";
 import { newRangeRequest } from "@quorate/proto";

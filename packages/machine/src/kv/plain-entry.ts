@@ -31,7 +31,7 @@ export class PlainEntry {
   readonly #fields = new FieldScanner();
   #idAt = 0;
   /**
-   * The last user name and its bytes. They save decoding the name again, since the next entry often has the same user.
+   * Caches the last user name, both decoded and as bytes, because consecutive entries often have the same user.
    */
   #known = "";
   #knownBytes = EMPTY_BYTES;

@@ -37,8 +37,8 @@ function permitsBranch(access: Access, bytes: Uint8Array, ops: PlainBranch): boo
 }
 
 function permitsOp({ reads, writes }: Access, bytes: Uint8Array, op: PlainOp): boolean {
-  // A put with a lease needs write access to all of the lease's keys. That check is slow anyway, so return false, which
-  // leaves it to the full check in auth/permissions.ts.
+  // A put with a lease needs write access to all of the lease's keys. That check is slow, so the fast path would gain
+  // little. Leave the request to auth/permissions.ts.
   if (op.lease !== 0n) return false;
   const key = keyOf(bytes, op);
   return (op.kind === "get" || writes.covers(key)) && (!op.readsRow || reads.covers(key));

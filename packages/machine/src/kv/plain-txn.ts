@@ -5,7 +5,7 @@
  *     compares     version, create_revision or mod_revision of one key
  *     operations   put { key, value, lease, prev_kv }   delete { key, prev_kv }   get { key }
  *
- * Any other transaction, and any encoding but the canonical one, is left to the codec.
+ * Any other transaction goes through the normal protobuf decoder, and so does any non-canonical encoding.
  */
 import { CompareResult, CompareTarget, Reader } from "@quorate/proto";
 import { putCost } from "../quota.ts";

@@ -12,8 +12,8 @@ import { checkRevision } from "./txn.ts";
 import { finish, type Work } from "./work.ts";
 
 /**
- * Collects the KeyValues of one range. It may put the first of them into `packed`, in the wire format of the response,
- * and `rows` then has the rest.
+ * Collects the KeyValues of one range. A buffer may store the leading KeyValues in `packed`, already encoded for the
+ * response. `rows` holds the remaining KeyValues.
  */
 export interface RowBuffer extends RowSink {
   readonly rows: readonly Uint8Array[];

@@ -85,7 +85,10 @@ export function isReadOnlyTxn({ success, failure }: TxnRequest): boolean {
   return success.every(isRange) && failure.every(isRange);
 }
 
-/** Returns true if a read-only transaction need not be linearizable, because it has no range without `serializable`. */
+/**
+ * Returns true if every range of a read-only transaction has `serializable` set. Such a transaction need not be
+ * linearizable.
+ */
 export function isSerializableTxn({ success, failure }: TxnRequest): boolean {
   const isStale = ({ request }: RequestOp): boolean => request?.kind === "requestRange" && request.value.serializable;
   return success.every(isStale) && failure.every(isStale);
@@ -128,8 +131,8 @@ function checkPuts(view: ReadView, leases: LeaseLookup, path: Path, deleted: Key
 }
 
 /**
- * Checks the revisions of a transaction's ranges. Unlike in a Range request outside a transaction, a negative revision
- * is checked too.
+ * Checks the revisions of a transaction's ranges. A negative revision can fail here as compacted, whereas a standalone
+ * Range request treats it as the current revision.
  */
 function checkRanges(view: ReadView, path: Path): void {
   for (const op of path.ops) {

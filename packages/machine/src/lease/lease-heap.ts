@@ -1,13 +1,15 @@
 /**
- * A binary heap of leases, ordered by the time at which each must be checked. That time may be earlier than necessary,
- * but never later. So a renewal need not touch the heap: if a lease is popped before it is due, the lessor pushes it
- * again. Revoked leases stay in the heap until they are popped, or until they make up more than half of it.
+ * A binary heap of leases, ordered by the time at which the lessor must next check each lease. The time in the heap may
+ * be too early, but is never too late. A renewal therefore need not update the heap. If the lessor pops a lease that is
+ * not due yet, it pushes the lease back with the correct time.
+ *
+ * Revoked leases stay in the heap until they are popped, or until they make up more than half of the heap.
  */
 import type { LeaseRecord } from "./lease.ts";
 
 type Entry = { readonly atMs: number; readonly lease: LeaseRecord };
 
-/** `sweep` does not remove revoked leases from a heap of up to this many entries, because that would save little. */
+/** `sweep` skips a heap of this size or smaller, because removing its revoked leases would save little memory. */
 const MIN_SWEEP = 64;
 
 export class LeaseHeap {

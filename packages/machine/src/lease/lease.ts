@@ -8,8 +8,8 @@ export type LeaseRecord = {
   /** The remaining TTL according to the last checkpoint, in seconds. 0 means the full TTL. */
   remainingSeconds: number;
   /**
-   * True if the log may have a checkpoint of this lease's remaining TTL, applied or not. A renewal must then reset that
-   * checkpoint. It is used only on the leader.
+   * True if the log may contain a checkpoint of this lease's remaining TTL, even one that is not applied yet. A renewal
+   * must then reset that checkpoint. Only the leader uses this field.
    */
   mayBeCheckpointed: boolean;
   /** When the lease expires, as a time of `LeaseClock`. It has a meaning only on the leader. */

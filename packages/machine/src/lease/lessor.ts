@@ -23,7 +23,7 @@ export const MAX_LEASE_TTL_SECONDS = 9_000_000_000;
 const OFFER_AGAIN_MS = 3_000;
 const MS = 1000;
 
-/** Counters for metrics. A member keeps one set, so that they continue when a snapshot replaces its lessor. */
+/** Counters for metrics. The member owns them, so they keep their values when a snapshot replaces the lessor. */
 export type LeaseCounts = {
   grantedTotal: number;
   revokedTotal: number;
@@ -65,8 +65,8 @@ export function minLeaseTtlSeconds(electionTicks: number, heartbeatMs: number): 
 export type Renewal = {
   readonly ttlSeconds: number;
   /**
-   * True if the log may have a checkpoint of the lease's remaining TTL from before this renewal. The caller should then
-   * propose a checkpoint that resets it.
+   * True if the log may contain an older checkpoint of the lease's remaining TTL. The caller should then propose a new
+   * checkpoint that restores the full TTL.
    */
   readonly clearsCheckpoint: boolean;
 };
@@ -201,8 +201,8 @@ export class Lessor implements LeaseAttachments {
     for (const lease of running) startLease(lease, now + extendMs);
     this.#expiries.refill(running, ({ expiryMs }) => expiryMs);
     const long = interval === undefined ? [] : running.filter(({ ttlSeconds }) => ttlSeconds * MS > interval);
-    // Assume that each long lease has a checkpoint of its remaining TTL, so that a renewal resets it. Checkpoints are
-    // not always persisted, so another member may have a checkpoint that this member lost in a restart.
+    // Checkpoints are not always persisted, so another member may have a checkpoint that this member lost in a restart.
+    // Assume that every long lease has a checkpoint, so that the next renewal resets the checkpoint on all members.
     for (const lease of long) lease.mayBeCheckpointed = true;
     this.#checkpoints.refill(long, () => now + (interval ?? 0));
   }
@@ -237,8 +237,8 @@ export class Lessor implements LeaseAttachments {
     const clearsCheckpoint = lease.remainingSeconds > 0 || lease.mayBeCheckpointed;
     lease.mayBeCheckpointed = clearsCheckpoint;
     lease.remainingSeconds = 0;
-    // Never move the expiry earlier, which could happen after `promote` has extended the lease. The expiry heap still
-    // has the old time, and would find the expired lease too late.
+    // `promote` gives each lease extra time, so a renewal could otherwise move the expiry earlier. The heap would still
+    // have the later time, and the lessor would notice the expiry too late.
     lease.expiryMs = Math.max(lease.expiryMs, this.#clock.nowMs + lease.ttlSeconds * MS);
     return { ttlSeconds: lease.ttlSeconds, clearsCheckpoint };
   }

@@ -44,8 +44,8 @@ export class Cluster implements MembersView {
   readonly #members: Map<bigint, ClusterMember> = new Map<bigint, ClusterMember>();
   readonly #removed: Set<bigint> = new Set<bigint>();
   /**
-   * The ids of the learners and read replicas, for the role check that every request makes. These sets are usually
-   * empty, so that check can skip the cost of hashing a bigint.
+   * The ids of the learners and read replicas. Every request checks this member's role. A lookup in `#members` would
+   * have to hash a bigint, but these sets are usually empty, so the check can skip the lookup.
    */
   readonly #learners: Set<bigint> = new Set<bigint>();
   readonly #replicas: Set<bigint> = new Set<bigint>();
@@ -142,8 +142,8 @@ export class Cluster implements MembersView {
         if (checked.member.isReplica === true) this.#markReplica(checked.member.id);
         return { kind: "applied", change: "add", member: this.#save(checked.member) };
       case "promote": {
-        // The promoted member may be a read replica, but only with --force-new-cluster or under a leader that does not
-        // support replicas. It then stops being a replica.
+        // A read replica is normally never promoted. But --force-new-cluster can promote a replica, and so can a leader
+        // that does not support replicas. The member then stops being a replica.
         this.#unmarkReplica(checked.member.id);
         const member = newMember({ ...checked.member, isLearner: false, isReplica: false });
         return { kind: "applied", change: "promote", member: this.#save(member) };

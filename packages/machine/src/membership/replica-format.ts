@@ -1,10 +1,11 @@
 /**
  * Encodes membership changes as log entries, in etcd's format or in Quorate's own "replica format".
  *
- * etcd and Quorate 0.2.0 count a read replica as a learner, so they would reject some additions that this release
- * accepts. Such an addition is wrapped in a ConfChangeV2. Both programs exit when they meet that entry type, which is
- * safer than continuing with a different membership. Every other change has the same result in all implementations.
- * docs/adr/0018 gives the reasons.
+ * etcd and Quorate 0.2.0 count read replicas towards the limit on learners. They would therefore reject some new
+ * members that this release accepts. The replica format wraps such an addition in a ConfChangeV2. etcd and Quorate
+ * 0.2.0 exit when they meet that entry type, which is safer than continuing with a different membership.
+ *
+ * All other changes use etcd's format, because they have the same result in all implementations. See docs/adr/0018.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 import {

@@ -71,8 +71,8 @@ function checkUpdate(view: MembersView, change: ConfChange, known: ClusterMember
 }
 
 /**
- * Decodes a change's context. Returns undefined if it is not valid JSON or names a different member, and the change is
- * then rejected. Divergence: such a context crashes etcd.
+ * Decodes a change's context. Returns undefined if the context is not valid JSON or names a different member. The
+ * caller then rejects the change. Divergence: such a context crashes etcd.
  */
 function contextOf(change: ConfChange): ConfChangeContext | undefined {
   const context = change.context === undefined ? undefined : decodeContext(change.context);
@@ -93,7 +93,7 @@ function rejected(code: MachineErrorCode): CheckedChange {
 /** etcd's strict reconfiguration check: true if the started voters still form a quorum after a voter is added. */
 export function mayAddVoter(members: Iterable<ClusterMember>): boolean {
   const { voters, started } = countVoters(members);
-  // A cluster of one may grow: its second member can only start once it is added.
+  // Exempt a cluster of one. It could never pass this check, because the second member cannot start until it is added.
   if (started === 1 && voters === 1) return true;
   return started >= quorum(voters + 1);
 }

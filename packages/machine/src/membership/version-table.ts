@@ -1,6 +1,6 @@
 /**
  * Lists the behaviours that differ between versions of etcd. Other code looks up a behaviour by name, and never
- * compares version numbers. docs/reference/divergence.md has the differences that are left out on purpose.
+ * compares version numbers. docs/reference/divergence.md lists the differences that Quorate deliberately does not copy.
  */
 import { compareMinor, parseVersion } from "./version.ts";
 
@@ -57,7 +57,10 @@ const BY_CLUSTER = {
   persistsLeaseCheckpoints: { since: 6 },
   /** The alarm NOSPACE also refuses a transaction whose puts are all in nested transactions. */
   refusesNestedPutsOnNoSpace: { since: 6 },
-  /** A downgrade can be enabled. In etcd 3.5 the request times out, and afterwards no member can restart. */
+  /**
+   * A downgrade can be enabled. In etcd 3.5, an attempt to enable one times out and leaves every member unable to
+   * restart.
+   */
   canDowngrade: { since: 6 },
 } as const;
 
@@ -75,7 +78,7 @@ export function memberBehavior(claimed: string): MemberBehavior {
 
 /**
  * Returns the behaviours of a cluster of this version.
- * @param clusterVersion Undefined until the members have agreed on a version, which counts as the oldest version.
+ * @param clusterVersion Undefined until the members have agreed on a version. The oldest behaviours apply until then.
  */
 export function clusterBehavior(clusterVersion: string | undefined): ClusterBehavior {
   return columnOf(BY_CLUSTER, clusterVersion ?? "");

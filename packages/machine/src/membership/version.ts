@@ -55,9 +55,11 @@ export function isDowngraded({ current, serverVersions, downgradeTo }: VersionDe
 }
 
 /**
- * Returns the cluster version that the leader should propose, or undefined if it should stay as it is. The version only
- * rises, except that a downgrade lowers it to the target. If a member did not respond, an existing version stays, and a
- * new cluster gets the minimum version.
+ * Returns the cluster version that the leader should propose, or undefined if no change is needed. The cluster version
+ * normally rises to the lowest version among the members. Only a downgrade lowers the cluster version.
+ *
+ * If any member did not respond, the cluster keeps its version. A cluster that has no version yet gets
+ * `MIN_CLUSTER_VERSION` in that case.
  */
 export function decideClusterVersion({ current, serverVersions, downgradeTo }: VersionDecision): string | undefined {
   let lowest: Version | undefined;
