@@ -19,8 +19,8 @@ export type CallContext = {
   /** Describes the client. The value comes from the server's `describePeer` option. */
   readonly peer: unknown;
   /**
-   * The monotonic time until which a handler has asked, with `retainConnection`, to keep this connection open.
-   * `GrpcServer.suspend`, which closes client connections, honors that request only if it is given `keptPaths`.
+   * A handler can call `retainConnection` to keep this connection open while the server is suspended. This is the
+   * monotonic time at which that request expires. `GrpcServer.suspend` ignores the request if `keptPaths` is empty.
    */
   retainedUntilMs: number;
 };

@@ -138,7 +138,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
     end?.();
   }
 
-  /** @internal Starts the call on `stream`, which may belong to another connection than the one that created it. */
+  /** @internal Starts the call on `stream`. The stream need not belong to the connection that created the call. */
   open(stream: Stream<ClientCall<never, unknown>>, context: ClientCallContext): void {
     this.#stream = stream;
     this.#context = context;

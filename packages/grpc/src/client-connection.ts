@@ -54,7 +54,9 @@ export type CallOptions = {
 export type UnaryCallback<Res> = (status: Status, response: Res | undefined, trailers: Metadata) => void;
 
 type Call = ClientCall<never, unknown>;
-/** The header list of a method's last call, which identical calls reuse. */
+/**
+ * The header list of a method's latest call. The next call reuses the list if its metadata and timeout are the same.
+ */
 type Kept = { metadata: Metadata; timeout: string; fields: readonly HeaderField[] };
 
 const POST = new HeaderField(":method", "POST");

@@ -1,12 +1,12 @@
 /**
- * Makes several connections to one server look like a single connection, because a server may limit the streams of
- * each. This file uses no sockets.
+ * A server may limit the number of streams on a connection. This file therefore opens several connections to one
+ * server, and makes them look like a single connection. It uses no sockets.
  *
- * Calls use the main connection while it has a free stream. Otherwise a call waits in the queue of its lane, which is a
- * class of calls. Each lane opens its own connections, so a call never waits for the calls of another lane.
+ * Calls use the main connection while it has a free stream. Further calls are sorted into classes, called lanes. Each
+ * lane has its own queue and opens its own extra connections, so a call never waits for the calls of another lane.
  *
- * A main connection that is running out of stream IDs is replaced, but finishes its open calls. If any connection is
- * lost, all are closed, because the server may have been replaced.
+ * When the main connection runs low on stream IDs, a new connection replaces it. The old connection still finishes its
+ * open calls. If any connection is lost, the group closes all the others, because the server may have been replaced.
  */
 import { RingQueue } from "@quorate/base";
 import type { CallListener, ClientCall } from "./client-call.ts";
@@ -70,11 +70,11 @@ type Member = {
   idleTicks: number;
 };
 
-/** The lanes (classes of calls), in the order in which their queued calls get free streams of the main connection. */
+/** When the main connection has free streams, it serves the queues of the lanes in this order. */
 const LANES: readonly Lane[] = ["urgent", "long", "short", "overtaking"];
 /**
- * The limit on the extra connections of each lane (class of calls). When all of them are full, a call of the "long"
- * lane, such as a watch, fails. Any other call waits for a free stream.
+ * The limit on the extra connections of each lane. If a lane is at its limit and has no free stream, a new call waits.
+ * The "long" lane fails the call instead, because its streams, such as watches, may never become free.
  */
 const MAX_CONNECTIONS: Readonly<Record<Lane, number>> = { urgent: 8, long: 1_000, short: 4, overtaking: 1 };
 const MAX_HANDSHAKES_PER_LANE = 16;
@@ -84,8 +84,9 @@ const SPARE_IDS = 1 / 16;
 const IDLE_TICKS = 20;
 const REDIAL_TICKS = 2;
 /**
- * The number of timer ticks without input after which a connection is probed to see if it is alive. A connection with
- * only long-lived calls, such as watches, is probed less often than those that may carry lease renewals.
+ * A connection is probed after this many timer ticks without input, to see if it is alive. The longer interval is for
+ * connections with only long-lived calls, such as watches. The other connections may carry lease renewals, so their
+ * failure must be noticed sooner.
  */
 const LONG_QUIET_TICKS = 10;
 const QUIET_TICKS = 2;
@@ -131,8 +132,8 @@ export class ConnectionGroup {
   }
 
   /**
-   * A counter that changes while data moves on any connection. The connection that `overtake` uses is left out, because
-   * its traffic would hide that the main connection hangs.
+   * A counter that changes whenever a connection transfers data. It ignores the connection that `overtake` uses.
+   * Otherwise that connection's traffic would make a hung main connection look alive.
    */
   get progress(): number {
     let sum = 0;
@@ -181,8 +182,8 @@ export class ConnectionGroup {
   }
 
   /**
-   * Sends empty SETTINGS, whose acknowledgement changes `progress` and so shows that the server is alive. SETTINGS need
-   * no stream, and etcd does not limit their rate as it does for PING frames.
+   * Checks that the server is alive by sending an empty SETTINGS frame. The acknowledgement changes `progress`.
+   * SETTINGS suit this purpose because they need no stream, and because etcd limits the rate of PING frames.
    */
   ping(): void {
     for (const { core } of this.#members) if (core.isReady) core.connection.intake.sendEmptySettings(true);
@@ -219,7 +220,7 @@ export class ConnectionGroup {
     if (!(this.#early?.push([call, lane]) ?? queue.push(call))) return call.settle(TOO_MANY_WAIT, NO_METADATA);
     this.#deps.wake();
     if (this.#early !== undefined) return;
-    // Look for a free stream only if this call is alone in its queue. Earlier calls would have taken any free stream.
+    // If earlier calls are still queued, no stream is free. So search only if this call is alone in its queue.
     if (queue.length === 1) for (const member of this.#members) if (this.#fill(member, lane)) break;
     this.#replaceMainIfLow();
     this.#grow(lane);

@@ -1,7 +1,7 @@
 /**
- * A streaming plain HTTP request on an HTTP/2 connection. Flow control applies in both directions: an unread body uses
- * up its window, and the writer is notified when the client has read everything. The request and its response count
- * against the same connection limits as gRPC calls.
+ * A streaming plain HTTP request on an HTTP/2 connection. Flow control applies in both directions. If the handler stops
+ * reading the body, the client's window runs out. If the client reads slowly, the handler can wait until the queued
+ * response has been sent. The request and its response count against the same connection limits as gRPC calls.
  */
 import type { CallContext, Exchange } from "./call-context.ts";
 import { HeaderField, Kind } from "./hpack/header-field.ts";
@@ -12,7 +12,7 @@ import type { Stream } from "./http2/stream.ts";
 import { areTrailersLegal, type RequestHead } from "./request-head.ts";
 
 export type HttpHead = Omit<HttpRequest, "body"> & {
-  /** Identifies the client, with the value that a gRPC call on this connection has as its `peer`. */
+  /** Identifies the client. The gRPC calls on this connection have the same `peer` value. */
   readonly peer: unknown;
 };
 
@@ -25,8 +25,8 @@ export type SharedConnection = {
   /** Declares that the body is a stream of requests that may never end, which exempts it from upload throttling. */
   readonly streamBody: () => void;
   /**
-   * Calls `handle` when the connection may run another request, unless this request ends first. From now on the request
-   * counts as `requestBytes` of memory, instead of the bytes that were reported to `hold`.
+   * Calls `handle` as soon as the connection has capacity to run this request. If the request ends first, `handle` is
+   * not called. `requestBytes` is the request's memory usage, and replaces the amount that was reported to `hold`.
    */
   readonly schedule: (requestBytes: number, handle: (work: RunningWork) => void) => void;
 };

@@ -1,6 +1,6 @@
 /**
- * Accounts for one plain HTTP request in the `Workload` of its connection, so that it is queued and limited like a gRPC
- * call. It counts as running until its handler has finished, even if the client resets the stream earlier.
+ * Adds a plain HTTP request to the `Workload` of its connection, which queues and limits the request like a gRPC call.
+ * The request counts as running until its handler has finished, even if the client resets the stream earlier.
  */
 import type { CallContext, Exchange } from "./call-context.ts";
 import { ErrorCode } from "./http2/frame.ts";

@@ -1,6 +1,6 @@
 /**
- * Buffers the requests of a call that cannot be delivered as they arrive: messages that span frames, wait for a paused
- * handler, or are compressed. Most calls never need one.
+ * Buffers the request messages of a call when they cannot be delivered at once. That happens if a message spans several
+ * frames, if it is compressed, or if the handler has paused. Most calls never need an inbox.
  */
 import { isBytes } from "@quorate/base";
 import type { Gzip } from "./gzip.ts";

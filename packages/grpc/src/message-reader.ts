@@ -1,12 +1,13 @@
 /**
- * Extracts a call's messages from its DATA frames. A five-byte prefix gives each one's compression flag and length.
+ * Extracts a call's messages from its DATA frames. Each message begins with a compression flag and a length.
  *
  *     +------------+------------------+----------------+
  *     | flag (1)   | length (4, BE)   | message        |
  *     +------------+------------------+----------------+
  *
- * A message within one frame is a view of it. A longer one is collected in a buffer that grows with what has arrived,
- * not with the declared length. The limit is checked before the first byte is kept.
+ * A message that fits in one frame is returned without copying. A longer message is collected in a buffer. The buffer
+ * grows as bytes arrive, so a peer cannot use up memory just by declaring a large length. The size limit is checked
+ * before any byte of the message is buffered.
  */
 import { assert, freeBytes } from "@quorate/base";
 import { GZIP } from "./gzip.ts";

@@ -42,7 +42,7 @@ export class Metadata {
     return this.#fields;
   }
 
-  /** The metadata that a proxy forwards: without the fields of the connection and of gRPC. */
+  /** The metadata that a proxy should forward. It omits the fields that belong to the connection or to gRPC itself. */
   get own(): Metadata {
     this.#own ??= new Metadata(
       this.#fields.filter(({ kind, name }) => kind === Kind.Metadata && !name.startsWith("grpc-") && name !== AGENT),

@@ -190,7 +190,7 @@ function limitConnecting(socket: Socket, ms: number, isTls: boolean): void {
   socket.once("close", () => clearTimeout(timer));
 }
 
-/** Sets the SNI name, which load balancers route by and Node does not send by default. It must not be an IP address. */
+/** Sets the SNI name, because load balancers route by it and Node sends none by default. SNI forbids IP addresses. */
 function serverNameOf(host: string): { readonly servername?: string } {
   return isIP(host) === 0 && host !== "" ? { servername: host } : {};
 }

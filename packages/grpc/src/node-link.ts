@@ -34,13 +34,16 @@ export class Link<C, H> implements Flushable, Reader {
   #isEnded = false;
   #isClosed = false;
   #linger: NodeJS.Timeout | undefined;
-  /** Chunks that arrived after this event loop turn's time for reading was used up. Two or more pause the socket. */
+  /**
+   * Received chunks that wait because this event loop turn has used up its time for reading. The socket is paused while
+   * two or more chunks wait.
+   */
   #unread: Buffer[] = [];
   /** Buffers that were passed to the socket, and cannot return to the pool until the kernel has copied them. */
   readonly #unsentBuffers: Uint8Array[] = [];
   /**
-   * Reclaims buffers after a write to a TLS socket, which always completes asynchronously. It is undefined for a plain
-   * socket, because a write callback costs an extra tick.
+   * The write callback of a TLS socket. TLS writes always complete asynchronously, so the callback is needed to return
+   * their buffers to the pool. A plain socket gets no callback, because a callback costs an extra tick.
    */
   readonly #onWritten: (() => void) | undefined;
 
@@ -126,7 +129,7 @@ export class Link<C, H> implements Flushable, Reader {
     this.#reclaim();
   }
 
-  /** Returns the written buffers to the pool if no write is pending, which means that they have all been copied. */
+  /** Returns the written buffers to the pool. It does nothing while a write is pending and may still need them. */
   #reclaim(): void {
     if (this.socket.writableLength > 0) return;
     for (let buffer = this.#unsentBuffers.pop(); buffer !== undefined; buffer = this.#unsentBuffers.pop()) {

@@ -62,8 +62,8 @@ const DEFAULT_MAX_HANDSHAKES = 10_000;
 const BACKLOG = 65_535;
 const DEFAULT_TICK_MS = 1_000;
 /**
- * The limit on input from a connection that `hold` leaves unanswered. A correct client stays below it, because flow
- * control allows only half as much before the server has sent its SETTINGS.
+ * `hold` leaves new connections unanswered and buffers their input, up to this limit per connection. A correct client
+ * stays below the limit, because flow control allows only half as much until the server has sent its SETTINGS.
  */
 const MAX_HELD_BYTES = 128 * 1024;
 const SUSPENDED = "the server is suspended";
@@ -85,10 +85,13 @@ export class GrpcServer {
   #closing = false;
   #admission: Admission = "accept";
   /**
-   * For each connection that `hold` left unanswered, a function that serves or refuses it. `maxConnections` bounds it.
+   * One function for each connection that `hold` left unanswered. The function serves or refuses that connection.
+   * `maxConnections` bounds the size of this set.
    */
   readonly #held = new Set<() => void>();
-  /** The connections that `suspend` left open at a handler's request, each with a function that closes it later. */
+  /**
+   * The connections that `suspend` left open at a handler's request. Each value is a function to close the connection.
+   */
   readonly #retained = new Map<ServerLink, () => void>();
   #onEmpty: (() => void) | undefined;
 
@@ -149,10 +152,10 @@ export class GrpcServer {
 
   /**
    * Closes HTTP/2 connections within `graceMs` and accepts none until `resume`. HTTP/1.1 is still served.
-   * @param keptPaths the methods whose calls may continue on a connection that a handler has asked to keep open with
-   *   `retainConnection`. The other calls of such a connection are ended. If the list is empty, all connections close.
-   * @param movedPaths methods without side effects. On a closing connection, their unanswered calls are refused, which
-   *   makes gRPC clients retry them on another connection.
+   * @param keptPaths the methods whose calls may continue on a retained connection. A handler retains its connection by
+   *   calling `retainConnection`. The connection's other calls are ended. If the list is empty, all connections close.
+   * @param movedPaths methods without side effects. A closing connection refuses unanswered calls of these methods,
+   *   which makes gRPC clients retry the calls on another connection.
    */
   async suspend(graceMs: number, keptPaths: readonly string[] = [], movedPaths: readonly string[] = []): Promise<void> {
     this.#admit("refuse");
@@ -192,8 +195,8 @@ export class GrpcServer {
   }
 
   /**
-   * Returns the TLS handshake options. While `hold` or `suspend` keeps HTTP/2 from being served, ALPN prefers HTTP/1.1,
-   * so that Kubernetes probes, which offer both protocols, still get a response.
+   * Returns the TLS handshake options. After `hold` or `suspend`, the server does not serve HTTP/2, so ALPN then
+   * prefers HTTP/1.1. Kubernetes probes offer both protocols, and would otherwise get no response.
    */
   #handshakeOf(tls: TlsOptions | HandshakeOptions): HandshakeOptions {
     const usual = handshakeOf(tls, ["h2", "http/1.1"]);

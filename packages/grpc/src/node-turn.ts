@@ -1,7 +1,7 @@
 /**
- * What the connections of a process share: the read scheduler, the total of held requests, the flush at the end of each
- * event loop turn, the output buffer pool, the deadline wheel, and compression. Each connection with output is written
- * once per turn, in one piece.
+ * Flushes the output of all connections at the end of each event loop turn, with one write per connection. `Turn` also
+ * holds the resources that the connections of a process share: the read scheduler, the usage totals, the pool of output
+ * buffers, the deadline wheel and gzip.
  */
 import { Deadlines, SLOT_MS } from "./deadlines.ts";
 import type { Gzip } from "./gzip.ts";
@@ -17,7 +17,9 @@ export interface Flushable {
 
 export class Turn {
   readonly pool: BufferPool = new BufferPool();
-  /** The buffered bytes and the call counts of all server connections together, to which shared limits apply. */
+  /**
+   * The buffered bytes and call counts of all server connections together. Server-wide limits apply to these totals.
+   */
   readonly holdings: SharedUsage = newSharedUsage();
   readonly deadlines: Deadlines = new Deadlines(performance.now());
   readonly gzip: Gzip = new NodeGzip();

@@ -1,7 +1,7 @@
 /**
- * Limits the processing of client input to a few milliseconds per event loop turn, so that peers, the disk and timers
- * are served however much clients send. Further connections are queued. Connections with little input have their own
- * queue, so they do not wait behind clients that flood the server.
+ * Limits the processing of client input to a few milliseconds per event loop turn. Busy clients therefore cannot starve
+ * the peers, the disk or the timers. When the time is used up, connections with input wait for a later turn.
+ * Connections with little input have their own queue, so they do not wait behind clients that flood the server.
  */
 import { RingQueue } from "@quorate/base";
 
@@ -22,7 +22,7 @@ export type ReadSchedulerDeps = {
 const READ_MS = 10;
 /** Input of at most this size (a few requests, or a lease renewal) does not queue behind larger input. */
 const SMALL_BYTES = 4 * 1024;
-/** The capacity of each queue, which is the default limit on connections. Further readers read without waiting. */
+/** The capacity of each queue. It equals the default connection limit. If a queue is full, a new reader skips it. */
 const MAX_READERS = 65_536;
 
 export class ReadScheduler {
@@ -37,7 +37,7 @@ export class ReadScheduler {
     this.#deps = deps;
   }
 
-  /** Whether `reader` may read its `byteLength` bytes now. If not, its `resumeRead` is called when it may. */
+  /** Returns true if `reader` may process its bytes now. Otherwise queues it, and calls its `resumeRead` later. */
   admits(reader: Reader, byteLength: number): boolean {
     const now = this.#deps.now();
     this.#untilMs ??= now + READ_MS;

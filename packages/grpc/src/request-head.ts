@@ -1,6 +1,6 @@
 /**
- * Parses and validates a request's header list by RFC 9113 section 8.3 and the gRPC protocol. The result is cached with
- * the list, so a client that repeats its headers pays once.
+ * Parses a request's header list, and validates it against RFC 9113 section 8.3 and the gRPC protocol. The result is
+ * cached with the list, so repeated headers are parsed only once.
  */
 import { GZIP } from "./gzip.ts";
 import type { HeaderList } from "./hpack/decoder.ts";

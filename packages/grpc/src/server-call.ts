@@ -23,9 +23,9 @@ import { LARGE_RESPONSE_BYTES, SMALL_RESPONSE_BYTES, type Waiting } from "./work
 const PREFIX_BYTES = 5;
 /** Requests up to this size do not count against the memory limits, because a call's own overhead is larger. */
 const SMALL_REQUEST_BYTES = 1024;
-/** With more unread response bytes than this, the client's requests are not read until it catches up. */
+/** If a call has more response bytes queued than this, we stop reading its requests until the client catches up. */
 const MAX_UNREAD_BYTES = 1024 * 1024;
-/** A response that is being built counts as at most this many bytes, so that a huge one does not block all others. */
+/** The most memory that is reserved for building one response. The cap keeps a huge response from blocking others. */
 const MAX_RESERVED_BYTES = 4 * 1024 * 1024;
 const NO_BYTES = new Uint8Array(0);
 const NO_FIELDS: readonly HeaderField[] = [];
@@ -53,7 +53,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   #request: Uint8Array | undefined = undefined;
   #requestBytes = 0;
   #isCompressed = false;
-  /** True while the call counts against the limit on running handlers, which may be after its client has gone. */
+  /** True while the call counts against the limit on running handlers. It can stay true after the client has gone. */
   #isRunning = false;
   /** True once the method's metrics observer has been told that this call started. */
   #observed = false;
@@ -170,7 +170,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
 
   /**
    * Begins an encoded response of `byteLength` bytes that is built in slices, over several turns. `writeSlice` adds
-   * them in order. The last one ends the call; `fail` before it ends the call with that error.
+   * them in order. The last slice ends the call. Until then, `fail` can still end the call with an error.
    *
    *     const next = () => { if (call.writeSlice(makeSlice())) runNextTurn(next); };
    *     call.onDrain = next;                  // the queued slices were sent
@@ -190,8 +190,8 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   }
 
   /**
-   * Appends bytes to the response that `respondSliced` began. They are not copied and must not change. Returns false if
-   * the next slice should wait for `onDrain`, or if no more are needed: the response is complete, or `isFinished`.
+   * Appends bytes to the response that `respondSliced` began. The bytes are not copied and must not change. Returns
+   * false if the next slice should wait for `onDrain`. Also returns false once the call has finished.
    */
   writeSlice(bytes: Uint8Array): boolean {
     if (this.#finished) {
@@ -438,7 +438,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#reservedBytes = bytes;
   }
 
-  /** Exempts the call from the limit on running calls. Call it after setting `onCancel` asynchronously. */
+  /** Exempts the call from the limit on running calls. A handler calls this if it sets `onCancel` after returning. */
   settle(): void {
     this.#holdRequest(0);
     if (!this.#isRunning) return;
@@ -455,7 +455,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#cancelled = true;
     const wasToRead = this.#context.workload.forget(this);
     this.onCancel?.();
-    // Keep counting a running handler without `onCancel` against the limits: it cannot be stopped before it responds.
+    // A running handler without `onCancel` cannot be stopped, so it counts against the limits until it responds.
     if (wasToRead || !this.#isRunning || this.onCancel !== undefined) this.settle();
   }
 

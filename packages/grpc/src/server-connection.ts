@@ -89,7 +89,7 @@ export class ServerConnection implements Role<Exchange, Head> {
     this.connection.tick(nowMs);
   }
 
-  /** True during the period for which a handler has asked, with `retainConnection`, to keep this connection open. */
+  /** True while a handler's request to keep this connection open (`retainConnection`) has not expired. */
   get isRetained(): boolean {
     return this.#context.now() < this.#context.retainedUntilMs;
   }

@@ -1,15 +1,18 @@
 /**
- * Detects that one of several connections to a server has silently died. A quiet connection is probed with empty
- * SETTINGS, which the server must acknowledge. SETTINGS need no free stream, and etcd does not limit them as it does
- * pings.
+ * Detects that one of several connections to a server has silently died. A quiet connection is probed with an empty
+ * SETTINGS frame, which the server must acknowledge. SETTINGS need no free stream, and etcd does not limit their rate
+ * as it does for pings.
  *
- * A connection is dead only if it stays silent while another connection responds. If all are silent, the server may be
- * frozen, and closing them would make the outcome of its writes unknown. That decision is left to the caller's own
- * probes.
+ * A connection is dead only if it stays silent while another connection responds. If all connections are silent, the
+ * server may just be frozen. Closing the connections would then leave the outcome of pending writes unknown, so the
+ * caller must decide that case with its own probes.
  */
 import type { ClientConnectionCore } from "./client-call.ts";
 
-/** A probed connection is dead after it has stayed silent for this many ticks in which other connections responded. */
+/**
+ * A connection is dead if a probe goes unanswered for this many ticks. A tick counts only if another connection
+ * received data during it.
+ */
 const DEAD_TICKS = 6;
 
 export class Silence {

@@ -1,4 +1,4 @@
-/** The status of a call, and its derivation from HTTP statuses and HTTP/2 errors if grpc-status is missing. */
+/** The status of a call. If a response has no grpc-status, the code is derived from its HTTP status or HTTP/2 error. */
 import { StatusCode } from "@quorate/base";
 import { ErrorCode } from "./http2/frame.ts";
 

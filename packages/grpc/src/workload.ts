@@ -1,12 +1,14 @@
 /**
- * Limits the concurrent work of one connection. A cancelled call counts while its handler runs, so rapidly cancelled
- * calls cost no more than ordinary ones. Excess work is queued: new calls until others finish or their responses are
- * read, and large reads until there is capacity for their responses.
+ * Limits the concurrent work of one connection, and queues the excess. A new call waits if too many calls are running
+ * or too many response bytes are unread. A large read waits until there is capacity for its response.
+ *
+ * A cancelled call still counts while its handler runs. A client therefore cannot evade the limit by rapidly cancelling
+ * its calls.
  */
 import { type Limits, newSharedUsage, type SharedUsage } from "./http2/limits.ts";
 import type { SendQueue } from "./http2/send-queue.ts";
 
-/** The limits on the queued reads and the queued calls that are resumed in one event loop turn. */
+/** One event loop turn resumes at most this many queued reads and queued calls. */
 const READS_PER_TURN = 4;
 const CALLS_PER_TURN = 500;
 /** A connection may always run this many calls, however many the other connections run. */
@@ -16,8 +18,8 @@ const MIN_RESPONSE_BYTES = 4 * 1024 * 1024;
 /** A response up to this size is never deferred, however much is queued for the client. */
 export const SMALL_RESPONSE_BYTES: number = 4 * 1024;
 /**
- * A response above this size counts against the limit on unread response bytes while it is still being built. Its read
- * request is already deferred when half of that limit is used.
+ * A response above this size is large. A large response counts against the limit on unread response bytes even while it
+ * is being built. A read with a large response is deferred as soon as half of that limit is used.
  */
 export const LARGE_RESPONSE_BYTES: number = 64 * 1024;
 

@@ -10,8 +10,8 @@ const SLOTS = 16;
 const MAX_BLOCK_BYTES = 1024;
 
 /**
- * An entry of the cache. A header block is cached only when it occurs for the second time, so `seen` holds the hash of
- * the last block that was a candidate for this entry.
+ * An entry of the cache. `seen` is the hash of the last header block that was offered to this entry. A block is cached
+ * only if its hash matches `seen`, which means that the block has occurred before.
  */
 type Slot<V> = { bytes: Uint8Array; epoch: number; value: V | undefined; seen: number };
 

@@ -1,7 +1,7 @@
 /**
- * HPACK decoding (RFC 7541). Every length is checked against the rest of the block before anything is allocated. An
- * oversized list is still decoded to its end, without being kept, because the table must stay in sync with the peer's.
- * A repeated block is served from a cache while the table is unchanged.
+ * HPACK decoding (RFC 7541). Every length is checked against the rest of the block before anything is allocated. If a
+ * header list is too large, the decoder drops the excess fields. It still decodes them, because our dynamic table must
+ * stay in sync with the peer's. A repeated block is served from a cache while the table is unchanged.
  */
 import { BlockCache } from "./block-cache.ts";
 import { DynamicTable } from "./dynamic-table.ts";

@@ -1,6 +1,7 @@
 /**
- * HPACK encoding (RFC 7541). A field is added to the dynamic table unless it is secret or too large, and a field in a
- * table is sent as an index. The peer's table size limit applies from the block after its SETTINGS.
+ * HPACK encoding (RFC 7541). A field that is already in a table is sent as an index. Any other field is added to the
+ * dynamic table, unless the field is secret, too large or unlikely to repeat. When the peer's SETTINGS change the
+ * table's size limit, the change takes effect with the next header block.
  */
 import { assert } from "@quorate/base";
 import { DynamicTable } from "./dynamic-table.ts";
@@ -18,7 +19,10 @@ const FIELD_OVERHEAD = 16;
 
 export class HpackEncoder {
   readonly table: DynamicTable = new DynamicTable(MAX_TABLE_BYTES);
-  /** The smallest table size that the peer has requested since the last block, if any. `#wanted` is the latest. */
+  /**
+   * The peer may request several table sizes between two header blocks. The next block must then announce both the
+   * smallest size and the latest size (`#wanted`). `#smallest` is undefined if no change is pending.
+   */
   #smallest: number | undefined;
   #wanted = MAX_TABLE_BYTES;
   #out = new Uint8Array(INITIAL_BYTES);

@@ -33,7 +33,7 @@ export function huffmanEncode(text: string, out: Uint8Array, at: number): number
   return end;
 }
 
-/** Decodes bytes [start, end) to latin1. Undefined if they contain EOS, or padding that is too long or not ones. */
+/** Decodes bytes [start, end) to latin1. Returns undefined if they contain the EOS symbol or invalid padding. */
 export function huffmanDecode(bytes: Uint8Array, start: number, end: number): string | undefined {
   let text = "";
   let node = 0;

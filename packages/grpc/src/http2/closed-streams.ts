@@ -1,6 +1,7 @@
 /**
- * Remembers recently closed streams. Frames in flight when we reset a stream are not the peer's error (RFC 9113 section
- * 5.1), but frames after its own END_STREAM or RST_STREAM are.
+ * Remembers how recent streams were closed, so that the connection can judge frames that arrive late. If we reset the
+ * stream, the frames may already have been in flight, which is legal (RFC 9113 section 5.1). If the peer itself closed
+ * the stream with END_STREAM or RST_STREAM, further frames are an error.
  */
 
 /** The number of closed streams that are remembered, a power of two. Older streams are reported as "unknown". */

@@ -57,7 +57,7 @@ export type ConnectionDeps<C, H> = {
   readonly now: () => number;
   /** Asks the owner of the socket to call `flush` at the end of this event loop turn. */
   readonly wake: () => void;
-  /** The usage totals that all connections of a server share. By default the connection counts on its own. */
+  /** The usage totals that all connections of a server share. By default the connection has private totals. */
   readonly holdings?: SharedUsage;
 };
 
@@ -454,9 +454,7 @@ export class Connection<C, H> implements FrameEvents {
     this.guard.ignored(this.#work);
   }
 
-  /**
-   * Measures useful traffic (the peer's streams and our DATA), which raises the limits on the peer's control frames.
-   */
+  /** Measures useful traffic: the peer's streams and our DATA. `Guard` allows more control frames as this grows. */
   get #work(): number {
     return this.#lastPeerStream / 2 + this.sender.dataUnits;
   }

@@ -1,6 +1,6 @@
 /**
- * Validates the framing: the preface, lengths, padding and stream 0, and reassembles header blocks. It knows no
- * streams; the connection interprets the frames.
+ * Validates the preface and the form of each frame: its length, its padding, and whether it may use stream 0. It also
+ * reassembles header blocks. This file keeps no stream state, and leaves the meaning of the frames to `Connection`.
  */
 import { ConnectionError } from "./connection-error.ts";
 import { DEFAULT_MAX_FRAME, ErrorCode, Flag, FrameType, MAX_STREAM_ID, PREFACE, readUint32 } from "./frame.ts";

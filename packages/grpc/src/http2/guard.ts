@@ -8,8 +8,9 @@ import { ErrorCode } from "./frame.ts";
 import type { Limits } from "./limits.ts";
 
 /**
- * Useful traffic raises the limits on the peer's ignored frames and WINDOW_UPDATE frames. Both rise by this much for
- * each stream that the peer opens, and for each DATA frame and each 4 KiB that we send.
+ * Useful traffic entitles the peer to send more WINDOW_UPDATE frames and more frames that we ignore. Each unit of
+ * traffic raises both limits by this much. A unit is a stream that the peer opens, a DATA frame that we send, or 4 KiB
+ * of data that we send.
  */
 const FRAMES_EARNED = 8;
 

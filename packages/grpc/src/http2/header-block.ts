@@ -9,7 +9,7 @@ import type { Limits } from "./limits.ts";
 export class HeaderBlock {
   readonly streamId: number;
   readonly isEnd: boolean;
-  /** The HEADERS frame depends on its own stream, which is a stream error once the block is decoded. */
+  /** The HEADERS frame declared that its stream depends on itself. The stream is reset after the block is decoded. */
   readonly dependsOnItself: boolean;
   readonly startedAtMs: number;
   readonly #limits: Limits;

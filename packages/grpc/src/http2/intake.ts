@@ -1,12 +1,14 @@
 /**
- * Inbound flow control: the receive windows of a connection and its streams, and the request bytes held in memory. The
- * connection's window is replenished at once, so that one unread call blocks no other. There are two modes:
+ * Inbound flow control. It manages the receive windows of a connection and its streams, and thereby limits the request
+ * bytes that are held in memory. The connection's window is replenished as data arrives, even if no handler has read
+ * the data yet. A call that stops reading therefore cannot block other calls. There are two modes:
  *
- * - Wide mode is the normal one. The windows grow to suit the network (link-meter.ts), as long as few bytes are held
+ * - Wide mode is the normal mode. The windows grow to suit the network (link-meter.ts), as long as few bytes are held
  *   and few streams are open.
- * - Narrow mode begins when the held bytes exceed `#maxHeldBytes`. Streams then get only enough window for a small
- *   request. Larger requests are admitted (given a full window) a few at a time, oldest first, so senders wait, nothing
- *   fails, and some request can always finish. It ends when few bytes are held and no request waits.
+ * - Narrow mode throttles requests. It begins when the held bytes exceed their limit. Each stream then gets only enough
+ *   window for a small request. Larger requests wait in a queue, and are admitted (given a full window) a few at a
+ *   time, oldest first. No request fails, and some request can always finish. Narrow mode ends when few bytes are held
+ *   and the queue is empty.
  *
  * Each change of mode is announced to the peer with a SETTINGS frame.
  */
@@ -36,7 +38,7 @@ const MIN_HELD_BYTES = 4 * 1024 * 1024;
  * factor of 2 just sustains the current rate. A factor of 4 lets the rate rise.
  */
 const WINDOW_PER_FLIGHT = 4;
-/** Each tick sends a WINDOW_UPDATE if at least this many bytes are due, so that a slow sender sees progress. */
+/** `tick` returns received bytes to the window once this many have accumulated, so that a slow sender sees progress. */
 const MIN_TICK_CREDIT = 16 * 1024;
 
 export class Intake<C> {
@@ -51,8 +53,8 @@ export class Intake<C> {
   #streamBytes: number;
   #connectionBytes: number;
   /**
-   * Whether the stream windows may grow. Each change needs a SETTINGS frame, and peers limit the rate of those, so
-   * windows that have shrunk do not grow again before the next `tick`.
+   * Whether the stream windows may grow. After they shrink, this stays false until the next `tick`. The delay is needed
+   * because each change takes a SETTINGS frame, and peers limit the rate of SETTINGS frames.
    */
   #mayGrow = true;
   #window: number;
@@ -68,7 +70,9 @@ export class Intake<C> {
   /** The part of `#heldBytes` that is in complete requests. It is freed without further input from the peer. */
   #wholeBytes = 0;
   #isNarrow = false;
-  /** While requests are throttled (`#isNarrow`): the uploads that have a full window, and those that wait for one. */
+  /**
+   * In narrow mode, `#admitted` holds the streams that have a full window. `#waiting` holds the streams next in line.
+   */
   readonly #admitted = new Set<Stream<C>>();
   readonly #waiting = new Set<Stream<C>>();
 
@@ -138,7 +142,7 @@ export class Intake<C> {
       this.#requestWindow(stream);
       this.#admit();
     }
-    // An empty frame needs no window, and may end a stream whose window we have made negative.
+    // Shrinking the windows can make a stream's window negative. An empty frame is legal even then.
     return count === 0 || stream.receiveWindow + this.#allowance >= 0;
   }
 
@@ -149,7 +153,7 @@ export class Intake<C> {
     if (!this.#isNarrow || !this.#waiting.has(stream)) this.#grow(stream, 0);
   }
 
-  /** Called when the peer will send no more on the stream. If uploads are throttled, the next one may now continue. */
+  /** Called when the peer will send no more on the stream. In narrow mode, a waiting stream may take its place. */
   ended(stream: Stream<C>): void {
     if (!this.#isNarrow) return;
     this.#waiting.delete(stream);

@@ -7,7 +7,8 @@ export type Limits = {
   /** The limit on the peer's open streams. etcd's default is 2^32 - 1, which means no limit. */
   readonly maxConcurrentStreams: number;
   /**
-   * The size limit of a header list, with 32 bytes added per field. The peer is told. A larger request gets HTTP 431.
+   * The size limit of a header list, where each field counts 32 extra bytes. We announce this limit in our SETTINGS. A
+   * larger request gets HTTP status 431.
    */
   readonly maxHeaderListBytes: number;
   /**
@@ -31,8 +32,9 @@ export type Limits = {
   /** Limits the sum of all stream windows once they have grown beyond `streamWindowBytes`. */
   readonly maxGrownWindowsBytes: number;
   /**
-   * The limit on the bytes of requests that are incomplete, queued or being processed. Above it, a client may send only
-   * a few requests at a time, so the excess is at most 8 maximum-size requests plus the connection's window.
+   * The limit on the bytes of requests that are incomplete, queued or being processed. Above the limit, a client may
+   * send only a few requests at a time. Memory use can therefore exceed the limit by at most 8 maximum-size requests
+   * plus the connection's window.
    */
   readonly maxHeldBytes: number;
   /**
@@ -47,8 +49,8 @@ export type Limits = {
    */
   readonly maxAnswerBytes: number;
   /**
-   * The limit on the unread response bytes of a whole server. Above it, read requests wait on each connection that has
-   * a few MiB of unread responses.
+   * The limit on the unread response bytes of a whole server. Above the limit, each connection may hold only a few MiB
+   * of unread responses. Further read requests on that connection wait.
    */
   readonly maxAnswerTogetherBytes: number;
   /**

@@ -1,8 +1,10 @@
 /**
- * Measures how many bytes are in flight on the network (bandwidth times round-trip time), because a smaller receive
- * window would limit throughput. Like grpc-go, it sends a ping while data arrives, and counts the bytes until the
- * acknowledgement. It uses the shortest round trip seen: a longer one includes time spent in queues, which a larger
- * window would only lengthen.
+ * Measures how many bytes are in flight on the network (bandwidth times round-trip time). A receive window below that
+ * amount would limit throughput.
+ *
+ * Like grpc-go, the meter sends a ping while data arrives, and counts the bytes until the acknowledgement. That gives
+ * the bandwidth. For the round-trip time, the meter uses the shortest time that it has seen. Longer times include
+ * waiting in queues, and a larger window would only make those queues longer.
  */
 
 /** If the round trip is shorter than this, the initial windows are large enough, so nothing is measured. */

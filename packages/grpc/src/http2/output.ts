@@ -27,9 +27,7 @@ export class BufferPool {
     return new Uint8Array(count);
   }
 
-  /**
-   * Puts `buffer` back, after which it must not be used. It is dropped if it fits no size class or its class is full.
-   */
+  /** Returns `buffer` to the pool, which keeps it if its size class has space. The caller must not use it again. */
   give(buffer: Uint8Array): void {
     for (let i = 0; i < CLASSES.length; i++) {
       const { bytes, kept } = CLASSES[i]!;

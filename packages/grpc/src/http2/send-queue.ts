@@ -1,8 +1,10 @@
 /**
- * Schedules the streams of a connection. Streams with little data (a put's response, a watch event) and streams with
- * much (a large read) alternate frame by frame, so that small ones never wait for large ones to end. A stream whose
- * window is used up leaves its queue until the window opens. Whole responses are queued by reference; the caller bounds
- * them by `finishedBytes`.
+ * Decides which stream of a connection sends next. One queue holds the streams with little data, such as a put's
+ * response or a watch event. Another queue holds the streams with much data, such as a large read. The queues take
+ * turns frame by frame, so a small response never waits for a large response to end.
+ *
+ * A stream whose window is used up leaves its queue until the window opens. Responses are queued without being copied,
+ * and this file does not limit their size. The caller must watch `finishedBytes` to bound the memory.
  */
 import { freeBytes } from "@quorate/base";
 import type { Stream } from "./stream.ts";
@@ -43,9 +45,7 @@ export class SendQueue<C> {
     this.finishedBytes += stream.queuedBytes;
   }
 
-  /**
-   * Schedules a stream if it has queued data and an open send window. A stream that is scheduled keeps its position.
-   */
+  /** Schedules a stream that has queued data and an open send window. Scheduling it again does not reset its turn. */
   schedule(stream: Stream<C>): void {
     if (stream.queuedBytes === 0 || stream.sendWindow <= 0) return;
     if (stream.queuedBytes > SMALL_BYTES) {

@@ -1,7 +1,7 @@
 /**
- * The sending half of a connection: writes frames to one output, header blocks through the encoder, and DATA within
- * both windows. What does not fit is queued on its stream and sent round-robin, one frame per stream, when the peer or
- * the socket has capacity.
+ * The sending half of a connection. It encodes header blocks and writes all frames to one output buffer. DATA must fit
+ * both the stream's window and the connection's window. Data that cannot be sent yet is queued on its stream. When the
+ * peer and the socket have capacity again, the streams take turns sending one frame each.
  */
 import { assert } from "@quorate/base";
 import { HpackEncoder } from "../hpack/encoder.ts";
@@ -24,7 +24,9 @@ import type { Stream } from "./stream.ts";
 
 /** Bytes in front of a gRPC message: compressed flag and length. */
 export const MESSAGE_PREFIX_BYTES = 5;
-/** The limit on DATA output in one event loop turn, so that a connection cannot fill memory ahead of its socket. */
+/**
+ * The limit on DATA output in one event loop turn. Without it, output could pile up faster than the socket sends it.
+ */
 const MAX_TURN_BYTES = 256 * 1024;
 /** When a message is sent in slices, its writer is told to wait once this many bytes are queued on the stream. */
 const MAX_SLICES_AHEAD_BYTES = 256 * 1024;
@@ -258,7 +260,8 @@ export class Sender<C> {
 
   /**
    * Sends queued data round-robin, one frame per stream, until the windows are used up or the output reaches
-   * MAX_TURN_BYTES. Returns true if only that limit stopped it, so that it should run in the next event loop turn.
+   * MAX_TURN_BYTES. Returns true if MAX_TURN_BYTES held data back. The caller must then call `pump` again in the next
+   * event loop turn.
    */
   pump(): boolean {
     while (!this.isBlocked && this.#window > 0) {

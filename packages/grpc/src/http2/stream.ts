@@ -24,9 +24,9 @@ export class Stream<C> {
   receiveWindow: number;
   /** Bytes that were consumed and not yet given back by WINDOW_UPDATE. */
   credit = 0;
-  /** The peer sends only one request on this stream, so flow control may delay it when too many bytes are buffered. */
+  /** The stream carries a single request. Only such streams are throttled when too many bytes are buffered. */
   isOneRequest = false;
-  /** True if flow control has let this stream continue with a full window while it throttles the other streams. */
+  /** True if this stream was given a full window while the connection was throttling requests (see intake.ts). */
   hasFullWindow = false;
   /** The value of content-length; -1 without one. */
   expectedBytes = -1;
@@ -37,7 +37,7 @@ export class Stream<C> {
   /** True if nothing else refers to the queued chunks, so that each can be freed as soon as it is sent. */
   ownsQueue = false;
   queuedBytes = 0;
-  /** Sent after the queue, ending the stream. An empty list ends it with an empty DATA frame. */
+  /** The trailers that end the stream after its queued data. If the list is empty, a DATA frame ends the stream. */
   trailers: readonly HeaderField[] | undefined = undefined;
   /** True if the stream's call was told to stop writing, and must be notified when the send queue is empty. */
   wantsDrain = false;
