@@ -1,9 +1,9 @@
 /**
  * Feeds committed entries and received snapshots to the state machine in order, a few milliseconds at a time.
  *
- * An entry is never applied in the turn of the event loop that committed it, because a transport sends its messages
- * only at the end of a turn. If the leader ran a slow command first, its followers would hear nothing from it. With the
- * delay, they learn of the commit first, and run that command at the same time as the leader.
+ * A committed entry waits for the next turn of the event loop, because a transport sends its messages only at the end
+ * of a turn. Without that delay, a slow command would hold back the leader's messages to its followers. With the delay,
+ * the followers learn of the commit first, and run the command at the same time as the leader.
  */
 import { EntryType, type Message, type Snapshot } from "@quorate/proto";
 import type { ReadyParts } from "@quorate/raft";
@@ -27,9 +27,7 @@ export type ApplyQueueDeps = {
 
 export class ApplyQueue {
   readonly #deps: ApplyQueueDeps;
-  /**
-   * The batches that wait to be applied. Raft limits their total size, because they are not reported as applied yet.
-   */
+  /** The batches that wait to be applied. Raft bounds this queue, because it limits the size of unapplied entries. */
   readonly #batches: Apply[] = [];
   /** The number of entries of the first batch that are applied. */
   #position = 0;

@@ -67,7 +67,7 @@ export class BackupReader {
     this.#chunks = Symbol.asyncIterator in chunks ? chunks[Symbol.asyncIterator]() : chunks[Symbol.iterator]();
   }
 
-  /** The backup is known to be intact only when its state has been read to the end. */
+  /** Reads the backup. The caller must read `state` to its end before it can assume that the backup is intact. */
   async read(): Promise<Backup> {
     if ((await this.#takeUpTo(MAGIC.length)).join() !== MAGIC.join())
       throw badBackup("it was not written by replica.backup()");

@@ -1,6 +1,6 @@
 /**
- * The pending membership changes. Each waits until it is safe, and is then proposed until it is applied, because raft
- * may drop it silently.
+ * Tracks the pending membership changes. A change waits until it is safe to propose. Raft may drop a proposal silently,
+ * so the proposal is repeated until the change is applied or times out.
  */
 import { CodedError } from "@quorate/base";
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";

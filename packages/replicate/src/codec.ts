@@ -2,7 +2,9 @@
 import { ReplicaError } from "./errors.ts";
 import { fromJson, toJson } from "./json.ts";
 
-/** `Uint8Array<ArrayBuffer>`, which `fetch` and Web Crypto demand, in a form that TypeScript before 5.7 accepts. */
+/**
+ * Equals `Uint8Array<ArrayBuffer>`, which `fetch` and Web Crypto require. TypeScript before 5.7 rejects that syntax.
+ */
 export type OwnBytes = ReturnType<Uint8Array["slice"]>;
 
 export type Codec<Command, Result> = {

@@ -11,7 +11,7 @@ const HEAD_BYTES = 20;
 const CONDITIONS_BYTES = 6;
 const HAS_CONDITIONS = 2 ** 31;
 
-/** The caller's options: the idempotency id, or "", and the minimum version of the state machine, or 0. */
+/** The options of a proposal. `id` is its idempotency key, or "". `version` is the minimum machine version, or 0. */
 export type Conditions = { readonly id: string; readonly version: number };
 
 export type LoggedCommand = {
@@ -23,7 +23,7 @@ export type LoggedCommand = {
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** The result is allocated from `slab`. */
+/** Encodes a command for the log. The result is allocated from `slab`. */
 export function encodeCommand({ id, conditions, command }: LoggedCommand, slab: Slab): Uint8Array {
   const { origin, sequence, oldest } = id;
   const name = conditions && encoder.encode(conditions.id);
@@ -43,7 +43,7 @@ export function encodeCommand({ id, conditions, command }: LoggedCommand, slab: 
   return data;
 }
 
-/** The command shares the memory of `data`. Throws RangeError if `data` is too short. */
+/** Decodes a log entry without copying the command's bytes. Throws RangeError if `data` is too short. */
 export function decodeCommand(data: Uint8Array): LoggedCommand {
   if (data.length < HEAD_BYTES) throw new RangeError("the entry is too short for a command");
   const high = uint32At(data, 8);
@@ -62,7 +62,7 @@ function uint32At(data: Uint8Array, at: number): number {
   return ((data[at]! << 24) | (data[at + 1]! << 16) | (data[at + 2]! << 8) | data[at + 3]!) >>> 0;
 }
 
-/** Caches the last decoded id of a proposing process, because consecutive commands usually come from the same one. */
+/** Caches the last decoded origin (the proposer's id), because consecutive commands usually have the same proposer. */
 let lastOrigin = { high: 0, low: 0, value: 0n };
 
 function originOf(data: Uint8Array): bigint {

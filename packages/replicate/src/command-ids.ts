@@ -1,7 +1,7 @@
 /**
- * The ids that callers gave to the most recent commands, with their results. Every replica keeps the same ids, and they
- * are part of each snapshot, so a retry is recognized anywhere. Results are kept if they can be serialized and fit a
- * budget.
+ * Remembers the idempotency ids of the most recent commands, and the results of those commands. Every replica keeps the
+ * same ids and stores them in its snapshots, so any replica recognizes a retry. A result is kept only if it can be
+ * serialized and fits the size limits.
  */
 import { base64Decode, base64Encode, isBytes, messageOf } from "@quorate/base";
 import { type Codec, isJsonData } from "./codec.ts";
@@ -29,7 +29,7 @@ export class CommandIds<Result> {
   /** A ring buffer: the nth id that was added is at n % MAX_COMMAND_IDS. */
   readonly #order: string[] = [];
   #added = 0;
-  /** The number of the oldest id whose result is still kept, counting ids in the order in which they were added. */
+  /** Ids are numbered in the order in which they were added. The ids below this number have lost their results. */
   #firstWithResult = 0;
   #resultsLength = 0;
 

@@ -1,4 +1,4 @@
-/** Derives from a program's options the identity with which a storage and a transport are opened. */
+/** Derives a replica's identity from its options. The storage and the transport are opened with that identity. */
 import { crc32c, silentLogger } from "@quorate/base";
 import { idOf } from "./check-options.ts";
 import type { Identity } from "./ports.ts";

@@ -9,7 +9,7 @@ import type { LeaderChange } from "./replica.ts";
 
 /** A task that has failed is started again after this long. */
 const RESTART_MS = 1_000;
-/** How long the status shows a failure of the leader task. Without a limit, an alert could last for the whole term. */
+/** How long the status shows a failure of the leader task. Otherwise one failure would show until the term ends. */
 const REPORT_MS = 300_000;
 
 export type LeadershipDeps = {
@@ -30,7 +30,7 @@ export class Leadership {
   readonly #deps: LeadershipDeps;
   #state: "starting" | "running" | "stopped" = "starting";
   #reported = { leader: NONE, term: 0 };
-  /** The term in which this replica was elected. It is set only until the replica has applied an entry of that term. */
+  /** The term in which this replica was elected. It is cleared once the replica has applied an entry of that term. */
   #awaitedTerm: number | undefined;
   /** Aborts the running leader task, which belongs to the term in `#reported`. */
   #run: AbortController | undefined;
@@ -63,8 +63,8 @@ export class Leadership {
   }
 
   /**
-   * Reports any change of leader, and starts or ends the user's `leaderTask`. It is also called at each tick, because
-   * raft delivers no Ready, and so no leader change, while this replica's disk hangs.
+   * Reports any change of leader, and starts or ends the user's `leaderTask`. Raft normally announces a new leader in a
+   * Ready, but no Ready is delivered while this replica's disk hangs. So this method is also called at each tick.
    */
   update(): void {
     const { id, current, appliedTerm, isStopping, host } = this.#deps;

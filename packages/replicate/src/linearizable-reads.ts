@@ -1,8 +1,9 @@
 /**
- * Decides when a linearizable read may be served. All waiting reads share one ReadIndex round. A read that arrives
- * during a round waits for the next, because the current round may have read the commit index before the read arrived.
- * A round without a response is retried under a new context (thesis section 6.4; etcd's linearizableReadLoop). The
- * first response to any of its requests counts.
+ * Decides when a linearizable read may be served (raft thesis section 6.4; etcd's linearizableReadLoop).
+ *
+ * All waiting reads share one ReadIndex request, called a round. A read that arrives during a round waits for the next
+ * round, because the current round may return a commit index from before that read. If a round gets no response, its
+ * request is sent again with a new context number. The round then uses whichever response arrives first.
  */
 import { CodedError } from "@quorate/base";
 

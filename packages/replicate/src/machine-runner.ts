@@ -1,6 +1,7 @@
 /**
- * Runs the program's state machine: applies each command once, decides what an exception means, and makes and restores
- * snapshots. It owns all replicated state except the membership. The machine gets only copies of the log's memory.
+ * Runs the program's state machine. The runner applies each command once, decides whether an exception is fatal, and
+ * makes and restores snapshots. It owns all replicated state except the membership. The machine receives copies of
+ * commands and snapshots, so it cannot modify the log.
  */
 import { isBytes, messageOf } from "@quorate/base";
 import { nameOf } from "./check-options.ts";

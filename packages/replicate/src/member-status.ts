@@ -44,8 +44,8 @@ export function memberStatus(member: RaftMember): MemberStatus | undefined {
 }
 
 /**
- * Lists each member whose state differs from this replica's. If a command threw on only one of the two, that is
- * reported in preference to differing digests, because it identifies the command.
+ * Lists each member whose state differs from this replica's. There are two kinds of evidence: a command had different
+ * outcomes, or the digests differ. The first kind is preferred, because it identifies the command.
  */
 function divergences({ peers }: RaftMember): Divergence[] {
   const found = new Map<bigint, Omit<Divergence, "member">>(peers.differences);

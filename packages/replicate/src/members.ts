@@ -21,7 +21,7 @@ export function votersOf({ urls, learners }: Members): bigint[] {
   return [...urls.keys()].filter((id) => !learners.has(id));
 }
 
-/** Returns why a committed change must not take effect, if so. Depends on replicated state alone. */
+/** Returns why a committed change is invalid, or undefined. It uses only replicated state, so all members agree. */
 export function changeProblem(members: Members, change: ConfChange): string | undefined {
   const { type, nodeId } = change;
   const url = urlOf(change);
@@ -73,7 +73,10 @@ export function urlOf(change: ConfChange): string {
 type StoredMembers = {
   readonly urls: readonly (readonly [string, string])[];
   readonly removed: readonly string[];
-  /** Learners are stored separately, so that release 0.1.1 ignores them and treats their promotion as an addition. */
+  /**
+   * Learners have their own field, which release 0.1.1 ignores. That release does not support learners, and treats a
+   * learner's promotion as the addition of a new member.
+   */
   readonly learners?: readonly (readonly [string, string])[];
 };
 

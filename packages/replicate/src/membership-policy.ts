@@ -1,6 +1,7 @@
 /**
- * Decides which membership changes are safe now, given the members that are alive, and when the leader promotes a
- * learner. Whether a change is valid is decided when it is applied, identically on every replica (members.ts).
+ * Decides whether a membership change is safe now, which depends on the members that are alive. It also decides when
+ * the leader promotes a learner. It does not validate changes: each replica does that when it applies them
+ * (members.ts).
  */
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
 import { NONE, type Status } from "@quorate/raft";
@@ -47,8 +48,8 @@ export class MembershipPolicy {
     if (isAddition && (members.urls.has(nodeId) || !voters.some((id) => peers.recordOf(id)?.isLegacy)))
       return { kind: "propose", change: newConfChange({ ...change, type: ConfChangeType.ConfChangeAddLearnerNode }) };
     const isLastMember = members.urls.size === 1 && voters.includes(nodeId);
-    // Raft would silently drop the removal of the last member, so refuse it here. If the leader is not that member, the
-    // cluster has more members than this replica knows of, and the change is proposed below.
+    // Raft would silently drop the removal of the last member, so refuse it here. But if some other member leads, this
+    // replica's member list must be out of date. In that case the change is proposed below.
     if (isLastMember && leader() === nodeId) return { kind: "refuse", problem: "the last member cannot be removed" };
     // A leader of release 0.1.1 does not report which members are alive, so the quorum cannot be checked.
     if (isLastMember || peers.recordOf(leader())?.isLegacy) return { kind: "propose", change };

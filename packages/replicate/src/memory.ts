@@ -57,7 +57,7 @@ class MemoryLog {
     this.#isNew = false;
     this.#snapshot = snapshot;
     const { index, term } = snapshot.metadata;
-    // A snapshot from the leader replaces a log that lacks the snapshot's last entry.
+    // If the log lacks the snapshot's last entry, the snapshot came from the leader and replaces the whole log.
     if (!this.#entries.some((entry) => entry.index === index && entry.term === term)) this.#entries = [];
   }
 }

@@ -43,8 +43,8 @@ export function certificateFiles(files: Pem, logger: Logger): Certificates {
 }
 
 /**
- * Adds the time at which the certificate chain or its CA expires. CAs that did not issue the chain are ignored, because
- * the CA file also has other CAs during a rotation.
+ * Adds the time at which the certificate chain or its CA expires. During a CA rotation, the CA file holds several CAs.
+ * Only the CAs that issued this chain count.
  */
 function withExpiry(pem: Pem): ReturnType<Certificates> {
   // `String` is needed because JavaScript callers may pass Buffers.

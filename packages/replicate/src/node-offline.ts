@@ -6,17 +6,17 @@ import type { SnapshotPoint } from "./replica.ts";
 import { restore } from "./restore.ts";
 
 /**
- * Fills the empty storage of one member of a new cluster from a backup. The cluster continues from the backup's index,
- * and knows its command ids. Resolves once the data is on stable storage.
+ * Restores a backup into the empty storage of one member of a new cluster. The cluster continues from the backup's
+ * index, and remembers the backup's command ids. Resolves once the data is on stable storage.
  */
 export function restoreReplica(options: RestoreOptions): Promise<SnapshotPoint> {
   return restore(options, nodeHost);
 }
 
 /**
- * Makes a new cluster of one replica from the whole log of a survivor, after a quorum is lost for good. Commands that
- * did not reach the survivor are lost, even acknowledged ones. Stop all old replicas first, and never start them on
- * their old storage: they could still form a quorum of their own.
+ * Recovers from the permanent loss of a quorum. It creates a single-replica cluster from the whole log of a surviving
+ * replica. Commands that did not reach the survivor are lost, even if they were acknowledged. Stop all old replicas
+ * first, and never start them on their old storage: they could still form a quorum of their own.
  */
 export function recoverReplica<Result, Command = Uint8Array>(
   options: RecoverOptions<Result, Command>,

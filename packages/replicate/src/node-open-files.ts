@@ -18,8 +18,8 @@ import { removeOldStates, stateFiles } from "./node-state-files.ts";
 import type { Identity, ReplicaStorage } from "./ports.ts";
 
 /**
- * The file, in the snapshot directory, with what this replica knows about its peers. It holds a CRC-32 in hex, a space,
- * and that data.
+ * The name of the file that stores what this replica knows about its peers. The file is in the snapshot directory. It
+ * holds a CRC-32 in hex, a space, and then the data.
  */
 const PEER_INFO_NAME = "peers";
 const CHECKSUM_LENGTH = 9;

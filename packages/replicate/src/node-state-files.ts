@@ -25,7 +25,9 @@ export function stateFiles(dir: string): StateStore {
   };
 }
 
-/** Removes the state files before `index`, except the newest of them, which a follower may be about to receive. */
+/**
+ * Removes the state files before `index`. The newest of them is kept, because a follower may be about to receive it.
+ */
 export async function removeOldStates(dir: string, index: number): Promise<void> {
   const old = (await readdir(dir)).filter((name) => Number.parseInt(NAME.exec(name)?.[1] ?? "", 16) < index);
   for (const name of old.sort().slice(0, -1)) await rm(join(dir, name), { force: true });
@@ -41,7 +43,7 @@ function blockSink(file: SnapDbSink): StateSink {
     block = Buffer.allocUnsafe(block.length);
     length = 0;
     await file.write(full);
-    // Yield to the event loop, which a snapshot generator that never awaits would otherwise block.
+    // Yield to the event loop. Otherwise a snapshot generator that never awaits would block the loop.
     await nextTurn();
   };
   return {

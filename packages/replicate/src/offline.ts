@@ -13,10 +13,10 @@ export type StoredReplica = {
 /** The last entry of a log. The newer of two logs has the higher term or, with equal terms, the higher index. */
 export type LogEnd = { readonly term: number; readonly index: number };
 
-/** A replica of a new cluster. Start it afterwards with the same values. */
+/** Describes a replica of a new cluster. After the restore or recovery, pass the same values to `startReplica`. */
 export type NewReplica = {
   readonly id: number;
-  /** The voters of the new cluster. They need not have the ids or URLs of the old one. */
+  /** The voters of the new cluster. Their ids and URLs may differ from those in the old cluster. */
   readonly members: Readonly<Record<number, string>>;
   /** A name that no earlier cluster had, so that replicas of the old cluster are refused. */
   readonly cluster: string;

@@ -167,8 +167,8 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
 
   async addMember(id: number, url: string, options?: CallOptions): Promise<void> {
     const signal = this.#begin("addMember", options);
-    // Refuse a URL that the option `members` assigns to another member. The check for duplicate URLs when the change is
-    // applied would miss that, because it knows only the URLs with which members were added.
+    // Another member may have moved to this URL through the option `members`. Refuse the duplicate URL here. The later
+    // check in `changeProblem` would miss it, because that check knows only the members' original URLs.
     for (const other of this.members.urls.keys())
       if (other !== idOf(id) && this.#options.members[Number(other)] === url && this.members.urls.get(other) !== url)
         throw new ReplicaError("Refused", `member ${other} has moved to ${url}`);
@@ -255,8 +255,8 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
   }
 
   /**
-   * Takes a snapshot at the commit index or later. The applied index could be stale, because the log is applied again
-   * after a restart.
+   * Takes a snapshot at the commit index or later. The applied index would not do: after a restart, it lags behind
+   * until the replica has applied its log again.
    */
   #takeSnapshot(signal: AbortSignal | undefined): Promise<Snapshot> {
     const index = this.member.status()?.hardState.commit ?? 0;
@@ -295,8 +295,8 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
       restoreId: () => this.#runner.restoreId,
       createLoop: (deps, start) => this.#createLoop(deps, start),
       getSnapshot: (index) => {
-        // A second snapshot at the same index replaces a state file that has become unreadable. The snapshot on disk
-        // refers to that file, so write the file even if the state is small enough to be stored inline.
+        // A second snapshot at the same index repairs a state file that has become unreadable. The snapshot on disk
+        // still refers to that file. So the file must be written even if the state is small enough to be stored inline.
         const isRepair = index === this.#loop.snapshots.savedIndex;
         return this.#runner.snapshot(index, isRepair && states ? forAnySize(states) : states);
       },
@@ -333,7 +333,7 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
         this.#takeDigest(index);
         this.leadership.applied();
       },
-      // The log size that triggers a snapshot is at least the state's size, so snapshots write no more than the log.
+      // Wait until the log has grown by the size of the state, so that snapshots do not dominate the disk writes.
       snapshotBytes: () => Math.max(minBytes, this.#runner.stateBytes),
       isTransient: (error) => !hasCode(error, "BadMachine") && !this.member.isStopping,
     };
@@ -353,8 +353,8 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
   }
 
   /**
-   * Records the state's digest if one is due. An exception from `digest` is only logged, because it would occur on all
-   * replicas at once and stop the whole cluster.
+   * Records the state's digest if one is due. An exception from `digest` is only logged. All replicas would throw at
+   * the same index, so treating the exception as fatal would stop the whole cluster.
    */
   #takeDigest(index: number): void {
     const { machine, digestEvery, logger } = this.#options;

@@ -13,7 +13,7 @@ export type Identity = {
   /** Where the other replicas reach this one. */
   readonly url: string;
   readonly logger: Logger;
-  /** Set if the storage is opened only for reading, so it need not be created if it is missing. `url` is then empty. */
+  /** True if the storage is opened only for reading. A missing storage then need not be created, and `url` is empty. */
   readonly mustExist?: boolean;
 };
 
@@ -36,11 +36,11 @@ export type ReplicaStorage = {
   readonly release: (index: number) => Promise<void>;
   readonly close: () => Promise<void>;
   /**
-   * Replaces the small record that is returned as `restored.peerInfo`. Without it, a replica forgets its peers when it
-   * restarts.
+   * Saves a small record, replacing the previous one. When the storage is next opened, it returns the record as
+   * `restored.peerInfo`. If a storage lacks this function, its replica forgets its peers at each restart.
    */
   readonly savePeerInfo?: (bytes: Uint8Array) => Promise<void>;
-  /** Stores large states of the state machine apart from raft's snapshots. Without it, snapshots are held in memory. */
+  /** Stores large machine states separately from raft's snapshots. If this is missing, snapshots are held in memory. */
   readonly states?: StateStore;
 };
 
@@ -78,7 +78,7 @@ export type OpenTransport = (self: Identity, receiver: Receiver) => Promise<Repl
 
 /** Sends messages to the other replicas. It may lose messages, but must not change or duplicate them. */
 export type ReplicaTransport = {
-  /** Sends each message to its `to`, or drops it; never blocks. `encodeMessage` of `quorate/raft` serializes one. */
+  /** Sends or drops each message without blocking. Use `encodeMessage` from `quorate/raft` to serialize a message. */
   readonly send: (messages: readonly Message[]) => void;
   /**
    * Streams the state machine's state to the peer's `receiver.createState`, and then delivers the MsgSnap. If a
@@ -99,13 +99,15 @@ export type Receiver = {
   /** A message to this peer was dropped. */
   readonly reportUnreachable: (id: bigint) => void;
   /**
-   * Nothing listens at this peer's address. If it was the leader, the others elect a new one without waiting for a
-   * timeout.
+   * Reports that nothing listens at this peer's address. If the peer was the leader, the other replicas start an
+   * election without waiting for the election timeout.
    */
   readonly reportDown?: (id: bigint) => void;
-  /** Creates the writer for an incoming state of the state machine. `index` is that of the MsgSnap that follows. */
+  /** Creates the writer for a machine state that a peer streams to us. `index` is the index of the state's snapshot. */
   readonly createState?: StateStore["create"];
-  /** Reports the outcome of sending a MsgSnap to this peer. Call it for each one: the leader waits for it. */
+  /**
+   * Reports whether a MsgSnap reached this peer. Call it for every MsgSnap, because the leader waits for the report.
+   */
   readonly reportSnapshot: (id: bigint, outcome: "finish" | "failure") => void;
   /** Whether this sender was removed from the cluster; its messages must then be rejected. */
   readonly isIdRemoved: (id: bigint) => boolean;

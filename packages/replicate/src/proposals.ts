@@ -1,7 +1,11 @@
 /**
- * Tracks the pending commands and their callers. A command with an id or a version waits here until all members support
- * it. If a command may have been lost, it is proposed again under the same sequence number, and is still applied only
- * once (sessions.ts). A command from the user's `leaderTask` is appended at most once, and only in that task's term.
+ * Tracks the pending commands and their callers.
+ *
+ * - A command may have an idempotency id or require a machine version. Such a command waits here until all members are
+ *   known to support that option.
+ * - A command that may have been lost is proposed again with the same sequence number. It is still applied only once
+ *   (sessions.ts).
+ * - A command from the user's `leaderTask` is appended at most once, and only in that task's term.
  */
 import { Slab } from "@quorate/base";
 import type { Proposal, ProposalDone, RaftError } from "@quorate/raft";
@@ -10,9 +14,9 @@ import { ReplicaError } from "./errors.ts";
 import type { CommandId } from "./sessions.ts";
 
 const MAX_PENDING_COMMANDS = 16_384;
-/** A command without a result is proposed again after this long: late enough not to add load to a slow disk. */
+/** A command without a result is proposed again after this delay. A shorter delay would add load to a slow disk. */
 const RETRY_MS = 2_000;
-/** Consecutive entries share a block of memory, since the log releases them together. */
+/** Commands are encoded into shared blocks of this size. That wastes little, because the log frees entries in order. */
 const BLOCK_BYTES = 64 * 1024;
 
 const RESULT_MISSED = "the command has taken effect; its result did not reach this replica";
@@ -60,8 +64,8 @@ export class Proposals<Result> {
   }
 
   /**
-   * `result` settles once the command is applied here. `giveUp` rejects it, and cancels the command if raft has not
-   * accepted it yet.
+   * Proposes a command. The promise `result` settles once this replica has applied the command. `giveUp` rejects that
+   * promise, and also cancels the command if raft has not accepted it yet.
    */
   propose(
     command: Uint8Array,

@@ -101,7 +101,7 @@ export class Publisher {
     publish(entries);
   }
 
-  /** An invalid change is applied with node id 0, so that raft counts it as done. */
+  /** Applies a membership change. Raft must also be told about an invalid change, which is passed as a no-op. */
   #applyConfChange(any: ConfChangeAny): void {
     assert(any.kind === "v1", "one member is changed at a time");
     const { members, node, peers, memberId, onConfChange, onRemoved } = this.#deps;

@@ -1,7 +1,7 @@
 /**
- * One member of a raft group, shared by the library and the example. It connects log, raft, transport and peers, and
- * owns the ticks, the early campaign after a leader has exited, and the order of a shutdown. The application decides
- * what committed entries mean.
+ * One member of a raft group. Both this library and raftexample use it. The member connects raft to the log, the
+ * transport and the peers. It drives the ticks, campaigns early when the leader's process has exited, and shuts its
+ * parts down in the right order. The application decides what committed entries mean.
  */
 import { type Cancel, EMPTY_BYTES, messageOf } from "@quorate/base";
 import { chooseSuccessor } from "@quorate/control";
@@ -34,7 +34,7 @@ export type RaftMemberOptions = RaftOptions & {
   readonly catchUpEntries?: number;
 };
 
-/** The loop that handles raft's Readys. If it handles one at a time, it needs neither `takesReady` nor `tick`. */
+/** The loop that handles raft's Readys. Only a loop that overlaps several Readys needs `takesReady` and `tick`. */
 type Loop = Pick<ReadyLoop, "serveReady" | "isLeader" | "appliedIndex" | "stop"> &
   Partial<Pick<ReadyLoop, "takesReady" | "tick">>;
 
@@ -44,15 +44,13 @@ export type Application = {
   readonly members: Members;
   /** The version of the state machine, which is reported to peers. */
   readonly version?: number;
-  /**
-   * Returns the id of the restore from a backup with which this cluster began, as stored in the last loaded snapshot.
-   */
+  /** Returns the restore id from the last loaded snapshot. Only a restored or recovered cluster has such an id. */
   readonly restoreId?: () => string | undefined;
   /** Creates the loop that handles Readys and applies committed entries. */
   readonly createLoop: (deps: Omit<ReadyLoopDeps, "publish">, start: StartPoint) => Loop;
-  /** Serializes the members and the state as they are at the call, although later entries may be applied meanwhile. */
+  /** Serializes the current members and state. Entries that are applied after the call must not affect the result. */
   readonly getSnapshot: (index: number) => Promise<Uint8Array>;
-  /** Restores a snapshot: the members synchronously, and the state too unless it returns a promise. */
+  /** Restores a snapshot. It must replace the members synchronously, but may return a promise for the state. */
   readonly recover: (data: Uint8Array, index: number) => unknown;
   /** Sends a snapshot whose state is stored separately. A rejection counts as a failed transfer. */
   readonly sendSnapshot?: (message: Message) => Promise<void>;
@@ -155,7 +153,7 @@ export class RaftMember {
   }
 
   /**
-   * Resolves once the state of the saved snapshot is restored. If that fails, it rejects after this member has ended.
+   * Resolves once the saved snapshot is restored. If the restore fails, waits for this member to end and then rejects.
    */
   async restored(): Promise<void> {
     await this.#restoring?.catch(async (error: unknown) => {
@@ -210,7 +208,10 @@ export class RaftMember {
     if (this.peers.receive(message)) this.node.step(message);
   }
 
-  /** If the leader's process has exited, the others take turns to campaign, without waiting for an election timeout. */
+  /**
+   * Called when a peer's process has exited. If that peer was the leader, the remaining voters take turns to campaign,
+   * without waiting for an election timeout.
+   */
   reportDown(id: bigint): void {
     if (id !== this.#leader || this.isLeader) return;
     this.node.forgetLeader();
@@ -315,8 +316,8 @@ export class RaftMember {
   }
 
   /**
-   * Delays the shutdown after this member's removal. If only one voter remains, it needs this member's vote until it
-   * has applied the removal too. So this member keeps running for as long as that voter sends messages to it.
+   * Delays the shutdown after this member's removal. If only one voter remains, that voter still needs this member for
+   * a quorum until the voter has applied the removal too. So this member keeps running while it hears from that voter.
    */
   #linger(): void {
     const { host } = this.#parts;

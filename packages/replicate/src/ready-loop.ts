@@ -58,7 +58,7 @@ export type ReadyLoopDeps = PublisherDeps &
     readonly trace: TracePoints;
   };
 
-/** A member's position at its start: the index of its newest snapshot. */
+/** The point from which a member starts, which is its newest snapshot. */
 export type StartPoint = {
   readonly confState: ConfState;
   readonly appliedIndex: number;
@@ -118,7 +118,7 @@ export class ReadyLoop {
 
   /**
    * True if the loop can accept the next Ready. It is false while disk writes are far behind. This member then sends no
-   * raft messages, not even heartbeats if it leads, so that a member with a working disk is elected.
+   * raft messages. If it is the leader, its heartbeats stop too, so the others elect a member with a working disk.
    */
   get takesReady(): boolean {
     return !this.#backlog.isLong && !this.#backlog.isStuck;

@@ -1,10 +1,11 @@
 /**
- * Makes a new cluster of one replica from the storage of a replica that has survived the loss of the quorum. It applies
- * the survivor's whole log, because the commit index on disk lags behind what was acknowledged. It then writes the
- * resulting state to a new storage, as if it were a backup.
+ * Creates a single-replica cluster after a quorum is lost, from the storage of a surviving replica. Recovery applies
+ * the survivor's whole log, because acknowledged commands may lie beyond the commit index on disk. The resulting state
+ * is then written to a new storage, as if it were a backup.
  *
- * The server's `--force-new-cluster` instead appends removals to the old log. Here that would keep the cluster's name,
- * so an old member that the survivor does not know could still connect. Copying also leaves the survivor's data intact.
+ * The server's `--force-new-cluster` works differently: it appends entries to the old log that remove the other
+ * members. That approach would keep the cluster's name. If the survivor had missed the addition of a member, that
+ * member would not be removed and could still connect. Writing to a new storage also leaves the survivor's data intact.
  */
 import { EMPTY_BYTES, toHex } from "@quorate/base";
 import { EntryType } from "@quorate/proto";
@@ -20,7 +21,7 @@ import type { SnapshotPoint } from "./replica.ts";
 import { decodeReplicaSnapshot } from "./replica-snapshot.ts";
 import { checkNewReplica, createReplica, NEW_REPLICA_OPTIONS, withStorage } from "./restore.ts";
 
-/** Returns where the log of a stopped replica ends, so that you can choose the survivor with the newest one. */
+/** Returns where the log of a stopped replica ends, so that you can choose the survivor with the newest log. */
 export async function inspectReplica(replica: StoredReplica): Promise<LogEnd> {
   checkStored("inspectReplica", replica);
   return withSurvivor(replica, async (_storage, end) => end);

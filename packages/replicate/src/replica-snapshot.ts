@@ -3,10 +3,13 @@
  *
  *   | members, JSON | header, JSON | lists of command ids, JSON ... | the machine's state, unless stored separately |
  *
- * There are three formats. In format 2 the header is only the list of sessions, which deduplicate log entries. It is
- * written whenever possible, because release 0.1.1 fails on any other header. Format 4 has the full `Header`. Format 5
- * adds a restore id, and is written only by a restored or recovered cluster. It has its own number because release
- * 0.3.0 would otherwise silently drop that id.
+ * The header has three formats:
+ *
+ * - Format 2 is only the list of sessions, which deduplicate log entries. This format is written whenever possible,
+ *   because release 0.1.1 cannot read the others.
+ * - Format 4 is the `Header` object below.
+ * - Format 5 adds a restore id, and is written only by a restored or recovered cluster. The new format number makes
+ *   release 0.3.0 refuse the snapshot. That release would otherwise silently drop the id.
  */
 import { concatBytes } from "@quorate/base";
 import { fromJson, toJson } from "./json.ts";

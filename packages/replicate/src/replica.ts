@@ -25,12 +25,12 @@ export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array 
   readonly apply: (command: Command, index: number) => Result;
   /**
    * Returns the state as of this call. The bytes may be produced later, but must not reflect commands that are applied
-   * meanwhile. If it throws, the replica keeps its log and tries again later.
+   * meanwhile. If this function throws, the replica keeps its log and tries again later.
    */
   readonly snapshot: () => State | Promise<State>;
-  /** Replaces the whole state by that of a snapshot. A promise is awaited. Required unless there is `restoreStream`. */
+  /** Replaces the whole state with a snapshot's state. It may return a promise. Provide this or `restoreStream`. */
   readonly restore?: (bytes: Bytes) => unknown;
-  /** Called instead of `restore`. The chunk boundaries differ from those of `snapshot`. */
+  /** Like `restore`, but receives chunks, which may be split differently than in `snapshot`. It overrides `restore`. */
   readonly restoreStream?: (chunks: AsyncIterable<Bytes>) => Promise<unknown>;
   /**
    * Returns a summary of the state, such as a hash, that is equal for equal states. `simulate` uses it, and so do
@@ -53,8 +53,8 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
   /** This replica's id in `members`. */
   readonly id: number;
   /**
-   * The URL of each member, by id. An id is a whole number from 1 and is never reused. All initial members must be
-   * given the same list. A URL that is given here is used instead of the one with which that member was added.
+   * The URL of each member, by id. An id is a positive integer and is never reused. All initial members must be given
+   * the same list. If a member was added with a different URL, the URL in this list takes precedence.
    */
   readonly members: Readonly<Record<number, string>>;
   /** True for a replica that was added to a running cluster. */
@@ -69,8 +69,8 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
   /** Commands between two snapshots. Default: 10,000. */
   readonly snapshotEvery?: number | undefined;
   /**
-   * A snapshot is also taken once the commands since the last snapshot reach both this size and the size of the state.
-   * Default: 64 MiB.
+   * A snapshot is also taken after this many bytes of commands. If the state is larger than this number, the state's
+   * size is the threshold instead. Default: 64 MiB.
    */
   readonly snapshotEveryBytes?: number | undefined;
   /**
@@ -90,8 +90,8 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
    */
   readonly onLeaderChange?: ((event: LeaderChange) => void) | undefined;
   /**
-   * Called each time that this replica has become the leader, and has applied the commands of all earlier leaders. If
-   * it throws or rejects, its signal is aborted, and it is called again after a second.
+   * Called whenever this replica becomes the leader, once it has applied the commands of all earlier leaders. If the
+   * task throws or rejects, the replica aborts the task's signal and calls the task again after a second.
    */
   readonly leaderTask?: ((leader: LeaderTerm<Result, Command>) => unknown) | undefined;
 };
@@ -99,11 +99,12 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
 /** The argument of `leaderTask`. */
 export type LeaderTerm<Result, Command = Uint8Array> = {
   readonly term: number;
-  /** Aborted when this replica notices that it no longer leads, or stops. */
+  /** Aborted when this replica stops, or notices that it is no longer the leader. */
   readonly signal: AbortSignal;
   /**
-   * Like the replica's `propose`, but the command is applied before every command of a later leader, or not at all.
-   * Once the signal is aborted, it fails with `Aborted`, or with `OutcomeUnknown` if it is in the log already.
+   * Like the replica's `propose`, but the command is never applied after a command of a later leader. Once `signal` is
+   * aborted, the call fails with `Aborted`. If the command is already in the log, the error is `OutcomeUnknown`
+   * instead.
    */
   readonly propose: (command: Command, options?: ProposeOptions) => Promise<Result>;
 };
@@ -120,8 +121,8 @@ export type CallOptions = { readonly signal?: AbortSignal | undefined };
 
 export type ProposeOptions = CallOptions & {
   /**
-   * An idempotency key. Only the first call with this id, on any replica, applies its command; the others get its
-   * result.
+   * An idempotency key. Only the first command with this id is applied. Later calls with the same id, on any replica,
+   * return the first command's result.
    */
   readonly id?: string | undefined;
   /** The command is refused unless the state machine of every member has at least this version. */
@@ -171,7 +172,7 @@ export type ReplicaStatus = {
   readonly logBytes: number;
   /** The newest snapshot, and the size of the machine's state in it. */
   readonly snapshot: (SnapshotPoint & { readonly bytes: number }) | undefined;
-  /** Why the last snapshot failed or cannot be read. The next one that succeeds clears it. */
+  /** Why the last snapshot failed or cannot be read. The next successful snapshot clears this error. */
   readonly snapshotError: string | undefined;
   /** The last exception of the leader task in this term. It is cleared after five minutes. */
   readonly leaderTaskError: string | undefined;
@@ -189,13 +190,11 @@ export type ReplicaEnd =
 export type Replica<Result, Command = Uint8Array> = {
   /** Resolves with what `apply` returned here, once a quorum has the command on disk. Any replica accepts commands. */
   propose(command: Command, options?: ProposeOptions): Promise<Result>;
-  /** Resolves once the state here holds everything that was acknowledged anywhere before the call. */
+  /** Resolves once this replica has applied every command that any replica acknowledged before the call. */
   read(options?: CallOptions): Promise<void>;
-  /**
-   * Resolves once the member is a learner. Start it afterwards, with `join`; it becomes a voter when it has caught up.
-   */
+  /** Adds a learner, which becomes a voter when it has caught up. After this resolves, start the member with `join`. */
   addMember(id: number, url: string, options?: CallOptions): Promise<void>;
-  /** Refused if the remaining voters that respond would not form a quorum. */
+  /** Removes a member. The call is refused if too few of the remaining voters are reachable to form a quorum. */
   removeMember(id: number, options?: CallOptions): Promise<void>;
   /** Resolves once that member is the leader. */
   transferLeadership(id: number, options?: CallOptions): Promise<void>;

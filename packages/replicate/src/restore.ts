@@ -1,10 +1,10 @@
 /**
- * Writes the first snapshot of a new cluster into an empty storage. The snapshot has the index, the state and the
- * command ids of the backup or surviving replica, but new members and a restore id (peers/lineage.ts).
+ * Writes the first snapshot of a new cluster into an empty storage. The index, the state and the command ids come from
+ * a backup or a surviving replica. The members and the restore id (peers/lineage.ts) are new.
  *
- * The first write records that a restore is in progress, and the last write makes the snapshot valid. A replica refuses
- * to start in between, because it would otherwise see an empty storage and begin a cluster without data. The first
- * write is made even if the backup cannot be read at all.
+ * A failed restore must not leave a storage that looks empty, because a replica would start a cluster without data on
+ * it. So the first write marks the restore as in progress, even if the backup cannot be read at all. A replica refuses
+ * to start on that storage until the last write has made the snapshot valid.
  */
 import { toHex } from "@quorate/base";
 import { newConfState, newHardState, newSnapshot, newSnapshotMetadata } from "@quorate/proto";

@@ -1,9 +1,10 @@
 /**
- * Deduplicates log entries. A command is proposed again when its leader is lost, so the log may hold it twice; only the
- * first is applied (sessions, raft thesis 6.3). This state follows from the log alone, and is part of each snapshot.
+ * Deduplicates log entries with sessions (raft thesis 6.3). A pending command is proposed again when the leader
+ * changes, so the log may hold the command twice. Only the first copy is applied. The sessions depend only on the log,
+ * so all replicas have the same sessions. They are saved in each snapshot.
  */
 
-/** A session tracks the commands from one start of a replica. Beyond this limit, the least recently used is evicted. */
+/** Each start of a replica begins a new session. Above this limit, the least recently used session is evicted. */
 const MAX_SESSIONS = 1_024;
 
 /** Identifies a command across retries. */

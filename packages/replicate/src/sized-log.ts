@@ -3,8 +3,8 @@ import { type Entry, newEntry, type Snapshot } from "@quorate/proto";
 import { MemoryStorage } from "@quorate/raft";
 
 /**
- * A payload above this size is copied into its own buffer. Otherwise a single entry could keep the whole buffer of a
- * socket read in memory, although the other entries from that read have often been copied already.
+ * A payload above this size is copied into its own buffer. A received payload is a view of the buffer of a socket read,
+ * and would keep that whole buffer in memory even when no other entry uses it.
  */
 const MAX_SHARED_BYTES = 16 * 1024;
 

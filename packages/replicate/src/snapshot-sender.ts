@@ -25,8 +25,8 @@ export async function* readSavedState({ states, snapshots }: SavedStates, index:
 }
 
 /**
- * Sends a MsgSnap. If the state machine's state is stored apart from the snapshot, it is streamed when both sides
- * support that, and is otherwise put into the message.
+ * Sends a MsgSnap. The machine's state may be stored separately from the snapshot. Such a state is streamed if both
+ * replicas support streaming. Otherwise the whole state is put into the message.
  */
 export async function sendSnapshot(
   message: Message,

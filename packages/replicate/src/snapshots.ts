@@ -1,9 +1,9 @@
 /**
  * Decides when this replica saves a snapshot and how much of the log it keeps. A follower that needs a snapshot gets
- * the saved snapshot, so a join costs the state machine nothing.
+ * the last saved one, so the state machine does no extra work when a member joins.
  *
- * If the state machine fails to produce a snapshot, the replica keeps its log and retries later. It does not stop,
- * because all replicas take snapshots at about the same index, and would all stop together.
+ * If the state machine fails to produce a snapshot, the replica keeps its log and retries later. Stopping instead could
+ * take down the whole cluster, because all replicas take snapshots at about the same index.
  */
 import { EMPTY_BYTES, type Logger, messageOf } from "@quorate/base";
 import type { ConfState, Message, Snapshot } from "@quorate/proto";
@@ -11,19 +11,19 @@ import type { Status } from "@quorate/raft";
 import { ReplicaError } from "./errors.ts";
 import type { SizedLog } from "./sized-log.ts";
 
-/** Entries before a snapshot that stay in memory, so that a follower that lags a little needs no snapshot. */
+/** Compaction keeps this many entries before the snapshot, so that a slightly lagging follower needs no snapshot. */
 export const SNAPSHOT_CATCH_UP_ENTRIES = 5_000;
 /**
- * While a follower receives a snapshot, the leader keeps the entries after it, up to these limits. A follower that
- * needs more gets another snapshot. If `snapshotBytes` is larger it replaces the byte limit, because a large state
- * takes longer to send.
+ * A follower that receives a snapshot also needs the entries after that snapshot. The leader keeps those entries, up to
+ * these limits. Beyond the limits, the follower gets another snapshot. A large state takes longer to send, so the byte
+ * limit is raised to `snapshotBytes` if that is larger.
  */
 const MAX_RETAINED_BYTES = 64 * 1024 * 1024;
 const MAX_RETAINED_ENTRIES = 500_000;
 /** The pause after a failed snapshot starts at `MIN_RETRY_TICKS`, and doubles up to `MAX_RETRY_TICKS`. */
 const MIN_RETRY_TICKS = 10;
 const MAX_RETRY_TICKS = 600;
-/** A snapshot whose file cannot be read is taken again, but at most this often, in case the disk is failing. */
+/** The minimum time between attempts to replace an unreadable snapshot. The pause spares a disk that may be failing. */
 const REPAIR_TICKS = 100;
 const MAX_REQUESTS = 1_024;
 
@@ -31,8 +31,8 @@ export type SnapshotsDeps = {
   readonly storage: SizedLog;
   readonly snapshotCount: number;
   /**
-   * A snapshot is also due after this many bytes of entries. Compaction then keeps at most half as many bytes of the
-   * entries before the snapshot. Default: no limit.
+   * A snapshot is also due after this many bytes of entries. The entries that compaction keeps for lagging followers
+   * are limited to half this size. Default: no limit.
    */
   readonly snapshotBytes?: () => number;
   /** Whether to retry after this error from `getSnapshot`. Retries require that `tick` is called. Default: never. */
@@ -72,7 +72,7 @@ type Request = {
 export class Snapshots {
   readonly #deps: SnapshotsDeps;
   readonly #loop: Loop;
-  /** The index of the snapshot that each follower was sent, until it has caught up. */
+  /** The index of the snapshot that was sent to each follower. An entry is removed when its follower has caught up. */
   readonly #sent = new Map<bigint, number>();
   readonly #requests = new Set<Request>();
   /** The newest snapshot. It is durable unless `#saving` is set. */
@@ -105,7 +105,7 @@ export class Snapshots {
     return this.#savedIndex;
   }
 
-  /** Why the last attempt failed, or the saved state is unreadable. The next snapshot clears it. */
+  /** Why the last snapshot failed or cannot be read. The next successful snapshot clears the problem. */
   get problem(): string | undefined {
     return this.#problem;
   }
@@ -136,7 +136,7 @@ export class Snapshots {
     this.#deps.logger.error(this.#problem);
   }
 
-  /** Resolves with a durable snapshot at `index` or later. `maybeSave` starts it once that index is applied. */
+  /** Resolves with a durable snapshot at `index` or later. `maybeSave` takes the snapshot once `index` is applied. */
   async request(index: number): Promise<Snapshot> {
     if (this.#saved?.metadata.index === index && index === this.#savedIndex && !this.#isUnreadable) return this.#saved;
     if (this.#requests.size >= MAX_REQUESTS) throw new ReplicaError("Busy", "too many calls wait for a snapshot");
@@ -179,8 +179,9 @@ export class Snapshots {
     const { index, confState } = saved.metadata;
     this.#sent.set(m.to, index);
     if (confState.voters.includes(m.to) || confState.learners.includes(m.to)) return { ...m, snapshot: saved };
-    // The follower joined after this snapshot was taken, and raft refuses a snapshot whose configuration lacks the
-    // recipient. So list it as a learner, which changes no quorum. The entry that really adds it follows the snapshot.
+    // The follower joined after this snapshot was taken. Raft refuses a snapshot whose configuration lacks the
+    // recipient, so add the follower as a learner, which changes no quorum. The follower will find its real membership
+    // change in the entries after the snapshot.
     const metadata = { ...saved.metadata, confState: { ...confState, learners: [...confState.learners, m.to] } };
     return { ...m, snapshot: { ...saved, metadata } };
   }
@@ -227,7 +228,7 @@ export class Snapshots {
     this.rejectRequests(error);
   }
 
-  /** Returns the compaction index that keeps as many entries before the snapshot as the count and byte limits allow. */
+  /** Returns the index up to which the log may be compacted. Some entries before `index` stay for lagging followers. */
   #catchUpStart(index: number): number {
     const { storage, catchUpEntries = SNAPSHOT_CATCH_UP_ENTRIES } = this.#deps;
     const maxBytes = this.#maxBytes / 2;
@@ -236,7 +237,7 @@ export class Snapshots {
     return start;
   }
 
-  /** Lowers the compaction index `wanted`, to keep the entries that followers need after the snapshots sent to them. */
+  /** Lowers the compaction index `wanted` if a follower was sent a snapshot and still needs the entries after it. */
   #retainForFollowers(wanted: number): number {
     const progress = this.#loop.status()?.progress;
     let index = wanted;

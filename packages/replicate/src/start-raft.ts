@@ -30,8 +30,8 @@ export type RaftOptions = {
 };
 
 /**
- * Returns true if the storage has no raft state. Unlike `isNew`, this is also true after a first start that failed
- * early.
+ * Returns true if the storage has no raft state. A storage can be empty although `isNew` is false, because its first
+ * start may have failed before raft saved anything.
  */
 export function isEmpty({ snapshot, hardState, entries }: Restored): boolean {
   return snapshot === undefined && hardState.term === 0 && entries.length === 0;

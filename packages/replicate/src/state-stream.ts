@@ -5,8 +5,8 @@ import { ReplicaError } from "./errors.ts";
 import type { StateSink, StateStore } from "./ports.ts";
 
 /**
- * Converts the result of the state machine's `snapshot()` to chunks. Call it before any further command is applied,
- * because a generator captures the state only when this function runs it up to its first `yield`.
+ * Converts the result of the state machine's `snapshot()` to chunks. Call this before applying any further command. If
+ * `snapshot` is a generator, it has not captured the state yet. This function runs it up to its first `yield`.
  */
 export function chunksOf(state: unknown): AsyncIterable<Uint8Array> {
   if (typeof (state as Partial<PromiseLike<unknown>> | undefined)?.then === "function")

@@ -1,5 +1,6 @@
 /**
- * Holds back a command with an id or a version until every member is known to understand it, and refuses it otherwise.
+ * Decides whether a command with an idempotency id or a required version may be proposed. Every member must be known to
+ * support the command. If some member does not, the command waits briefly and is then refused.
  */
 import type { Conditions } from "./command-codec.ts";
 import { ReplicaError } from "./errors.ts";

@@ -1,7 +1,7 @@
 /**
- * Decides at which URL a member is dialled. The log has the URL with which a member was added, but a configured URL
- * wins, so that a cluster can move while it has no quorum. The new URL is not replicated: release 0.3.0 would refuse
- * such a change, and the replicas' memberships would then differ.
+ * Chooses the URL at which each member is dialled. The log records a member's original URL, but a URL in the options
+ * overrides it. Members can therefore move to new addresses even while the cluster has no quorum. The new URL is not
+ * written to the log. Replicas of release 0.3.0 would refuse such an entry, and the member lists would then diverge.
  */
 import type { Logger } from "@quorate/base";
 import type { Members } from "../members.ts";

@@ -1,7 +1,7 @@
 /**
- * Keeps the recent digests of this replica's state, and compares them with the peers' digests. Snapshots cannot serve
- * for this, because replicas take them at different indexes. Digests are taken at the multiples of `digestEvery`, which
- * is the same on all replicas.
+ * Keeps the recent digests of this replica's state, and compares them with the peers' digests. All replicas take
+ * digests at the same indexes, the multiples of `digestEvery`. Comparing snapshots would not work, because replicas
+ * take snapshots at different indexes.
  */
 import { crc32c } from "@quorate/base";
 import { toJson } from "../json.ts";

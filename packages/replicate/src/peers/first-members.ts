@@ -1,7 +1,7 @@
 /**
- * Compares the initial members that replicas bootstrapped with. Each initial member writes the list as the first
- * entries of its log, in term 1, and treats them as committed. So a replica that wrote another list can never follow
- * the others.
+ * Checks that replicas were bootstrapped with the same initial members. Each initial member writes the member list as
+ * the first entries of its log, in term 1, and treats those entries as committed. Raft never replaces committed
+ * entries, so a replica that wrote a different list can never follow the others.
  */
 import { type Message, MessageType } from "@quorate/proto";
 import { confChangeOfEntry, type MemoryStorage } from "@quorate/raft";
@@ -26,8 +26,8 @@ export function firstMembersIn(log: MemoryStorage): string | undefined {
 }
 
 /**
- * Returns true if a leader's append shows that its cluster began with fewer members than this replica's log lists. The
- * leader then has an entry of a later term at an index where this log adds an initial member.
+ * Returns true if an append shows that the leader's cluster began with fewer members than this replica assumed. The
+ * evidence is an index at which this log adds an initial member, while the leader's log has an entry of a later term.
  */
 export function contradictsFirstMembers({ type, index, logTerm }: Message, log: MemoryStorage): boolean {
   return type === MessageType.MsgApp && logTerm > BOOTSTRAP_TERM && isBootstrapEntry(log, index);

@@ -8,7 +8,7 @@ import { type Message, MessageType } from "@quorate/proto";
 
 export type LineageStatus = {
   readonly restoreId?: string | undefined;
-  /** True if the replica is joining and has no data yet, so it can follow a cluster that began with any backup. */
+  /** True if the replica is joining and has no data yet. Such a replica accepts any restore id. */
   readonly isBlank?: boolean | undefined;
 };
 
@@ -28,15 +28,15 @@ export class Lineage {
   }
 
   /**
-   * Returns true if the message may be passed to raft, which requires that both replicas began with the same backup or
-   * with none. A replica without data adopts the restore id of the first leader that sends it data.
-   * @param peer the sender's last status message. Release 0.1.1 sends none.
+   * Returns true if the message may be passed to raft. The sender and this replica must have the same restore id, or
+   * both must have none. A replica without data adopts the restore id of the first leader that sends it data.
+   * @param peer the sender's last status message. Release 0.1.1 sends no status messages.
    */
   admit({ type }: Message, peer: LineageStatus = {}): boolean {
     if (this.isForeign(peer)) return false;
     if (type !== MessageType.MsgApp && type !== MessageType.MsgSnap) return true;
-    // The sender's last status says that it has no data, but it now leads. Drop its messages until a new status shows
-    // which backup, if any, its data came from.
+    // The sender is the leader, so it has data, and its last status is out of date. Drop its messages until a new
+    // status tells us its restore id.
     if (peer.isBlank) return false;
     if (this.#own.isBlank) this.#own = { restoreId: peer.restoreId };
     return true;

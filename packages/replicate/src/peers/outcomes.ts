@@ -1,6 +1,6 @@
 /**
- * Records the commands for which `apply` threw, and compares them with the commands that threw on a peer. Replicas that
- * disagree about a command have different states from then on, typically because only one of them was upgraded.
+ * Records the commands for which `apply` threw, and compares that record with a peer's. If a command throws on one
+ * replica but succeeds on another, their states have diverged. The typical cause is that only one replica was upgraded.
  */
 
 /** The limit on remembered indexes at which `apply` threw. When it is exceeded, the older half is dropped. */
@@ -10,11 +10,11 @@ const MAX_REPORTED = 2_000;
 /** The indexes in (after, upTo] at which `apply` threw. */
 export type OutcomeReport = { readonly after: number; readonly upTo: number; readonly thrown: readonly number[] };
 
-/** The first command for which `apply` threw on only one of two replicas. `here` is what happened on this replica. */
+/** The first command that threw on one replica but succeeded on another. `here` is the outcome on this replica. */
 export type Difference = { readonly index: number; readonly here: "applied" | "thrown" };
 
 export class Outcomes {
-  /** For the commands up to this index, it is not known whether `apply` threw. */
+  /** Outcomes are known only for the commands after this index. */
   #after = 0;
   #thrown: number[] = [];
 
@@ -44,8 +44,11 @@ export class Outcomes {
   }
 
   /**
-   * Returns the first command that threw on only one of this replica and the reporting peer. An earlier finding,
-   * `known`, is returned unchanged until a replica has applied that command again and the two agree.
+   * Compares a peer's report with this replica's outcomes. Returns the first command that threw on one replica but
+   * succeeded on the other.
+   *
+   * `known` is the result of the previous comparison. It is returned unchanged until both replicas have the same
+   * outcome for its command. That can happen when a replica restarts and applies the command again.
    */
   compare({ after, upTo, thrown }: OutcomeReport, known: Difference | undefined): Difference | undefined {
     const from = Math.max(after, this.#after);

@@ -25,8 +25,8 @@ export function restoreMarkOf(restored: Restored): string | undefined {
 }
 
 /**
- * Records in the storage that a restore is in progress. It also sets `startedEmpty`, so that peers which knew this
- * replica with another storage refuse it, as they would after a wipe.
+ * Records in the storage that a restore is in progress. It also sets `startedEmpty`. If a peer remembers an earlier
+ * storage of this replica, that peer will then treat the replica as wiped and refuse it.
  */
 export async function markRestore(storage: ReplicaStorage, disk: string, restoreMark: string): Promise<void> {
   const stored: Stored = { disk, startedEmpty: true, peers: [], differences: [], restoreMark };

@@ -1,10 +1,13 @@
 /**
- * Tracks what a replica knows about its peers, from the status messages that they exchange: who is alive, who runs
- * which version, whose state has diverged, and whether this replica may take part in raft at all.
+ * Tracks what a replica knows about its peers, from the status messages that they exchange. The messages show which
+ * peers are alive, which versions they run, and whether their states have diverged. They also determine whether this
+ * replica may take part in raft at all.
  *
- * A replica that has lost its data must not vote. So every storage has a random id, which peers save and pass on. After
- * each start, a replica ignores a peer's raft messages until that peer has checked the id and accepted the replica. A
- * "run" is the time from one start of a replica until it stops.
+ * A replica that has lost its data must not vote. To detect such a loss, every storage has a random id, which the peers
+ * save and share with each other. After each start, a replica ignores a peer's raft messages until that peer has
+ * checked the id and accepted the replica.
+ *
+ * In this file, a "run" is the time from one start of a replica until it stops.
  */
 import { type Logger, toHex } from "@quorate/base";
 import { checkLogRegression, formatProgressReport, PeerAckTracker, parseProgressReport } from "@quorate/control";
@@ -46,14 +49,14 @@ export type PeerViewDeps = {
 
 type Peer = {
   /**
-   * True once the peer has checked, since this replica started, that this replica has lost no data. It is also true for
-   * a peer of release 0.1.1, which makes no such check.
+   * True once the peer has confirmed that this replica has lost no data. The check is repeated each time this replica
+   * starts. A peer of release 0.1.1 makes no such check, and always counts as having accepted.
    */
   hasAccepted: boolean;
   lastActiveMs: number;
   /**
-   * When this replica last heard from the peer directly, or else when it first learned of the peer. `lastActiveMs` also
-   * counts contacts that other peers report.
+   * When this replica last heard from the peer directly. The initial value is the time when it learned of the peer.
+   * Unlike `lastActiveMs`, this field ignores contacts that other peers report.
    */
   lastReceivedMs: number;
   status: PeerStatus | undefined;
@@ -200,8 +203,8 @@ export class PeerView {
   }
 
   /**
-   * Handles a peer whose data does not come from the same backup as this replica's. The id of the peer's storage is not
-   * recorded. Otherwise the peer would be refused as wiped once it has been restored from the right backup.
+   * Handles a peer that was not restored from the same backup as this replica. The peer's storage id is deliberately
+   * not recorded. Restoring the right backup will give the peer a new storage id, which must not look like a wipe.
    */
   #refuseForeign(id: bigint, peer: Peer, isNewRun: boolean): void {
     const { id: self, members, logger } = this.#deps;
@@ -226,14 +229,14 @@ export class PeerView {
   }
 
   /**
-   * Checks that a peer that has just started has not lost its storage, and is not bootstrapping when it should join.
-   * Returns undefined if this replica cannot tell yet.
+   * Checks a newly started peer for two problems: it may have lost its storage, or it may be bootstrapping when it
+   * should join. Returns undefined if this replica cannot tell yet.
    */
   #checkStart(id: bigint, { run, disk, startedEmpty, isFounding, applied }: PeerStatus): StartCheck | undefined {
     const report = formatProgressReport(this.#acks.reportOn(id));
     const knownDisk = this.recordOf(id)?.disk ?? disk;
     if (startedEmpty && knownDisk !== disk) return { run, report, problem: "lostData" };
-    // A joining replica without data knows neither the initial members nor the peer's past, so it cannot decide yet.
+    // This replica is joining and has no data yet. It cannot judge the peer until it knows the cluster's members.
     if (applied === 0 && !this.#isFounding && this.#deps.appliedIndex() === 0) return undefined;
     if (!isFounding) return { run, report };
     return { run, report, problem: votersOf(this.#deps.members()).includes(id) ? undefined : "mustJoin" };
@@ -254,9 +257,11 @@ export class PeerView {
   }
 
   /**
-   * Decides whether this new replica may write the first entries of its log. It may once a peer is already running with
-   * the same initial members, or once a majority agrees on them. It is not enough that a peer lists this replica as a
-   * member: that peer may have been added later, or may have started late with the current member list.
+   * Decides whether this new replica may write the initial members to its log. Either a running peer must have the same
+   * initial members, or a majority must agree on them.
+   *
+   * Finding this replica in a peer's member list would not be enough, because that list need not be the initial one.
+   * The peer may have been added later, or may have started late with the current members.
    */
   #checkBootstrap(id: bigint, { isFounding, firstMembers }: PeerStatus): void {
     const own = this.#firstMembers();
@@ -278,8 +283,9 @@ export class PeerView {
   }
 
   /**
-   * Checks this replica's log against the votes and acknowledgements that a peer remembers receiving from it. Returns a
-   * description of anything missing, which means that the replica was started on an old copy of its storage.
+   * Detects that this replica was started on an old copy of its storage. A peer remembers the votes and
+   * acknowledgements that this replica sent, and the storage must still reflect them. Returns a description of what is
+   * missing, or undefined.
    */
   #findRegression(peer: bigint, text: string): string | undefined {
     const { id, log, members } = this.#deps;
@@ -287,15 +293,16 @@ export class PeerView {
     if (report === undefined) return undefined;
     const { term, vote } = log.initialState().hardState;
     const own = { id, term, vote, lastIndex: log.lastIndex(), voters: votersOf(members()) };
-    // `ledCommit` is the highest commit index that this replica sent as leader. Whether its own log must reach that
-    // index depends on who the voters were then. So skip that check if the voters may have changed.
+    // `ledCommit` is the highest commit index that this replica sent as leader. Its own log may lack that entry only if
+    // a quorum of the other voters has it. That rule needs the voters of that time, so skip the check if the voters
+    // may have changed since.
     const ledCommit = report.ledCommit > own.lastIndex && this.#mayHaveOtherVoters() ? 0 : report.ledCommit;
     return checkLogRegression(own, new Map([[peer, { ...report, ledCommit }]]));
   }
 
   /**
-   * Returns true if the log may have unapplied membership changes. The commit index is not synced, so even a change
-   * that was applied before a crash can be unapplied now.
+   * Returns true if the log may have unapplied membership changes. A crash can lose the latest commit index, because
+   * that index is not synced to disk. A change that was applied before the crash may therefore be unapplied now.
    */
   #mayHaveOtherVoters(): boolean {
     const { log, appliedIndex } = this.#deps;
@@ -348,8 +355,8 @@ export class PeerView {
   }
 
   /**
-   * Forgets a removed peer. After a restart, this replica replays its log and treats the peer as a member until it
-   * reaches the removal. It needs the stored record until then, so the record is deleted only if there are many.
+   * Forgets a removed peer, but keeps its stored record unless there are too many records. The record is needed after a
+   * restart: while this replica replays its log, the peer is a member again until the removal is applied.
    */
   #forget(id: bigint): void {
     this.#peers.delete(id);
@@ -379,8 +386,9 @@ export class PeerView {
   }
 
   /**
-   * Sends the status messages that are due, unless the records of the peers are being saved. A status can allow a peer
-   * to take part in raft, and the id of that peer's storage must be on disk first, so that a later wipe is detected.
+   * Sends the status messages that are due. Nothing is sent while the peers' records are being saved, because a status
+   * message can accept a peer into raft. The peer's storage id must reach our disk first. Otherwise a crash could lose
+   * the id, and we would not notice if the peer's storage were wiped later.
    */
   #sendDue(only?: Peer): void {
     if (this.#isStopped || this.#store.isSaving) return;

@@ -1,6 +1,7 @@
 /**
- * Defines the status that replicas send each other at every tick. It is sent as a raft message with a type that raft
- * ignores, so any transport can carry it. A "legacy" replica, which runs release 0.1.1, drops it.
+ * Defines the status that replicas send each other at every tick. The status travels as a raft message, so any
+ * transport can carry it. Its message type is unknown to raft. A "legacy" replica, which runs release 0.1.1, therefore
+ * ignores the message.
  */
 import { type Message, MessageType, newMessage } from "@quorate/proto";
 import { fromJson, toJson } from "../json.ts";
@@ -51,8 +52,8 @@ export type PeerStatus = LineageStatus & {
   /** True if the sender's storage was empty when it was given its random id, `disk`. */
   readonly startedEmpty: boolean;
   /**
-   * True if peers may record the storage id `disk`. It is false while the id is not saved and the log is empty, because
-   * a restart of the sender would then look like a wiped storage.
+   * True if peers may record the storage id `disk`. It is false if the sender cannot save the id and its log is still
+   * empty. Such a sender would restart empty and with a new id, which its peers would mistake for a wipe.
    */
   readonly isDurable: boolean;
   /** The sender is bootstrapping: it is about to write the first entries of a new cluster. */
@@ -64,15 +65,12 @@ export type PeerStatus = LineageStatus & {
   readonly acceptsStreams: boolean;
   readonly records: readonly (readonly [string, PeerRecord])[];
   /**
-   * The time since the sender's last contact with each peer. It is shared because followers of release 0.1.1 talk only
-   * to the leader.
+   * The time since the sender's last contact with each peer. Followers of release 0.1.1 talk only to the leader, so the
+   * other replicas need this report to know that those followers are alive.
    */
   readonly silentMs: readonly (readonly [string, number])[];
   readonly startCheck?: StartCheck | undefined;
-  /**
-   * Two replicas have diverged if `apply` threw for a command on only one of them. The sender has compared its results
-   * with the recipient's up to this index.
-   */
+  /** The sender has compared its outcomes of `apply` with the recipient's up to this index (see outcomes.ts). */
   readonly compared: number;
   readonly outcomes?: OutcomeReport | undefined;
   /** The sender's newest digest at an index that the recipient has applied. */

@@ -5,7 +5,7 @@ const MAX_SHOWN = 200;
 
 export type Observation = {
   readonly what: "result" | "state";
-  /** The index of the last command that the machine has. */
+  /** The index of the last command that the machine's state includes. */
   readonly index: number;
   readonly value: string;
   /** The machine's state began with a snapshot. */

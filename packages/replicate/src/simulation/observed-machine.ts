@@ -1,6 +1,6 @@
 /**
- * Wraps the user's machine in a simulated replica, and reports each result and state. The machine may use real files,
- * whose timing must not affect the run. So the simulation pauses while the machine's promises are pending.
+ * Wraps the user's state machine for the simulation, and reports each of its results and states. The machine may use
+ * real files. Their timing must not affect the run, so the simulation pauses while the machine's promises are pending.
  */
 import { concatBytes, isBytes, latin1FromBytes, messageOf, toHex } from "@quorate/base";
 import type { OwnBytes } from "../codec.ts";
@@ -37,7 +37,7 @@ export class ObservedMachine<Command> implements StateMachine<unknown, Command> 
   readonly version: number | undefined;
   readonly #deps: ObservedMachineDeps<Command>;
   readonly #subject: Subject<Command>;
-  /** The index of the last command in the state. It precedes the user's bytes in each snapshot. */
+  /** The index of the last applied command. Each snapshot stores this index before the user's bytes. */
   #index = 0;
   #wasRestored = false;
   /** Reads the rest of the snapshot that is in progress. */
@@ -95,7 +95,7 @@ export class ObservedMachine<Command> implements StateMachine<unknown, Command> 
     });
   }
 
-  /** Compares the last state, and closes the machine. Its replica must not run any more. */
+  /** Checks the final state against the other machines, and closes this machine. Its replica must have stopped. */
   async close(): Promise<void> {
     try {
       await this.#finishSnapshot();
@@ -127,9 +127,9 @@ export class ObservedMachine<Command> implements StateMachine<unknown, Command> 
   }
 
   /**
-   * Takes a snapshot of a separate instance of the state machine, and applies commands to it in the next turn of the
-   * event loop. This detects a `snapshot` function that awaits something before it captures the state. The simulated
-   * replicas cannot reveal that bug, because they are paused until a snapshot yields its first chunk.
+   * Detects a `snapshot` function that awaits something before it captures the state. The simulated replicas cannot
+   * reveal that bug, because they are paused until a snapshot yields its first chunk. So this method starts a snapshot
+   * on a separate machine, and applies commands to that machine in the next turn of the event loop.
    */
   async #snapshotUnderLoad(machine: Subject<Command>["machine"], index: number): Promise<Uint8Array> {
     const apply = async (command: Command, i: number): Promise<unknown> => machine.apply(command, index + 1 + i);
@@ -202,7 +202,9 @@ function digestOf(machine: AnyMachine): string {
   return isBytes(digest) ? toHex(digest) : digest;
 }
 
-/** Returns a command or result as text. Values that JSON cannot show, such as cycles, count as equal. */
+/**
+ * Formats a command or result for comparison. Values that JSON cannot encode, such as cycles, all get the same text.
+ */
 function describe(value: unknown): string {
   function plain(this: Record<string, unknown>, key: string, item: unknown): unknown {
     // For a Buffer, `item` is already the result of its `toJSON`.

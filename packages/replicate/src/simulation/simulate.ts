@@ -170,8 +170,8 @@ class Simulation<Command> {
   }
 
   /**
-   * Runs the simulation until `call` settles. If it rejects, the failure is recorded here, because a failing replica
-   * rejects its calls before its `ended` resolves.
+   * Runs the simulation until `call` settles. A rejection is recorded as a replica's failure. Waiting for `ended` would
+   * be too late, because a failing replica rejects its calls first.
    */
   #until<T>(call: Promise<T>): Promise<T> {
     return this.#world.until(call).catch((error: unknown) => {

@@ -27,7 +27,7 @@ class Run {
   isStalled = false;
 }
 
-/** A state of this size is stored separately from its snapshot. */
+/** A state of at least this size is stored separately from its snapshot. */
 const MIN_STATE_BYTES = 200;
 
 export class Disk {
