@@ -24,8 +24,8 @@ export type Admission =
       /** The CORS headers to add to the response. */
       readonly cors: readonly Header[];
       /**
-       * Whether to accept credentials that the browser attaches by itself, such as cookies. As in the Fetch standard,
-       * they are not accepted from an origin that only "*" allows.
+       * Whether to accept credentials that the browser attaches by itself, such as cookies. Another origin must be
+       * listed by name to use such credentials. As in the Fetch standard, "*" is not enough.
        */
       readonly isTrusted: boolean;
     };
@@ -70,9 +70,9 @@ export function mayWrite({ method, header }: RequestHead): boolean {
 }
 
 /**
- * Returns true if a request has a client certificate and needed no CORS preflight, so that any web page could have sent
- * it in the user's name. Other requests are safe: after a preflight that we answer with "*", the browser itself blocks
- * requests with a certificate.
+ * Returns true if any web page could have sent this request in the user's name. That is the case if the request has a
+ * client certificate and needed no CORS preflight. A request that needs a preflight is safe: when we answer the
+ * preflight with "*", the browser refuses to send the request with a certificate.
  */
 function borrowsCertificate({ method, header, commonName }: RequestHead): boolean {
   const needsPreflight = method === "POST" ? JSON_TYPE.test(header("content-type") ?? "") : method !== "GET";
@@ -84,8 +84,9 @@ function allowsAny(list: readonly string[]): boolean {
 }
 
 /**
- * Whether the request is same-origin. A proxy may terminate TLS, so https is accepted on a plaintext port. If the proxy
- * also rewrites Host, only `Sec-Fetch-Site` identifies a same-origin request.
+ * Whether the request is same-origin. `Sec-Fetch-Site` decides if the browser sent it, because a proxy may rewrite the
+ * Host header. Otherwise the origin must match Host. An https origin also matches on a plaintext port, because a proxy
+ * may terminate TLS.
  */
 function isOwnOrigin(origin: string, { header, host, isSecure }: RequestHead): boolean {
   const site = header("sec-fetch-site");

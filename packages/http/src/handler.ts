@@ -1,4 +1,4 @@
-/** The transport-independent handler type, and the shared responses, which match etcd's byte for byte. */
+/** Defines HTTP handlers independently of the transport. The common responses here match etcd's byte for byte. */
 import { latin1FromBytes } from "@quorate/base";
 import { decodeUtf8 } from "@quorate/proto";
 
@@ -6,7 +6,10 @@ import { decodeUtf8 } from "@quorate/proto";
 export type Target = {
   /** The raw path and query, one character per byte. */
   readonly target: string;
-  /** The path, percent-decoded as UTF-8, or as latin1 if that fails. %2F is kept, because it separates no segments. */
+  /**
+   * The percent-decoded path, read as UTF-8, or as latin1 if it is not valid UTF-8. %2F stays encoded, so that it is
+   * not mistaken for a slash between two segments.
+   */
   readonly path: string;
   readonly query: URLSearchParams;
 };
@@ -33,7 +36,7 @@ export type HandlerResponse = {
   readonly status: number;
   readonly headers: readonly Header[];
   readonly body: Uint8Array | string;
-  /** Large text, which is sent gzipped to clients that accept it. */
+  /** True for a large text body. Such a body is gzipped if the client accepts gzip. */
   readonly isCompressible?: boolean;
 };
 

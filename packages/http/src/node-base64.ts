@@ -1,4 +1,4 @@
-/** Base64 between byte arrays. Node's codec is three times as fast as a loop, and values of a megabyte are common. */
+/** Implements base64 with Node's codec, which is three times as fast as a loop. Values often reach a megabyte. */
 import { type Base64, encodedSize } from "@quorate/protojson";
 
 export const NODE_BASE64: Base64 = {

@@ -20,7 +20,7 @@ import { handleUpgrades } from "./node-upgrade.ts";
 import { isWebSocket, serveWebSocket } from "./node-websocket.ts";
 import type { StreamedPaths } from "./streamed.ts";
 
-/** Above this, the oldest connection that has sent no request is closed. */
+/** The default limit on connections. Above it, the oldest connection that has sent no request is closed. */
 const MAX_CONNECTIONS = 10_000;
 const MAX_HEADER_BYTES = 16 * 1024;
 const HEADERS_TIMEOUT_MS = 10_000;
@@ -29,8 +29,9 @@ const HANDSHAKE_TIMEOUT_MS = 10_000;
 /** The request size limit if the options have no `maxRequestBytes`. */
 const DEFAULT_REQUEST_BYTES = 2 * 1024 * 1024;
 /**
- * The size limit of a WebSocket message, as a multiple of the request limit. It exceeds the largest valid JSON request,
- * so that the gateway can report an oversized request. A limit is needed because messages are buffered whole.
+ * The size limit of a WebSocket message, as a multiple of the request limit. Messages need a limit because they are
+ * buffered whole. The limit is higher than the largest valid JSON request. A slightly oversized request therefore
+ * reaches the gateway, which responds with a proper error.
  */
 const MESSAGE_GROWTH = 3;
 
@@ -53,7 +54,7 @@ export type HandlerOptions = Partial<Pick<AcceptorOptions, "maxConnections" | "p
   readonly maxRequestBytes?: number;
 };
 
-/** A server for the `http1` option of GrpcServer, which passes it connections. It does not listen itself. */
+/** Creates the server for GrpcServer's `http1` option. It does not listen, but gets connections from GrpcServer. */
 export function createHandlerServer(handler: Handler, isSecure: boolean, options: HandlerOptions = {}): Server {
   const server = newServer(handler, isSecure, options);
   guard(server, undefined, options);
@@ -95,14 +96,14 @@ function newServer(handler: Handler, isSecure: boolean, options: HandlerOptions)
   if (streams === undefined) return server;
   handleUpgrades(server, (upgrade) => {
     const { request } = upgrade;
-    // Save the URL, which `normalizeRequest` rewrites. If the request is not upgraded, it is parsed again from it.
+    // `normalizeRequest` rewrites the URL. Keep the original, because a request that is not upgraded is parsed again.
     const { url } = request;
     const isValid = isWebSocket(request) && normalizeRequest(request) === undefined;
     const head = isValid ? headOf(request, traits) : undefined;
     request.url = url;
     if (head === undefined || !streams.mayUpgrade(head)) return false;
-    // At the connection limit, connections that have had no "request" event are closed first. An upgrade has no such
-    // event, so emit one. The request listener ignores the requests in `upgraded`.
+    // At the connection limit, the server closes connections that have had no "request" event. An upgrade causes no
+    // such event, so emit one to protect this connection. Our request listener ignores the requests in `upgraded`.
     upgraded.add(request);
     server.emit("request", request, new ServerResponse(request));
     serveWebSocket((stream) => streams.serve({ ...head, isWebSocket: true }, stream), upgrade, maxMessageBytes);

@@ -23,7 +23,7 @@ const BODY_TIMEOUT_MS = 10_000;
 /** Smaller bodies are not compressed. */
 const MIN_GZIP_BYTES = 1024;
 
-/** After the response has ended, up to this much more request body is discarded. Beyond it, the connection closes. */
+/** After the response has ended, we discard up to this much request body. If more arrives, we close the connection. */
 const MAX_UNREAD_BYTES = 1024 * 1024;
 /** Streams may be idle for long. TCP keepalive detects clients that vanished without closing. */
 const KEEP_ALIVE_PROBE_MS = 30_000;
@@ -40,7 +40,7 @@ export type ServeOptions = PortTraits & {
   readonly streams?: StreamedPaths | undefined;
 };
 
-/** Serves one request, after the earlier ones of its connection. Never throws; a disconnect is not an error. */
+/** Serves a request after all earlier requests on its connection. It never throws, even if the client disconnects. */
 export function serveHandler(
   handler: Handler,
   options: ServeOptions,

@@ -1,4 +1,4 @@
-/** Applies the checks of `http1-head.ts` to node:http requests, and responds to those that reach no handler. */
+/** Applies the checks of `http1-head.ts` to node:http requests, and sends the error responses for refused requests. */
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
 import type { HandlerResponse } from "./handler.ts";

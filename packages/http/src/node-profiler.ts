@@ -7,7 +7,7 @@ const MS = 1_000;
 /** The average number of bytes between heap samples; Go's default. */
 const HEAP_SAMPLE_BYTES = 512 * 1024;
 
-/** Starts heap sampling at once: it is cheap, and earlier allocations cannot be attributed later. */
+/** Creates the profiler. Heap sampling is cheap and starts at once, because it sees only later allocations. */
 export function nodeProfiler(onError: (message: string) => void): Profiler {
   const session = new Session();
   session.connect();

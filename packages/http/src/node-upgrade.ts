@@ -1,12 +1,12 @@
 /**
- * Handles Upgrade requests. Once there is a listener, node:http hands over the connection of every such request. Only
- * WebSockets on paths that support them are upgraded. The rest are served as ordinary requests, which clients that
- * offer h2c expect.
+ * Handles Upgrade requests. If a server has an "upgrade" listener, node:http gives that listener the connection of
+ * every request that offers an upgrade. We accept only WebSocket upgrades, and only on paths that support them. Any
+ * other request goes back to node:http and is served normally. Clients that offer h2c rely on that.
  */
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
-/** An Upgrade request, its socket, which node:http no longer manages, and the bytes that followed the request. */
+/** An Upgrade request and its socket, which node:http has released. `early` holds the bytes after the request. */
 export type Upgraded = { readonly request: IncomingMessage; readonly socket: Socket; readonly early: Uint8Array };
 
 /** Headers that offer the upgrade. */
@@ -15,8 +15,8 @@ const OFFERS: ReadonlySet<string> = new Set(["upgrade", "connection", "http2-set
 const PIPELINE_TIMEOUT_MS = 10_000;
 
 /**
- * Handles the Upgrade requests of `server`. A connection that is not upgraded is given back to the "connection"
- * listeners that the server has now, so call this before `guardHttp` replaces them.
+ * Handles the Upgrade requests of `server`. Call this before `guardHttp`, which replaces the server's "connection"
+ * listeners. This function needs the original listeners to serve the connections that are not upgraded.
  * @param take takes over the connection, or returns false to have the request served without an upgrade.
  */
 export function handleUpgrades(server: Server, take: (upgraded: Upgraded) => boolean): void {

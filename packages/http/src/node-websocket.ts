@@ -86,7 +86,7 @@ function answerPings(ws: WebSocket): void {
   });
 }
 
-/** Adapts a WebSocket to a `ResponseStream`. It has no status or headers, so an error is sent only as a message. */
+/** Adapts a WebSocket to a `ResponseStream`. Only the body is sent, because a WebSocket has no status or headers. */
 function streamOn(ws: WebSocket): ResponseStream {
   return {
     head: () => {},

@@ -1,4 +1,4 @@
-/** Types for the part of `ws` that we use. It is loaded on first use, since most members serve no WebSocket. */
+/** Loads the `ws` package and declares the types that we use. Loading is lazy, as most members serve no WebSocket. */
 import type { IncomingMessage } from "node:http";
 import { createRequire } from "node:module";
 import type { Socket } from "node:net";

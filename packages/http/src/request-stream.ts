@@ -1,7 +1,8 @@
 /**
- * Serves many requests to one path within one long-lived POST, which saves the HTTP overhead of each. Each request or
- * response body is sent as a frame: a four-byte big-endian length, followed by that many bytes. The client sends a
- * request only after the previous response. A status other than 200 closes the connection.
+ * Carries many requests for one path inside a single long-lived POST. That avoids the overhead of a separate HTTP
+ * exchange for each request. Each request or response body is sent as a frame: a four-byte big-endian length, followed
+ * by that many bytes. The client sends a request only after it has received the previous response. A frame has no
+ * status code, so the connection is closed if the handler's status is not 200.
  */
 import { concatBytes, EMPTY_BYTES } from "@quorate/base";
 import { type Handler, MAX_BODY_BYTES, methodNotAllowed } from "./handler.ts";
@@ -25,8 +26,8 @@ export class FrameReader {
   #bytes: Uint8Array = EMPTY_BYTES;
 
   /**
-   * Adds a chunk, and returns the frame's body once it is complete. Returns "invalid" if the frame is too large, or if
-   * more bytes follow it, because only one frame may be in flight.
+   * Adds a chunk, and returns the frame's body once it is complete. Returns "invalid" if the frame is too large. Extra
+   * bytes after the frame are invalid too, because only one frame may be in flight.
    */
   push(chunk: Uint8Array): Uint8Array | "incomplete" | "invalid" {
     const bytes = this.#bytes.length === 0 ? chunk : concatBytes([this.#bytes, chunk]);

@@ -19,7 +19,7 @@ export type ResponseStream = {
   /** Pauses the request body until `resume`. Chunks in flight may still arrive. */
   readonly pause: () => void;
   readonly resume: () => void;
-  /** The connection that this request shares with others. Only HTTP/2 has concurrent requests and sets it. */
+  /** The connection that this request shares with concurrent requests. It is set only for HTTP/2. */
   readonly connection?: SharedConnection;
 };
 
@@ -40,7 +40,7 @@ export type StreamHandler = (request: RequestHead, stream: ResponseStream) => St
 export type StreamedPaths = {
   readonly owns: (path: string) => boolean;
   readonly serve: StreamHandler;
-  /** Returns true if the request may open a WebSocket. The server must check this, because CORS does not apply. */
+  /** Returns true if the request may open a WebSocket. Browsers do not apply CORS here, so the server must decide. */
   readonly mayUpgrade: (request: RequestHead) => boolean;
 };
 

@@ -1,6 +1,7 @@
 /**
- * The self-signed certificate of `--auto-tls` and `--peer-auto-tls`, in the files where etcd keeps it. It is reused
- * across restarts, for clients that pin it, and regenerated if it has expired or its files are invalid.
+ * Manages the self-signed certificate of `--auto-tls` and `--peer-auto-tls`, and stores it in the same files as etcd.
+ * The certificate is reused across restarts, because clients may pin it. A new certificate is generated if the old one
+ * has expired or its files are invalid.
  */
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";

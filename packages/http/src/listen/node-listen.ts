@@ -1,4 +1,4 @@
-/** Turns listen URLs into addresses, and checks that they are free before anything is written to disk. */
+/** Turns listen URLs into addresses. It also checks that the ports are free before a member writes anything to disk. */
 import { once } from "node:events";
 import { lstatSync, rmSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
@@ -75,7 +75,7 @@ export function listenFailed(url: MemberUrl, error: unknown): StartError {
   return new StartError("ListenFailed", `listen ${network} ${addressOfUrl(url)}: ${messageOf(error)}`, error);
 }
 
-/** Unlike a port, a socket file outlives its process. It is removed if nothing listens on it. */
+/** Removes the socket file at `path` if nothing listens on it. Unlike a port, such a file outlives its process. */
 async function clearSocket(path: string): Promise<void> {
   const found = lstatSync(path, { throwIfNoEntry: false });
   if (found === undefined) return;

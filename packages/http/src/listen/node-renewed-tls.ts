@@ -1,7 +1,7 @@
 /**
  * Provides the certificates and the revocation list for clients or for peers, and reloads them when their files change.
- * If the new files are invalid, a warning is logged and the old contents stay in use. That happens when a file is half
- * written, or a certificate is replaced before its key.
+ * The files can be invalid for a moment, for example when a file is half written or a certificate is replaced before
+ * its key. A warning is then logged, and the old contents stay in use.
  */
 
 import { assert } from "@quorate/base";

@@ -1,4 +1,4 @@
-/** Logs rejected connections: each cause once per address, and at a limited rate however often clients retry. */
+/** Logs rejected connections. Repeats with the same address and cause are skipped, and the log's rate is limited. */
 
 import { RateLimiter, type StructuredLogger } from "@quorate/telemetry";
 import { LogDeduplicator } from "@quorate/tls";
