@@ -33,8 +33,8 @@ export class Admission<C extends Connection> {
   }
 
   /**
-   * Admits a connection. At a limit, it first closes the oldest connection that has not yet sent a request or a valid
-   * certificate. If there is none, it closes the new connection and returns false.
+   * Admits a connection. If a limit is reached, the oldest unproven connection is closed first. If all connections are
+   * proven, the new connection is closed instead, and the result is false.
    */
   enter(connection: C): boolean {
     const { maxConnections, maxNewcomers } = this.#bounds;
@@ -52,7 +52,7 @@ export class Admission<C extends Connection> {
     return true;
   }
 
-  /** Records that a connection has sent a request or a valid certificate, so it is never closed to admit another. */
+  /** Records that a connection has sent a request or a valid certificate, which protects it from eviction. */
   prove(connection: C): void {
     if (this.#newcomers.delete(connection)) this.#proven.add(connection);
   }

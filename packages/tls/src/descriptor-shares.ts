@@ -3,13 +3,11 @@
 export type DescriptorShares = {
   /** Connections accepted on client and metrics ports. */
   readonly clients: number;
-  /**
-   * Extra connections for a client or metrics port while other ports use all of `clients`, so health checks still work.
-   */
+  /** A reserve for lightly used ports once the `clients` share is used up. It keeps health checks working. */
   readonly spare: number;
   /** Connections accepted on peer ports. */
   readonly peers: number;
-  /** Never given to an accepted connection: for files, threads, listeners and the connections that we open. */
+  /** The descriptors for files, threads, listeners and outgoing connections. Accepted connections never use them. */
   readonly reserved: number;
 };
 

@@ -1,7 +1,7 @@
 /**
- * Identifies the CA that issued a certificate or a revocation list. Tools re-encode a CA's name when they write a list,
- * and a missed match would admit a revoked certificate. So string types, case, spacing and the order of attributes are
- * ignored, and an equal key identifier is enough.
+ * Identifies the CA that issued a certificate or a revocation list. Issuers are compared leniently, because a missed
+ * match would admit a revoked certificate. Tools may re-encode a CA's name when they write a list, so the comparison
+ * ignores string types, case, spacing and the order of attributes. Equal key identifiers also count as a match.
  */
 import { type DerElement, elementsIn, sequence, Tag } from "./der.ts";
 
@@ -39,7 +39,7 @@ export function issuerOfCertificate(certificate: Uint8Array): Issuer {
   return issuerOf(issuer, extensions);
 }
 
-/** Returns the name and the key identifier of a CA, exactly as the certificates that it signs must repeat them. */
+/** Returns the name and the key identifier of a CA. Certificates that the CA signs must repeat both byte for byte. */
 export function subjectOfCertificate(certificate: Uint8Array): { der: Uint8Array; keyId: Uint8Array | undefined } {
   const { subject, extensions } = fieldsOf(certificate);
   const keyId = extensionValue(extensions && elementsIn(extensions.content)[0], SUBJECT_KEY_ID);

@@ -1,7 +1,8 @@
 /**
- * Sends a TLS alert to a client whose certificate is rejected. node:tls verifies certificates only after the handshake,
- * and then just closes, so the client would see only EOF. The alert is therefore built here as a TLS 1.3 record (RFC
- * 8446, 5.2 and 7.3), encrypted with the connection's secret and sent after OpenSSL's records.
+ * Builds the TLS alert for a client whose certificate is rejected. node:tls verifies certificates only after the
+ * handshake, and then closes the connection without an alert. The client would see only EOF. So we build the alert
+ * ourselves, as a TLS 1.3 record that is encrypted with the connection's secret (RFC 8446, 5.2 and 7.3). The record
+ * must be sent after OpenSSL's own records.
  */
 import { createCipheriv, createHmac } from "node:crypto";
 
@@ -42,7 +43,7 @@ export function sealAlert(alert: number, { suite, secret, sequence }: AlertKeys)
   nonce[IV_BYTES - 1] = (nonce[IV_BYTES - 1] ?? 0) ^ sequence;
   const content = new Uint8Array([FATAL, alert, ALERT]);
   const header = new Uint8Array([APPLICATION_DATA, 3, 3, 0, content.length + TAG_BYTES]);
-  // The cast picks one overload for three ciphers whose types differ in nothing that matters here.
+  // The cast only selects a TypeScript overload. All three ciphers support the calls below.
   const sealing = createCipheriv(cipher as "aes-256-gcm", key, nonce, { authTagLength: TAG_BYTES });
   sealing.setAAD(header, { plaintextLength: content.length });
   return Buffer.concat([header, sealing.update(content), sealing.final(), sealing.getAuthTag()]);

@@ -1,6 +1,6 @@
 /**
- * Checks of a certificate beyond its chain of trust: it is not revoked, and has an allowed name. Both ends run them in
- * every handshake. Open connections are rechecked, and closed if their certificate is revoked.
+ * Checks that a trusted certificate is not revoked and has an allowed name. Both ends of a connection run these checks
+ * in every handshake. An open connection is closed if its certificate is revoked later.
  */
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
 import { Alert, type Refusal } from "./certificate-errors.ts";
@@ -9,8 +9,8 @@ import { isRevoked, type RevokedSerials, serialOf } from "./revocation-list.ts";
 
 export type CertificateRulesOptions = {
   /**
-   * Returns the revoked serial numbers for each handshake: the same object until the revocation list is reloaded.
-   * Undefined if there is no revocation list.
+   * Returns the revoked serial numbers, and is called for each handshake. It must return the same object until the
+   * revocation list is reloaded. Omit this option if there is no revocation list.
    */
   readonly revoked?: (() => RevokedSerials) | undefined;
   /** The allowed common names. Empty for any. */

@@ -31,10 +31,10 @@ const VERSION_2 = 1;
 const CA_USAGES = [1, 0b110];
 const KEY_ID_BYTES = 20;
 const SERIAL_BYTES = 16;
-/** A new certificate is valid from this long ago, because the clocks of other machines may be behind ours. */
+/** New certificates are backdated by this much, because the clocks of other machines may be behind ours. */
 export const BACKDATE_MS = 3_600_000;
 
-/** The subject or issuer of a certificate. `der` is a name from an existing certificate, which Go compares bytewise. */
+/** The subject or issuer of a certificate. Use `der` to copy a CA's name exactly, as Go compares names bytewise. */
 export type Holder = { readonly commonName: string } | { readonly organization: string } | { readonly der: Uint8Array };
 
 /** An extended key usage: the side of a connection that a certificate is valid for. */
@@ -92,7 +92,9 @@ export type RevocationTerms = Pick<CertificateTerms, "issuer" | "issuerKeyId" | 
   readonly serials: readonly string[];
 };
 
-/** Returns a revocation list in DER. `terms.fromMs` is its issue time, its CRL number and every revocation's date. */
+/**
+ * Returns a revocation list in DER. `terms.fromMs` serves as the issue time, the CRL number and the revocation date.
+ */
 export function signRevocationList(terms: RevocationTerms, signingKey: KeyObject): Uint8Array {
   const { issuer, issuerKeyId, fromMs, untilMs, serials } = terms;
   const revoked = serials.map((serial) => sequence(hexInteger(serial), time(fromMs)));

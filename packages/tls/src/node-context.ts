@@ -1,7 +1,9 @@
 /**
- * The one place that builds node:tls contexts, for both ends of a connection. Trust follows Go: a given CA list is used
- * exclusively, and an empty one trusts nobody. Every certificate on it is an anchor, even an intermediate CA or a leaf.
- * Without a list the system's CAs are used, not Node's bundled ones.
+ * Builds all node:tls contexts, for both servers and clients. The rules of trust are the same as in Go:
+ *
+ * - If a CA list is given, only that list is trusted. An empty list trusts nobody.
+ * - Every certificate in the list is a trust anchor, even an intermediate CA or a leaf.
+ * - Without a list, the system's CAs are trusted. Node's bundled CAs are not used.
  */
 import { constants } from "node:crypto";
 import { isIP } from "node:net";
@@ -30,12 +32,12 @@ export type Credentials = {
   readonly ca?: string | undefined;
 };
 
-/** Returns the current credentials for each handshake: the same object until they are reloaded. */
+/** Called for each handshake to get the current credentials. It returns the same object until they are reloaded. */
 export type CredentialSource = () => Credentials;
 
 /**
- * A port's handshake options: built from node:tls options, or passed through if they are already built.
- * @param protocols for ALPN.
+ * Converts node:tls options to a port's handshake options. Existing handshake options only get the new protocols.
+ * @param protocols the protocols to offer through ALPN.
  * @param source overrides the certificates in the options.
  */
 export function handshakeOf(
@@ -95,7 +97,7 @@ function createContext(options: SecureContextOptions, ca: string[]): SecureConte
   return createSecureContext({ ...rules, ...options, ...pairOf(options), ca });
 }
 
-/** Normalizes the certificate and key for OpenSSL. If they are invalid it returns {}, so OpenSSL reports the error. */
+/** Normalizes the certificate and key. If they are invalid, returns {}, so OpenSSL gets and rejects the originals. */
 function pairOf({ cert, key }: SecureContextOptions): SecureContextOptions {
   if (typeof cert !== "string" || typeof key !== "string") return {};
   const pair = readKeyPair(cert, key);

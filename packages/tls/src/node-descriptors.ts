@@ -1,4 +1,4 @@
-/** Counts the accepted connections of all ports against the limit of open files. Like the limit, it is per process. */
+/** Counts accepted connections against the process's limit of open files. All ports of the process share the count. */
 import { closeSync, openSync, readFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import { hasCode } from "@quorate/base";

@@ -42,14 +42,14 @@ type ServerSide = TLSSocket & {
 /** How long a rejected client has to read the alert. */
 const LINGER_MS = 1_000;
 /**
- * The size of the record that OpenSSL sends for a session ticket when resumption is off. It sends two or none after a
- * handshake, and `sendAlert` counts them to find the alert's sequence number.
+ * The size of a session ticket's record when resumption is off. After a handshake, OpenSSL sends either two tickets or
+ * none. Our alert's sequence number depends on that count, so `sendAlert` divides the bytes written by this size.
  */
 const TICKET_RECORD_BYTES = 79;
 /**
- * The reason that is logged when a client closes the connection during the handshake. A node:tls client does that if it
- * distrusts our certificate, while a Go client sends an alert. With TLS 1.2 it closes only after our side of the
- * handshake has finished, so nothing is reported.
+ * The reason that is logged when a client closes the connection during the handshake. A node:tls client hangs up like
+ * this if it distrusts our certificate, whereas a Go client sends an alert. With TLS 1.2, the node:tls client hangs up
+ * only after our side of the handshake has finished, so nothing is logged.
  */
 const HUNG_UP =
   "tls: the client hung up in the handshake; it may have timed out, or not trust this certificate (remote error: tls: bad certificate)";
@@ -85,7 +85,7 @@ export function runHandshake(raw: Socket, options: HandshakeOptions, { accepted,
     socket.off("keylog", onSecret);
     socket.off("end", hungUp);
     const written = raw.bytesWritten;
-    // Read the chain before `verifyClient`, because its getPeerX509Certificate removes a certificate from the chain.
+    // Read the chain first. `verifyClient` calls getPeerX509Certificate, which removes a certificate from the chain.
     const shown = asksClients && rules !== undefined ? socket.getPeerCertificate(true) : undefined;
     const refusal = asksClients ? (verifyClient(socket) ?? (shown && rules?.refusalOf(shown))) : undefined;
     if (refusal !== undefined) {
@@ -124,7 +124,7 @@ function verifyClient(socket: ServerSide): Refusal | undefined {
   return error === null ? undefined : refusalOf(error ?? new Error("the connection is gone"));
 }
 
-/** Closes the connection with an alert. With TLS 1.2 only OpenSSL could write one, so none is sent. */
+/** Sends an alert and closes the connection. A TLS 1.2 client gets no alert, because we build only TLS 1.3 records. */
 function sendAlert(
   raw: Socket,
   socket: TLSSocket,

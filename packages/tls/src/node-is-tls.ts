@@ -1,4 +1,4 @@
-/** Recognizes a TLS socket. `instanceof` would load `node:tls` into a member that has no other use for it. */
+/** Recognizes a TLS socket without `instanceof`, so that a member without TLS need not load `node:tls`. */
 import type { TLSSocket } from "node:tls";
 
 export function isTlsSocket(socket: object): socket is TLSSocket {

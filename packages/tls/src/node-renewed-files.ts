@@ -1,11 +1,14 @@
 /**
- * Reloads files that change while the process runs, whether they are overwritten, replaced by a rename, or reached
- * through a symlink that changes. Each use checks them, which takes microseconds, and rereads them if they have
- * changed. A file system watch would miss symlinks in their path and most network disks.
+ * Reloads files that change while the process runs. A file may be overwritten or replaced by a rename, or a symlink in
+ * its path may change. Each use checks the files' metadata, which takes microseconds, and rereads the files if they
+ * have changed. A file system watcher would miss changed symlinks, and would not work on most network disks.
  */
 import { readFileSync, statSync } from "node:fs";
 
-/** A file changed this recently may change again unnoticed: some file systems have two-second timestamps. */
+/**
+ * Some file systems have timestamps with a resolution of two seconds, so a second change may keep the timestamp of the
+ * first. A file that is younger than this is therefore reread at every use.
+ */
 const RECENT_MS = 2_000;
 
 export type RenewedFilesOptions<T> = {
@@ -27,10 +30,7 @@ export class RenewedFiles<T> {
   #value: T;
   /** The contents read last, valid or not. */
   #text: string;
-  /**
-   * The files' inodes, sizes and change times at the last read. Undefined if the next use must reread the files anyway,
-   * for example because they were so new that another change could keep the same timestamp.
-   */
+  /** The files' inodes, sizes and change times at the last read. Undefined forces the next use to reread the files. */
   #stamp: string | undefined;
   #trouble: string | undefined;
 
@@ -52,7 +52,7 @@ export class RenewedFiles<T> {
       // The files changed during the read, which may have mixed old and new contents.
       else this.#stamp = undefined;
     } catch (error) {
-      // A read can fail for a passing reason, such as a lack of file descriptors, so the next use tries again.
+      // The error may be temporary, such as a lack of file descriptors, so the next use tries again.
       this.#stamp = undefined;
       this.#fail((error as Error).message);
     }

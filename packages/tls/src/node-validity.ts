@@ -1,4 +1,4 @@
-/** What an operator needs to know of a certificate to renew it in time. */
+/** Reads the subject and the validity period of certificates, so that operators can renew them in time. */
 import { X509Certificate } from "node:crypto";
 import { certificatesIn } from "./pem.ts";
 

@@ -9,7 +9,7 @@ export type PemBlock = {
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----([^-]*(?:-(?!----)[^-]*)*)-----END \1-----/g;
 const HEADER = /^.*:.*$/gm;
-/** OpenSSL rejects much longer lines. */
+/** Splits base64 into PEM's usual lines of 64 characters, because OpenSSL rejects very long lines. */
 const LINE = /.{1,64}/g;
 
 export function blocksIn(text: string): PemBlock[] {

@@ -7,7 +7,10 @@ import { type DerElement, elementsIn, Tag } from "./der.ts";
 import { contentOf, extensionIn, type Issuer, isSameIssuer, issuerOf, issuerOfCertificate, toHex } from "./issuer.ts";
 import { blocksIn, isTruncated } from "./pem.ts";
 
-/** The revoked serial numbers, in the form of `serialOf`. If `issuers` is absent, they are revoked for every issuer. */
+/**
+ * The revoked serial numbers, as `serialOf` formats them. `issuers` maps each number to the CAs that revoked it.
+ * Without `issuers`, a number counts as revoked for every CA.
+ */
 export type RevokedSerials = ReadonlySet<string> & { readonly issuers?: ReadonlyMap<string, readonly Issuer[]> };
 
 type Entry = { readonly serial: string; readonly issuer: Issuer };
@@ -19,8 +22,9 @@ const CERTIFICATE_ISSUER = "551d1d";
 const DIRECTORY_NAME = 0xa4;
 
 /**
- * @param text a file's content, one character per byte.
- * @throws the problem, phrased to follow the file's name.
+ * Parses a file of revocation lists.
+ * @param text the file's content, one character per byte.
+ * @throws if the file is invalid. The caller should put the file's name before the message, as in "FILE is truncated".
  */
 export function revokedSerials(text: string): RevokedSerials {
   const blocks = blocksIn(text).filter(({ kind }) => kind === PEM_KIND);

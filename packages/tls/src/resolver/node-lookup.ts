@@ -49,8 +49,9 @@ export function newSrvLookup(servers: readonly string[] = []): SrvLookup {
 }
 
 /**
- * Returns the address that a listener binds for a host, as in Go: `localhost` is IPv4 if it has such an address. An
- * empty host, `0.0.0.0` and `::` mean all addresses of both families, which for Node is undefined.
+ * Returns the address that a listener binds for a host. As in Go, a name such as `localhost` resolves to IPv4 if
+ * possible. For an empty host, `0.0.0.0` or `::`, the result is undefined, which makes Node listen on all addresses of
+ * both families.
  */
 export async function bindAddress(host: string): Promise<string | undefined> {
   return /^[0:.]*$/.test(host) ? undefined : (await systemResolver.addressesOf(host))[0];

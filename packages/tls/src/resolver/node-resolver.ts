@@ -1,8 +1,10 @@
 /**
- * Resolves host names so that a lookup that hangs does not delay other lookups. Node's `lookup` calls getaddrinfo on
- * libuv's thread pool, two at a time and without a way to cancel, so one unanswered name can block all others. Like Go,
- * we read the hosts file and query DNS ourselves, without threads. getaddrinfo is the fallback for other sources, such
- * as mDNS. Nothing is cached, because a restarted member may have a new address.
+ * Resolves host names without letting one hung lookup delay the others. Node's `lookup` runs getaddrinfo on libuv's
+ * thread pool. Only two such calls run at a time, and they cannot be cancelled, so one unanswered name can block all
+ * other names.
+ *
+ * Like Go, we therefore read the hosts file and query DNS ourselves, without threads. getaddrinfo remains the fallback
+ * for other sources, such as mDNS. Nothing is cached, because a restarted member may have a new address.
  */
 import type { SrvRecord } from "node:dns";
 import { lookup, Resolver } from "node:dns/promises";
@@ -105,7 +107,7 @@ export class NameResolver {
     return shared(this.#inLibc, host, async () => (await lookup(host, { all: true })).map(({ address }) => address));
   }
 
-  /** The records of the first name on the search list that has any. */
+  /** Tries the name with each search domain in turn, and returns the first records that it finds. */
   async #search<T>(wanted: string, query: (client: Resolver, name: string) => Promise<T[]>[]): Promise<T[]> {
     const { client, rules } = this.#dns();
     let trouble: string | undefined;
@@ -132,9 +134,7 @@ function shared<T>(running: Map<string, Promise<T>>, key: string, start: () => P
   return promise;
 }
 
-/**
- * Returns a getter for a file's parsed content, which it reloads on change. A file that was never readable is empty.
- */
+/** Returns a getter that parses a file again whenever it changes. Until the file can be read, it counts as empty. */
 function parsedFile<T>(path: string, parse: (text: string) => T): () => T {
   const file = new RenewedFiles<T | undefined>({
     paths: [path],

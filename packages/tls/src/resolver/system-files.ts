@@ -10,7 +10,7 @@ export type HostsFile = {
 
 export type SearchRules = { readonly domains: readonly string[]; readonly ndots: number };
 
-/** What besides resolv.conf determines the search rules. */
+/** The settings outside resolv.conf that affect the search rules. */
 export type SearchDefaults = {
   readonly hostname: string;
   /** The variables LOCALDOMAIN and RES_OPTIONS. */
@@ -51,7 +51,7 @@ export function parseSearchRules(resolvConf: string, defaults: SearchDefaults): 
   };
 }
 
-/** The names to query for a name, in order. */
+/** Expands a name with the search domains. Returns the names to query, in order. */
 export function searchNames(name: string, { domains, ndots }: SearchRules): string[] {
   if (name.endsWith(".")) return [name.slice(0, -1)];
   const qualified = domains.map((domain) => `${name}.${domain}`);
