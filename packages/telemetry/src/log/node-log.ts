@@ -1,7 +1,9 @@
 /**
- * Writes the log to standard error, standard output and files. The lines of one turn are batched into one write; an
- * urgent line flushes the batch at once. Writing never throws, and never blocks for long on a pipe: a full pipe has a
- * bounded backlog, and dropped lines are counted and reported later. On a terminal or a socket it blocks, as etcd does.
+ * Writes the log to standard error, standard output and files. The lines of one event loop turn are batched into one
+ * write, but an urgent line flushes the batch at once. Writing never throws.
+ *
+ * A full pipe never blocks the process for long. Its lines wait in a bounded backlog. Lines that do not fit are
+ * dropped, and their number is logged later. Writes to a terminal or a socket do block, as in etcd.
  */
 import { closeSync, constants, fstatSync, openSync, writeSync } from "node:fs";
 
@@ -160,7 +162,7 @@ class LogOutput {
           this.#rest = bytes;
           return false;
         }
-        // A full disk or a closed pipe: a log that cannot be written must not stop the member.
+        // The disk may be full or the pipe closed. Drop the lines, because a logging failure must not stop the member.
         this.#rest = undefined;
         this.#dropped++;
       }
@@ -193,7 +195,7 @@ function descriptorTarget(fd: number, isOwn: boolean): LogTarget {
   };
 }
 
-/** As in etcd, only the umask restricts the mode, so that log collectors can read the file. */
+/** Opens a log file with the default permissions, as etcd does, so that log collectors can read it. */
 function openFile(path: string): number {
   return openSync(path, "a");
 }
@@ -207,8 +209,9 @@ function isCode(error: unknown, code: string): boolean {
 }
 
 /**
- * Reopens the pipe of a standard stream in non-blocking mode, which only Linux supports. The flag does not affect other
- * holders of the pipe. Returns undefined if `fd` is not a pipe or cannot be reopened; writes then block.
+ * Reopens the pipe of a standard stream in non-blocking mode. This works only on Linux. The mode applies only to the
+ * new descriptor, so other processes that share the pipe are not affected. Returns undefined if `fd` is not a pipe or
+ * cannot be reopened. The caller must then use blocking writes.
  * @param descriptors the directory in which the system lists open descriptors.
  */
 export function reopenPipe(fd: number, descriptors = "/proc/self/fd"): number | undefined {

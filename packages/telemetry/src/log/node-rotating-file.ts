@@ -106,7 +106,7 @@ export class RotatingFile {
     }
   }
 
-  /** Starts a cleanup of old files. If a cleanup is running, it runs once more afterwards. */
+  /** Starts a cleanup of old files. If a cleanup is already running, another cleanup follows it. */
   #clean(): void {
     this.#isDirty = true;
     this.#cleaning ??= this.#cleanAll().finally(() => {

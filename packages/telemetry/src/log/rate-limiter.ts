@@ -1,4 +1,4 @@
-/** Limits the rate of a repeating log message, and counts the suppressed ones. */
+/** Limits the rate of a repeating log message, and counts the lines that it suppresses. */
 
 export class RateLimiter {
   readonly #maxLines: number;
@@ -13,7 +13,7 @@ export class RateLimiter {
     this.#windowMs = windowMs;
   }
 
-  /** Returns undefined if the line must be suppressed, else the number suppressed since the last one written. */
+  /** Returns undefined to suppress the line. Otherwise returns how many lines were suppressed just before this line. */
   admit(nowMs: number): number | undefined {
     if (nowMs - this.#windowStartMs >= this.#windowMs) {
       this.#windowStartMs = nowMs;

@@ -1,4 +1,4 @@
-/** Keeps the latest log entries of level info and above for /debug/events, whose user may have no access to the log. */
+/** Keeps the latest log entries of level info and above. /debug/events shows them to users who cannot read the log. */
 import { createLogger, LOG_LEVELS, type LogLevel, type StructuredLogger } from "./logger.ts";
 
 const MAX_LINES = 500;
@@ -24,7 +24,7 @@ export class RecentLogs {
   }
 }
 
-/** Returns a logger that writes to both loggers. It calls `second` before `first`, which may exit the process. */
+/** Returns a logger that writes to both loggers. `first` is called last, because it may exit the process. */
 function both(first: StructuredLogger, second: StructuredLogger): StructuredLogger {
   const at =
     (level: LogLevel): StructuredLogger[LogLevel] =>

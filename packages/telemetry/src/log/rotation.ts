@@ -3,9 +3,9 @@
 export type LogRotation = {
   /** A file that would grow beyond this is rotated. */
   readonly maxBytes: number;
-  /** Infinity for no age limit. */
+  /** Rotated files that are older than this are removed. Infinity means no limit. */
   readonly maxAgeMs: number;
-  /** Infinity for no count limit. */
+  /** The number of rotated files to keep. Infinity means no limit. */
   readonly maxBackups: number;
   /** Names use local time instead of UTC. */
   readonly isLocalTime: boolean;

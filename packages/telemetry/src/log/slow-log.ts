@@ -3,7 +3,7 @@ import { formatGoDuration } from "@quorate/flags";
 import type { StructuredLogger } from "./logger.ts";
 import { RateLimiter } from "./rate-limiter.ts";
 
-/** The limit for each kind of warning per window. It is enough for a diagnosis, without adding load to a slow disk. */
+/** Each kind of warning is logged at most this often in `WINDOW_MS`. More lines would only add load to a slow disk. */
 const MAX_LINES = 10;
 const WINDOW_MS = 1_000;
 /** A slower WAL sync is logged (etcd: warnSyncDuration). */

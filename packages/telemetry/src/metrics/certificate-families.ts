@@ -3,7 +3,7 @@
  */
 import type { Exposition } from "./exposition.ts";
 
-/** No two samples of a member have the same use and subject. */
+/** The validity period of a certificate. `use` and `subject` become labels, so each combination must be unique. */
 export type CertificateSample = {
   /** "ca" is a CA that signed one of the member's own certificates. "trusted-ca" is any other CA in its CA files. */
   readonly use: "server" | "peer" | "peer-client" | "ca" | "trusted-ca";

@@ -1,6 +1,7 @@
 /**
  * Writes the Prometheus text format 0.0.4: a HELP and a TYPE line per family, then one line per series. Numbers are
- * formatted as in Go, because bucket bounds are labels and labels are compared as text.
+ * formatted as in Go. That matters for bucket bounds, which are labels: a query that was written for etcd matches a
+ * label only if the text is identical.
  */
 import type { Histogram } from "./histogram.ts";
 
@@ -67,7 +68,7 @@ export class Exposition {
   }
 }
 
-/** Formats like Go's strconv with 'g': below 1e-4 and from 1e6 up, with an exponent of at least two digits. */
+/** Formats a number like Go's 'g' format. Sizes below 1e-4 or from 1e6 up get an exponent of at least two digits. */
 export function formatNumber(value: number): string {
   if (Number.isNaN(value)) return "NaN";
   if (!Number.isFinite(value)) return value > 0 ? "+Inf" : "-Inf";

@@ -5,7 +5,7 @@ import { Histogram } from "./histogram.ts";
 /** The label used once the series limit is reached. */
 const OTHER = "other";
 
-/** A counter per label value. Untrusted values, such as a client's version, cannot grow it beyond its limit. */
+/** Keeps a counter for each label value. The number of counters is limited, because labels may come from clients. */
 export class LabelledCounter {
   readonly #maxSeries: number;
   readonly #series = new Map<string, { count: number }>();
@@ -61,7 +61,7 @@ export class OperationTimes {
     return hasSucceeded ? times.succeeded : times.failed;
   }
 
-  /** Writes the series that have an observation into the family that was started last. */
+  /** Adds the non-empty histograms to the metric family that was started last. */
   writeTo(out: Exposition, labelsOf: (operation: string, success: string) => readonly string[]): void {
     for (let i = 0; i < this.#times.length; i++) {
       const { succeeded, failed } = this.#times[i]!;

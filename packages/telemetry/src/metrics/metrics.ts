@@ -20,7 +20,7 @@ const OPERATION_BOUNDS = exponentialBounds(0.0001, 2, 20);
 const ROUND_TRIP_BOUNDS = exponentialBounds(0.0001, 2, 16);
 const TRANSFER_BOUNDS = exponentialBounds(0.1, 2, 10);
 
-/** Operations by etcd's label value. The number is the index for `OperationTimes`. */
+/** Maps each operation's name in etcd's metric labels to its index in `OperationTimes`. */
 export const Operation = {
   Range: 0,
   Put: 1,
@@ -176,7 +176,7 @@ class NetworkMetrics {
   leaseKeepAliveReceiveFailuresTotal = 0;
   readonly #peers = new Map<bigint, PeerMetrics>();
 
-  /** A peer's metrics, created on first use. Members are few; removed ones keep their metrics, as in etcd. */
+  /** Returns a peer's metrics, and creates them on first use. As in etcd, they stay after the peer is removed. */
   peer(id: bigint): PeerMetrics {
     let peer = this.#peers.get(id);
     if (peer === undefined) {

@@ -11,7 +11,7 @@ const UNLIMITED = 2 ** 64;
 export type ProcessReaderOptions = {
   /** The procfs directory of this process. */
   readonly kernel?: string;
-  /** The member's tick timer. Sampling the event loop's delay on it avoids extra wake-ups of the process. */
+  /** The member's tick timer. The event loop's delay is sampled at its ticks, so sampling causes no extra wake-ups. */
   readonly ticks?: { readonly timers: Pick<Timers, "every">; readonly tickMs: number };
 };
 
@@ -58,9 +58,9 @@ const MICROS_PER_MS = 1e3;
 const MICROS_PER_SECOND = 1e6;
 
 /**
- * Measures the event loop's delay as the time by which a periodic timer fires late. A scrape starts a new window of
- * samples, at most once per `WINDOW_MS`. Each quantile is the higher of the previous and the current window's values,
- * so that a second scraper also sees a peak.
+ * Measures the event loop's delay, which is how late a periodic timer fires. Samples are grouped into windows. A scrape
+ * starts a new window if the current window is older than `WINDOW_MS`. That reset must not hide a peak from a second
+ * scraper. So each quantile is computed for both the current and the previous window, and the higher value is reported.
  */
 class EventLoopDelayReader {
   /** The samples of the current window, in microseconds. */

@@ -16,7 +16,10 @@ export function writeStoreFamilies(out: Exposition, metrics: Metrics, sources: M
 
 const ABSENT_PHASE = "Always 0 seconds: this server has no such phase.";
 
-/** Returns a histogram with as many observations as `whole`, all 0, so that a dashboard's average is 0 and not NaN. */
+/**
+ * Returns a histogram for a phase that etcd has and this server lacks. It records 0 for each observation in `whole`. An
+ * empty histogram would make dashboards show the average as NaN.
+ */
 function zerosFor(whole: Histogram): Histogram {
   const zeros = new Histogram(whole.bounds);
   zeros.observe(0, whole.count);

@@ -1,6 +1,6 @@
 /**
- * A cached clock for hot paths: it reads the real one once per event loop callback. Work that starts and ends in one
- * callback measures as zero, so the error is at most the length of a callback.
+ * A cached clock for hot paths. It reads the real clock only once per event loop callback, so it can lag by the length
+ * of that callback. Work that starts and ends within one callback appears to take no time.
  */
 
 export class TurnClock {

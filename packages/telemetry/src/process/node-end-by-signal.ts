@@ -1,9 +1,9 @@
-/** Terminates the process with the signal that stopped it, so that a supervisor sees the cause. */
+/** After a shutdown, raises the stop signal again, so that a supervisor sees why the process ended. */
 import { platformOf } from "@quorate/base";
 
 /**
- * Kills this process with `signal`. In two cases it exits with 0 instead, as etcd does: as PID 1 of a container, where
- * the kernel would drop the signal, and on Windows, where the signal would look like a failure.
+ * Kills this process with `signal`. As in etcd, the process exits with status 0 instead in two cases. If it is PID 1 of
+ * a container, the kernel would drop the signal. On Windows, the signal would look like a failure.
  */
 export function endBySignal(
   signal: NodeJS.Signals,

@@ -1,7 +1,9 @@
 /**
- * Handles SIGINT and SIGTERM for the whole life of a server process. The handlers are never replaced, because Node
- * drops a pending signal when its last listener is removed. They are installed before startup, which can wait
- * indefinitely. Without a handler, PID 1 of a container would ignore the signals during that wait.
+ * Handles SIGINT and SIGTERM for the whole life of a server process.
+ *
+ * The handlers are installed before the server starts, because startup can take indefinitely long. Without handlers,
+ * PID 1 of a container would ignore the signals during that time. The handlers are never replaced, because Node drops a
+ * pending signal when the signal's last listener is removed.
  */
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 

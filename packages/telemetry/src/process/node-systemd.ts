@@ -10,7 +10,7 @@ import type { StructuredLogger } from "../log/logger.ts";
 const EXTEND_EVERY_MS = 5_000;
 /** The length of each extension. It is generous, because a busy machine may send the next request late. */
 const EXTEND_BY_MS = 60_000;
-/** The command waits up to 5 s for systemd to read its message. */
+/** The time limit for `systemd-notify`. That command itself waits up to 5 s for systemd to read its message. */
 const COMMAND_TIMEOUT_MS = 30_000;
 
 export type SystemdHost = {
@@ -38,7 +38,7 @@ export async function notifySystemd<S extends { readonly ready: Promise<void> }>
   }
 }
 
-/** A failed notification does not affect the member. */
+/** Returns a function that runs `systemd-notify`. The first failure is logged, and later failures are ignored. */
 function notifierOf({ logger, env }: SystemdHost): (what: string) => void {
   let isTold = false;
   return (what) => {

@@ -1,4 +1,4 @@
-/** Shows the progress of a long task: one updated line on a terminal, otherwise a line for each tenth. */
+/** Shows the progress of a long task. A terminal gets one line that is updated. Other outputs get a line every 10 %. */
 import { printableLines } from "@quorate/flags";
 
 /** No progress is shown for a task below this size, because it finishes too quickly. */

@@ -1,6 +1,7 @@
 /**
- * Collects the spans of sampled calls: those that the caller samples, and a configured fraction of the others. `run`
- * sets the current span, and code within it can create child spans. A member has a tracer only if tracing is enabled.
+ * Collects the spans of sampled calls. If a call has a trace context, the caller decides whether it is sampled. Other
+ * calls are sampled at the configured rate. `run` makes a span current while a function runs, so that the function can
+ * create child spans. A member has a tracer only if tracing is enabled.
  */
 import type { Random } from "@quorate/base";
 import type { Caller, Span } from "./spans.ts";
@@ -51,8 +52,8 @@ export class Tracer {
   }
 
   /**
-   * Starts a child of the current span, and returns a callback that ends it and then calls `done`. `done` runs with the
-   * parent as its current span.
+   * Starts a child of the current span. The returned callback ends the child span and then calls `done`. While `done`
+   * runs, the parent span is current again.
    */
   waiting<T>(
     name: string,
