@@ -1,4 +1,4 @@
-/** Decides which program a command line is for. Every start runs this, so it imports nothing. */
+/** Decides which program handles a command line. This file is loaded at every start, so for speed it has no imports. */
 
 /** The commands that are separate programs. For example, `quorate export` runs export-main.ts. */
 export const PROGRAMS: readonly string[] = [
@@ -29,9 +29,14 @@ export function isEtcdctl(command = ""): boolean {
 }
 
 /**
- * Chooses the program: `server` for a member, `ctl` for a client command, `etcdctl` for a client command that may need
- * etcdctl's output, `etcdutl` for that tool's commands, or one of `PROGRAMS`. `writeOut` is the value of
- * ETCDCTL_WRITE_OUT.
+ * Chooses the program that handles a command line:
+ * - `server` runs a member.
+ * - `ctl` runs a client command.
+ * - `etcdctl` runs a client command that may need etcdctl's output.
+ * - `etcdutl` runs the commands of etcd's tool of that name.
+ * - Each name in `PROGRAMS` runs the command with that name.
+ *
+ * `writeOut` is the value of ETCDCTL_WRITE_OUT.
  */
 export function dispatch(given: readonly string[], { command, writeOut = "" }: Start = {}): Dispatch {
   if (/(^|[\\/])etcdutl$/.test(command ?? "")) return dispatchEtcdutl(given);
@@ -77,7 +82,10 @@ function commandFirst(words: readonly string[]): string[] {
   return [name, ...(name === "snapshot" ? commandFirst(rest) : rest)];
 }
 
-/** Removes the connection flags. etcdctl accepts them for `snapshot restore` and `status`, and runbooks pass them. */
+/**
+ * Removes the connection flags from an offline command, such as `snapshot restore`. The command has no use for them,
+ * but etcdctl accepts them and runbooks often pass them.
+ */
 function withoutConnectionFlags(words: readonly string[]): string[] {
   const [word, ...rest] = words;
   if (word === undefined || word === "--") return [...words];

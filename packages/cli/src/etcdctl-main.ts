@@ -1,4 +1,7 @@
-/** The client commands with etcdctl's output. A separate program, so that the others start without its printers. */
+/**
+ * The client commands with etcdctl's output. They are a separate program, so that ordinary client commands need not
+ * load the code for that output.
+ */
 import { etcdctlDialect } from "./ctl/etcdctl/node-mode.ts";
 import { COMMANDS } from "./ctl/node-commands.ts";
 import { runCommandLine } from "./ctl/node-run.ts";

@@ -19,7 +19,7 @@ const MEMBER_FLAGS = [
   ...["--listen-peer-urls", PEER_URL, "--initial-advertise-peer-urls", PEER_URL],
   `--initial-cluster=default=${PEER_URL}`,
 ];
-/** These commands run both client programs: `put` runs ctl, and `--write-out=fields` selects the etcdctl program. */
+/** Each client program needs its own cache. The first command runs ctl-main, and the second runs etcdctl-main. */
 const COMMANDS = [
   ["put", "key", "value"],
   ["get", "key", "--write-out=fields"],
@@ -50,7 +50,10 @@ async function runPrograms(folder: string): Promise<void> {
   }
 }
 
-/** Copies the saved caches into the package, readable by all users and writable only by the owner, with any umask. */
+/**
+ * Copies the saved caches into the package. Whatever the umask, all users can read them and only the owner can write
+ * them.
+ */
 function keepCaches(saved: string): void {
   mkdirSync(SHIPPED, { recursive: true });
   chmodSync(SHIPPED, 0o755);

@@ -1,6 +1,6 @@
 /**
- * Lets a member read the backups of --restore-from. Each call runs in a child process, so the member neither loads the
- * backup code nor retains its memory, and keeps responding to its peers.
+ * Lets a member read the backups of --restore-from. Each call runs in a child process. The member thus never loads the
+ * backup code, keeps none of the memory that a restore uses, and stays responsive to its peers.
  */
 import { fork } from "node:child_process";
 import { join } from "node:path";

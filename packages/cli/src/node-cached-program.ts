@@ -1,7 +1,7 @@
 /**
- * Runs a bundled script with V8's code cache, and decides when to save one. Node's own compile cache is missing in
- * Node 20, and leaves out the functions that are compiled while the program runs. The cache is only an aid: without
- * it, or with one that does not fit, the program is compiled as usual.
+ * Runs a bundled script with V8's code cache, and decides when to save the cache. Node has a compile cache of its own,
+ * but not in Node 20, and that cache omits functions that are compiled lazily. Our cache only speeds up the start. If
+ * it is missing or V8 rejects it, the script is compiled as usual.
  */
 
 import type { EventEmitter } from "node:events";
@@ -18,9 +18,11 @@ type Program = (
 ) => Promise<void> | undefined;
 
 /**
- * Determines when the code cache is saved: a member saves it on becoming ready, and a client command on exit. A command
- * that fails or never connects, such as --help, compiles little code. Its cache is marked as incomplete, and the next
- * successful typical command replaces it.
+ * The kind of run decides when the code cache is saved. A member saves the cache when it becomes ready, and a client
+ * command saves it on exit.
+ *
+ * A "typical command" is a command that connects to a cluster. Other commands, such as --help, compile little code, and
+ * so may a command that fails. Their cache is marked as incomplete. The next typical command that succeeds replaces it.
  */
 export type RunKind = "member" | "typical command" | "other command";
 
@@ -57,13 +59,16 @@ export function reportMemberReady(dataDir: string): void {
 function whenWorthSaving(kind: RunKind, folder: string, save: (isComplete: boolean) => void): void {
   if (kind !== "member") return void process.once("exit", (code) => save(code === 0 && kind === "typical command"));
   process.once(MEMBER_READY, (dataDir: string) => {
-    // Never save the cache inside the data directory, which is often a service's home. Operators copy and move that
-    // directory, and sometimes need it to be empty.
+    // A service's home is often its data directory, so the cache folder may be inside it. Save no cache in that case.
+    // Operators copy and move the data directory, and sometimes need it to be empty.
     if (!isInside(folder, dataDir)) save(true);
   });
 }
 
-/** Returns true if `path`, which need not exist, is inside `folder`. It compares inodes because of symbolic links. */
+/**
+ * Returns true if `path` is inside `folder`. `path` need not exist. The test compares inodes instead of names, because
+ * either path may contain symbolic links.
+ */
 function isInside(path: string, folder: string): boolean {
   try {
     const [one, other] = [statSync(path), statSync(folder)];

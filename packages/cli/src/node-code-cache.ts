@@ -28,7 +28,7 @@ export type CodeCache = {
 /** The program that a cache belongs to. */
 export type CachedSource = { readonly text: Uint8Array; readonly ownerId: number };
 
-/** The folder, next to the bundles, with the caches shipped in an archive or image. Only `fill-cache` writes to it. */
+/** Release archives and images ship caches in this folder, next to the bundles. Only `fill-cache` writes to it. */
 export const SHIPPED_CACHE_FOLDER = "cache";
 
 const CHECKSUMS_BYTES = 8;
@@ -94,8 +94,8 @@ function readIf(isTrusted: (stats: Stats) => boolean, path: string): Buffer | un
 }
 
 /**
- * Creates the folder and missing parents. Returns false unless the nearest existing folder is writable only by this
- * user.
+ * Creates the folder and any missing parents. If another user can write to the nearest existing folder on the path, it
+ * creates nothing and returns false.
  */
 function makePrivateFolder(path: string): boolean {
   const stats = statSync(path, { throwIfNoEntry: false });

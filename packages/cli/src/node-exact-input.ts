@@ -10,8 +10,9 @@ const REPLACEMENT = "\ufffd";
 const ADVICE = String.raw`Give a binary value on standard input, and a binary key to txn, as in "\xff", or to load.`;
 
 /**
- * Returns an error message if an argument, or a variable with this prefix, is not UTF-8. The message leaves out the
- * value, which may be a password. Call this before setting `process.title`, which overwrites the original arguments.
+ * Checks all arguments, and the environment variables whose names start with `variablePrefix`. Returns an error message
+ * if one of them is not UTF-8. The message leaves out the value, which may be a password. Call this before setting
+ * `process.title`, which overwrites the original arguments.
  */
 export function findChangedInput(variablePrefix: string): string | undefined {
   if (!platformOf(process.platform).hasByteArguments) return undefined;
@@ -27,7 +28,7 @@ export function findChangedInput(variablePrefix: string): string | undefined {
   return undefined;
 }
 
-/** Returns the original bytes of each environment variable that is not UTF-8, if its name is valid in a shell. */
+/** Returns the original bytes of the environment variables that are not UTF-8. Skips names that a shell cannot use. */
 export function binaryVariables(): (readonly [name: string, value: Uint8Array])[] {
   return Object.entries(process.env).flatMap(([name, text = ""]) => {
     const bytes = text.includes(REPLACEMENT) && /^[A-Za-z_]\w*$/.test(name) ? originalVariable(name) : undefined;

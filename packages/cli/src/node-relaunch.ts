@@ -1,6 +1,7 @@
 /**
  * Re-executes the process with additional Node flags, and with the same arguments and environment. The flags only make
- * a member faster, so this is skipped if it would lose something, such as an inherited file descriptor.
+ * a member faster. So the relaunch is skipped if the new process would lose something, such as an inherited file
+ * descriptor.
  */
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { platformOf } from "@quorate/base";
@@ -22,7 +23,7 @@ export function relaunchWith(wanted: readonly string[]): void {
       nodeOptions: env["NODE_OPTIONS"] ?? "",
       descriptors: descriptors(),
     });
-    // `argv0` preserves the process's name. `env` is explicit, because early versions of `execve` default to none.
+    // `argv0` preserves the process name. Early versions of `execve` pass no environment by default, so give `env`.
     if (flags !== undefined) execve(execPath, [argv0, ...flags, "--", ...argv.slice(1)], env);
   } catch {
     // Node's permission model forbids `execve`, so continue in this process.

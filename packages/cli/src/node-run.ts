@@ -13,8 +13,9 @@ export type ProcessHost = { readonly log: NodeLog; readonly exit: (code: number)
 const SIGNAL_WORDS = { SIGINT: "interrupt", SIGTERM: "terminated" } as const;
 
 /**
- * Waits for the member to stop, then exits: with 1 if it failed and 0 if it was removed. If a signal stopped it, the
- * process dies from that signal, so that a supervisor sees 128 + its number.
+ * Waits for the member to stop, and then ends the process. The exit code is 1 if the member failed, and 0 if it was
+ * removed from the cluster. If a signal stopped the member, the process dies from the same signal. A supervisor then
+ * sees 128 plus the signal's number.
  */
 export async function runToEnd(server: RunningServer, { log, exit }: ProcessHost, signals: StopSignals): Promise<void> {
   const logger = log.logger.from(CALLER);

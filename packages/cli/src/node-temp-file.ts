@@ -1,4 +1,7 @@
-/** Temporary files and folders, also where the system's temporary directory is read-only, as in many containers. */
+/**
+ * Creates temporary files and folders. In many containers the system's temporary directory is read-only, so other
+ * directories serve as fallbacks.
+ */
 import { mkdtempSync, openSync, rmSync, unlinkSync } from "node:fs";
 import { resolve } from "node:path";
 import { withCleanUpOnExit } from "./node-termination.ts";
@@ -28,7 +31,8 @@ export function removeTree(path: string): void {
 
 /**
  * Creates a temporary file, and returns its descriptor. The file is unlinked at once, so that even a crash leaves no
- * data behind. It gets no folder of its own, because Windows could not remove the folder while the file is open.
+ * data behind. The file is not put in a temporary folder, because Windows could not remove that folder while the file
+ * is open.
  */
 export function openTempFile(dirs: readonly string[] = tempDirs()): number {
   return inFirst(dirs, (prefix) => {

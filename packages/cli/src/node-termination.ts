@@ -1,7 +1,9 @@
 /**
- * Exits on a signal in the two cases where the signal's default action is not enough. Process 1 of a container has no
- * default action, and a program that writes files must first remove unfinished files. Other programs keep the default
- * action, because it works even while the event loop is blocked.
+ * Installs signal handlers that exit the process. Only two cases need them:
+ * - The process is PID 1 of a container, where signals have no default action.
+ * - The program must remove unfinished files before it exits.
+ *
+ * All other programs rely on the default action, which works even while the event loop is blocked.
  */
 export const SIGNAL_NUMBERS = { SIGHUP: 1, SIGINT: 2, SIGTERM: 15 } as const;
 export type Signal = keyof typeof SIGNAL_NUMBERS;
@@ -12,11 +14,11 @@ export function exitOnUnhandledSignals(): () => void {
     if (process.listeners(signal).every((other) => "isFallback" in other))
       process.exit(128 + (signal === "SIGINT" ? SIGNAL_NUMBERS.SIGINT : SIGNAL_NUMBERS.SIGTERM));
   };
-  // The launcher and each bundle have their own copy of this module. This property lets the copies tell each other's
-  // listeners from the program's listeners.
+  // Mark the listener, so that `exit` does not mistake it for one of the program's own listeners. The mark is a
+  // property because it must work across copies of this module: the launcher and each bundle have their own copy.
   const listener = Object.assign(exit, { isFallback: true });
   const signals = ["SIGINT", "SIGTERM"] as const;
-  // This listener must run first. Otherwise a `once` listener of the program would be gone before the check.
+  // This listener must run first. Node removes a `once` listener when it fires, so a later check would miss it.
   for (const signal of signals) process.prependListener(signal, listener);
   return () => {
     for (const signal of signals) process.off(signal, listener);

@@ -1,4 +1,4 @@
-/** Decides whether the installed `quorate` command re-executes itself with additional Node flags, and with which. */
+/** Decides whether the installed `quorate` command re-executes itself, and which Node flags it adds. */
 
 export type Launched = {
   readonly execArgv: readonly string[];
@@ -21,7 +21,10 @@ function nameOf(flag: string): string {
   return flag.replace(/=.*|"/gs, "").replaceAll("_", "-");
 }
 
-/** Whether any descriptor was inherited. Node itself opens only event queues, /dev/null and both ends of pipes. */
+/**
+ * Returns true if any descriptor was inherited from the parent process. Node itself opens only event queues, /dev/null
+ * and pipes. Node holds both ends of its own pipes, so a pipe that appears only once was inherited.
+ */
 function hasInherited(descriptors: readonly string[]): boolean {
   return descriptors.some((target) => {
     if (target.startsWith("pipe:")) return descriptors.indexOf(target) === descriptors.lastIndexOf(target);

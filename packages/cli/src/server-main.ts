@@ -1,4 +1,4 @@
-/** `quorate` without a command: reads the configuration and runs one member, or logs in one line why it cannot. */
+/** `quorate` without a command reads the configuration and runs one member. A failed start is logged as one line. */
 import { messageOf, VERSION } from "@quorate/base";
 import { printableLines, redactCommandLine, redactText } from "@quorate/flags";
 import {

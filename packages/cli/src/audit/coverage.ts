@@ -1,13 +1,14 @@
 /**
- * Finds what a set of audit logs lacks. A run is the time from a member's start to its stop, and its lines are numbered
- * from 1. Records may arrive in any order, since clocks jump, so the gaps are known only after the last one.
+ * Finds the gaps in a set of audit logs. A run is the time from a member's start to its stop. The member numbers the
+ * records of each run from 1, so a missing number reveals a gap. Clocks can jump, so records may arrive in any order.
+ * The gaps are therefore known only after all records have been added.
  */
 import type { AuditRecord } from "@quorate/api";
 import { isInPeriod, type Period } from "./search.ts";
 
 /**
- * A log that was filtered, as with grep, has a gap after nearly every line. So if one run of a member (from its start
- * to its stop) has more gaps than this, they are reported as a single gap.
+ * If a run has more gaps than this, they are reported as a single gap. Otherwise a log that was filtered with grep
+ * would produce a report for nearly every line.
  */
 const MAX_GAPS_OF_RUN = 20;
 /** These records explain why a member's revision has jumped. */
@@ -21,7 +22,7 @@ export class Coverage {
   /** Each member's runs (from a start of the member to its stop), keyed by run ID, oldest first. */
   readonly #members = new Map<string, Map<string, Run>>();
 
-  /** Returns false if the record was added before, as from a copy of its file. */
+  /** Adds a record. Returns false for a duplicate, which occurs if the user passes two copies of a file. */
   add(record: AuditRecord): boolean {
     const [, runId, serial] = /^(.+)-(\d{1,15})$/.exec(record.id ?? "") ?? [];
     if (runId === undefined) return true;
@@ -40,7 +41,10 @@ export class Coverage {
       .sort((a, b) => a.time.localeCompare(b.time, "en"));
   }
 
-  /** Returns notes on records that even intact files may lack: filtered changes, and records after a log's end. */
+  /**
+   * Returns notes about records that may be missing even though the files are intact. The audit policy may exclude some
+   * changes, or a member may have kept running after its log ends.
+   */
   notes({ until }: Period): string[] {
     return [...this.#members].flatMap(([member, byId]) => {
       const runs = [...byId.values()];
@@ -60,7 +64,7 @@ class Run {
   stop: AuditRecord | undefined = undefined;
   isFiltered = false;
   explainsJump = false;
-  /** The lowest and the highest revision that calls to the member created between its start and its stop. */
+  /** The lowest and the highest revision that the recorded calls of this run created. */
   minRevision = Number.POSITIVE_INFINITY;
   maxRevision = 0;
 

@@ -1,4 +1,4 @@
-/** Reads the text of a file that may be compressed. Its first bytes tell the format, whatever its name is. */
+/** Reads the text of a file that may be compressed. The format is detected from the first bytes, not the name. */
 import { spawn } from "node:child_process";
 import { createReadStream } from "node:fs";
 import { pipeline, Readable } from "node:stream";
@@ -24,7 +24,7 @@ export async function* readText(path: string): AsyncGenerator<string> {
   else yield* (magic.startsWith(GZIP) ? pipeline(bytes, createGunzip(), () => {}) : bytes).setEncoding("utf8");
 }
 
-/** Returns the first bytes in hexadecimal, and a stream that still has them. */
+/** Returns the first bytes of `source` in hexadecimal, and a stream of all its bytes, including the first ones. */
 async function peek(source: Readable): Promise<{ readonly magic: string; readonly bytes: Readable }> {
   const chunks = source[Symbol.asyncIterator]();
   let head = Buffer.alloc(0);

@@ -6,8 +6,8 @@ const COMPRESSED = /\.(gz|zst|xz|bz2)$/;
 /** logrotate appends a number or a date to the name. */
 const SUFFIX = /^([.-]\d[\d_.T-]*)?$/;
 /**
- * A member inserts a timestamp before the extension. A plain number must not match, because a name such as audit-2.log
- * may be the log of another member.
+ * When a member rotates its log, it inserts a timestamp before the file extension. This pattern rejects a plain number,
+ * because a file such as audit-2.log may belong to another member.
  */
 const STAMP = /^-\d{4}-?\d\d-?\d\d[\d_.T-]*$/;
 
@@ -17,7 +17,7 @@ export function withRotated(paths: readonly string[]): string[] {
   return [...new Map(all.map((path) => [resolve(path), path])).values()];
 }
 
-/** Returns true if `path` may still be being compressed, which is the case while its uncompressed original exists. */
+/** Returns true if `path` is compressed and its original still exists. The compression may not have finished yet. */
 export function mayBeIncomplete(path: string, paths: readonly string[]): boolean {
   return COMPRESSED.test(path) && paths.includes(path.replace(COMPRESSED, ""));
 }

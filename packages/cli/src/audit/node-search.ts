@@ -1,4 +1,4 @@
-/** Merges audit logs by time, and prints the records that match. It holds one chunk of each file. */
+/** Merges audit logs by time, and prints the matching records. Only one chunk of each file is in memory at a time. */
 import { once } from "node:events";
 import { printable } from "@quorate/flags";
 import type { SearchCommand } from "./command.ts";
@@ -66,7 +66,10 @@ function warningsOf(files: readonly LogFile[], { undecidedRevocations }: Search)
   return warnings;
 }
 
-/** Inserts a file into `waiting`, which is sorted with the earliest next record last. Skips a file that has ended. */
+/**
+ * Inserts a file into `waiting`, unless the file has ended. `waiting` is sorted by the time of each file's next record,
+ * in descending order.
+ */
 function insert(waiting: LogFile[], file: LogFile): void {
   const record = file.next?.record;
   if (record === undefined) return;

@@ -1,6 +1,7 @@
 /**
- * Decides which audit records match a query. It must be given all records in chronological order, because it tracks the
- * leases of the queried keys, to see whether a later revocation deleted them.
+ * Decides which audit records match a query. Revoking a lease deletes its keys, but the record of the revocation may
+ * not list them all. So the search tracks the leases of the queried keys. For that to work, the caller must pass every
+ * record, in chronological order.
  */
 import { type AuditKey, type AuditRecord, keyFromText } from "@quorate/api";
 import type { KeyRange } from "@quorate/mvcc";
@@ -32,8 +33,8 @@ const REVOCATIONS: readonly string[] = ["Lease.LeaseRevoke", "Member.ExpireLease
 
 export class Search {
   /**
-   * Counts the lease revocations that may have deleted a queried key. They do not list all their keys, and no earlier
-   * put showed which lease the key had.
+   * Counts the lease revocations that may or may not have deleted a queried key. The record of such a revocation has an
+   * incomplete list of keys, and no earlier put shows which lease the queried key had.
    */
   undecidedRevocations = 0;
   readonly #query: Query;

@@ -24,7 +24,7 @@ function deletionTouch({ deleted, deletedKeys = [] }: AuditKey, wanted: KeyRange
   return keys.length === deleted || wanted.to <= (keys.at(-1) ?? "") ? "no" : "maybe";
 }
 
-/** Returns the range that a record names. For a truncated key, the range covers every key that it may have been. */
+/** Returns the key range of an entry. If the log has truncated a key, the range covers every possible original. */
 function rangeOf({ key, end, cut }: AuditKey): KeyRange {
   const from = keyFromText(key);
   if (end === undefined) return cut ? prefixRange(from) : { from, to: `${from}\0`, single: true };

@@ -62,7 +62,7 @@ export const run: Command = command({
     const dir = flags.to ?? variable("TO");
     if (!dir) throw usageError("--to is missing: name the folder or bucket for the backup");
     const recipients = flags.encryptTo ?? list((variable("ENCRYPT_TO") ?? "").replaceAll(/\s+/g, ","));
-    // Reject an empty value, as from an unset variable in a script. It would otherwise disable encryption silently.
+    // An unset variable in a script can make this flag empty. Reject that instead of silently disabling encryption.
     if (flags.encryptTo?.length === 0) throw usageError("--encrypt-to is empty: give an age public key");
     const verify = await verifyOptions(dir, flags, recipients.length > 0);
     tuneMemory();

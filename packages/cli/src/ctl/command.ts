@@ -14,12 +14,15 @@ export type Context = {
   readTls(): TlsOptions | undefined;
   /** The connection and output flags that were given on the command line. Environment variables are not included. */
   readonly givenFlags: Partial<Globals>;
-  /** The value of --command-timeout, if given. Clients already use it. Slow calls use it instead of their own limit. */
+  /**
+   * The value of --command-timeout, if given. The client from `connect` applies it automatically. A command that has
+   * its own default timeout for a slow call should prefer this value.
+   */
   readonly timeoutMs: number | undefined;
   /**
-   * Returns an AbortSignal, so that the command can clean up before it exits. After this call, Ctrl-C, SIGTERM, SIGHUP
-   * and a closed output abort it instead of killing the process. After a process signal, its `reason` is an
-   * `Interruption`. A second Ctrl-C kills the process.
+   * Returns an AbortSignal that lets the command clean up before it exits. After this call, Ctrl-C, SIGTERM, SIGHUP and
+   * a closed output no longer kill the process. They fire the AbortSignal instead. If the cause was an OS signal, the
+   * abort reason is an `Interruption`. A second Ctrl-C still kills the process.
    */
   interruption(): AbortSignal;
   /** Whether standard input is a terminal. */
@@ -36,7 +39,10 @@ export type Context = {
 type Named = {
   readonly name: string;
   readonly aliases?: readonly string[];
-  /** Lower case, without a period. For a top-level command at most 25 characters, to fit `quorate help`. */
+  /**
+   * A short description in lower case, without a period. A top-level command may use at most 25 characters, so that its
+   * summary fits in `quorate help`.
+   */
   readonly summary: string;
   /** The description in the command's own help, in full sentences. */
   readonly about?: string;

@@ -55,7 +55,7 @@ export function completionCommand(table: () => readonly Command[]): Command {
   });
 }
 
-/** What the last word can be completed to. */
+/** Returns the possible completions of the last word. */
 function candidatesFor(top: readonly Command[], words: readonly string[]): Candidate[] {
   const typed = words.at(-1) ?? "";
   let commands = top;

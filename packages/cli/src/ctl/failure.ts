@@ -80,7 +80,7 @@ export function failureOf(error: unknown): Failure {
 }
 
 function adviceFor({ code, reason, message }: ClientError): string[] {
-  // An exceeded prefix quota also has the code NoSpace, but `quorate status` does not show it, so the advice differs.
+  // Exceeding a prefix quota also gives NoSpace. It needs its own advice, as `quorate status` shows no prefix quotas.
   if (code === "NoSpace" && message.includes("prefix quota exceeded"))
     return ["Delete keys under the rule's prefix, or raise its quota in the members' --limits file."];
   return [...new Set([code, reason])].flatMap((one) => ADVICE[one] ?? []);

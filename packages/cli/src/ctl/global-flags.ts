@@ -1,4 +1,7 @@
-/** The flags of every client command, as in etcdctl, and their ETCDCTL_* variables. dispatch.ts lists them too. */
+/**
+ * The flags that every client command accepts, and their ETCDCTL_* environment variables. They follow etcdctl.
+ * dispatch.ts has a second list of these flags, which must be kept in sync.
+ */
 import { bareText, type Environment, environmentName } from "@quorate/flags";
 import { choice, duration, type Flag, flagName, list, option, text, toggle, type ValuesOf } from "./values.ts";
 
@@ -55,7 +58,7 @@ export function globalsOfEnvironment(env: Environment): Partial<Globals> {
   return Object.fromEntries(entries) as Partial<Globals>;
 }
 
-/** Combines flags and environment variables. A flag overrides its own variable and any that conflict with it. */
+/** Combines flags and environment variables. A flag overrides its own variable, and also any conflicting variable. */
 export function mergeGlobals(flags: Partial<Globals>, variables: Partial<Globals>): Globals {
   const initial = Object.fromEntries(Object.entries(GLOBAL_FLAGS).map(([key, flag]) => [key, flag.initial]));
   const overridden = overriddenBy(flags);

@@ -17,7 +17,7 @@ import type { Globals } from "./global-flags.ts";
 type Options = Awaited<ReturnType<Context["connectOptions"]>>;
 
 const DEFAULT_ENDPOINTS = ["127.0.0.1:2379"];
-/** Maps the client's TLS options, which its error messages mention, to the flags that the user knows. */
+/** The client's error messages name TLS options, such as `tls.ca`. This table translates the options to flags. */
 const TLS_FLAGS: Readonly<Record<string, string>> = { ca: "--cacert", cert: "--cert", key: "--key" };
 
 export async function connectOptionsOf(globals: Globals, { askSecret, out }: Context): Promise<Options> {

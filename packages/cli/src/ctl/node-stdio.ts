@@ -14,7 +14,7 @@ export class Interruption extends Failure {
   }
 }
 
-/** Aborts at the first signal. The same signal again has its default effect, and kills the process. */
+/** Aborts `controller` on SIGHUP, SIGINT or SIGTERM. If the same signal arrives a second time, it kills the process. */
 export function abortOnSignals(controller: AbortController): void {
   for (const signal of Object.keys(SIGNAL_NUMBERS) as Signal[])
     process.once(signal, () => controller.abort(new Interruption(signal)));
@@ -51,7 +51,7 @@ export class StdioSink implements Sink {
     this.#pending.push(typeof data === "string" ? Buffer.from(data) : data);
   }
 
-  /** Starts to write what is pending. */
+  /** Starts writing the buffered output to the stream. */
   send(): void {
     const parts = this.#pending.splice(0);
     if (parts.length === 0 || this.#failure !== undefined) return;

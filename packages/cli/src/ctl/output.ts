@@ -11,7 +11,7 @@ export type Sink = {
   readonly columns: number;
   readonly rows?: number | undefined;
   write(data: string | Uint8Array): void;
-  /** Resolves when all that was written has left the process. Rejects if that has failed. */
+  /** Resolves once all output has been handed to the operating system. Rejects if a write has failed. */
   flush(): Promise<void>;
 };
 
@@ -139,7 +139,7 @@ export class Output {
     return { columns: this.#stdout.columns, rows: this.#stdout.rows || DEFAULT_ROWS };
   }
 
-  /** Replaces what the terminal shows with these lines, until `endScreen` brings its former content back. */
+  /** Fills the terminal with these lines. `endScreen` restores the terminal's earlier contents. */
   screen(lines: readonly string[]): void {
     const text = lines.map((line) => `${printable(line)}\x1b[K`).join("\n");
     this.#write(`${this.#hasScreen ? "" : ENTER_SCREEN}\x1b[H${text}\x1b[J`);

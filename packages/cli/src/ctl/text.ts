@@ -1,4 +1,4 @@
-/** Keys and values as text: for a terminal, which must not interpret them, and for JSON, which must not lose bytes. */
+/** Converts keys and values to text. Terminal output escapes control characters, and JSON preserves every byte. */
 import { base64Encode, idToHex } from "@quorate/base";
 import { printable } from "@quorate/flags";
 
@@ -44,7 +44,8 @@ export function base64Of(bytes: Uint8Array): string {
 
 /** Formats a value as JSON. Byte arrays are converted by `jsonBytes`, and IDs become hexadecimal strings. */
 export function jsonOf(value: unknown): string {
-  // Read the original value from `this`, because `converted` has already been through `toJSON`, as for a Buffer.
+  // `JSON.stringify` has already called `toJSON`, which turns a Buffer into a plain object. So read the original value
+  // from `this` instead of using `converted`.
   return JSON.stringify(value, function (this: Record<string, unknown>, name: string, converted: unknown) {
     const field = this[name];
     if (field instanceof Uint8Array) return jsonBytes(field);

@@ -6,7 +6,7 @@ import { idFromHex } from "@quorate/base";
 import { parseGoBool, parseGoDuration, quote } from "@quorate/flags";
 import { type Failure, usageError } from "./failure.ts";
 
-/** Reads a flag's value or an argument. `name` is for the message of the usage error that it throws. */
+/** Parses a flag's value or an argument. If the text is invalid, it throws a usage error that mentions `name`. */
 export type Parse<T> = (text: string, name: string) => T;
 
 export type Flag<T = unknown> = {

@@ -13,7 +13,10 @@ export const days: Flag<number | undefined> = option(
   },
 );
 
-/** Rejects an empty value, as from an unset shell variable. It would mean the working directory, or all keys. */
+/**
+ * Rejects an empty value, which usually comes from an unset shell variable. An empty path would select the working
+ * directory, and an empty prefix would select all keys.
+ */
 export function notEmpty(given: string, name: string): string {
   if (given === "") throw usageError(`${name} is empty`);
   return given;

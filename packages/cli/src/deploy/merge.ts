@@ -1,7 +1,8 @@
 /**
- * Updates a generated file without losing the operator's edits. Leaving every edited file alone would not do: a member
- * with one added setting must still learn the address of a replaced machine. So we compare the file with the text that
- * we generated last time, and apply only our own changes. Where both sides have changed, the operator's version stays.
+ * Updates a generated file without losing the operator's edits. We cannot simply skip edited files: even if the
+ * operator has added a setting, the file must still get the new address of a replaced machine. So this is a three-way
+ * merge. It compares the new text with the text generated last time, and applies only the differences to the file. If
+ * the operator has changed the same part, the operator's version wins.
  */
 
 export type Versions = {

@@ -1,6 +1,7 @@
 /**
- * Owns the CA, the keys and the certificates in a cluster's folder. A certificate can be revoked only by its serial
- * number, so every certificate is copied to `issued/NAME` before it is put to use. Replaced keys are kept there too.
+ * Manages the CA, the keys and the certificates in a cluster's folder. Revoking a certificate requires its serial
+ * number, even after a renewal has replaced the file. So every certificate is archived in `issued/NAME` before it is
+ * used. Replaced keys are archived there too.
  */
 import { createHash, createPrivateKey, X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -27,7 +28,8 @@ export type Identity = {
   /** The folder that has `NAME.crt` and `NAME.key`, relative to the cluster's folder. */
   readonly folder: string;
   /**
-   * Staggers expiry: a higher rank gives a longer lifetime, so a forgotten renewal does not stop everything at once.
+   * A higher rank gives the certificate a longer lifetime. If the operator forgets to renew, the certificates then
+   * expire one after another and not all at once.
    */
   readonly rank: number;
 };
@@ -48,7 +50,7 @@ export class Certificates {
     this.#dir = dir;
   }
 
-  /** Creates the CA and an empty revocation list, unless the operator or an interrupted run has left them here. */
+  /** Creates the CA and an empty revocation list. Existing files, from the operator or an earlier run, are kept. */
   async createCa(): Promise<void> {
     const [cert, key] = [join(this.#dir, "ca.crt"), join(this.#dir, "ca.key")];
     if (!existsSync(cert)) {
@@ -61,7 +63,10 @@ export class Certificates {
     if (!existsSync(join(this.#dir, CRL))) await write(join(this.#dir, CRL), list, PUBLIC);
   }
 
-  /** Loads the CA only when something is to be signed, so the other commands work while its key is locked away. */
+  /**
+   * Loads the CA and its key. Call this only to sign something: commands that sign nothing must work even if the
+   * operator keeps the key offline.
+   */
   ca(): Ca {
     return new Ca(requirePair(join(this.#dir, "ca")));
   }

@@ -23,7 +23,7 @@ const PLAN = "cluster.json";
 const STARTED_TEXT = "The cluster has started, so a newly installed member must not form an empty cluster.\n";
 /**
  * Certificates get staggered lifetimes, so that they do not all expire at once. Applications cycle through this many
- * lifetimes, because giving each a longer lifetime than the last would make them grow without bound.
+ * different lifetimes. Without the cycle, every new application would get an ever longer lifetime.
  */
 const APPLICATION_RANKS = 4;
 
@@ -84,8 +84,8 @@ export class ClusterFolder {
   }
 
   /**
-   * Lists the owners of all certificates. `rank` orders their expiry. The members' certificates expire first, because
-   * only they raise expiry alerts.
+   * Lists the owners of all certificates, and ranks them in the order of expiry. The members come first, because expiry
+   * alerts cover only the members' certificates. An alert thus fires before any certificate expires.
    */
   identities(plan: Plan, applications: readonly string[] = this.applications()): Identity[] {
     const client = (name: string, folder: string, offset: number): Identity => {
@@ -123,7 +123,7 @@ export class ClusterFolder {
 
   /** Brings all generated files up to date with the plan, the CA and the revocation list. */
   async generate(plan: Plan, options: IssueOptions = {}): Promise<void> {
-    // Only certificates are copied, because some tools put the CA's key into the same file.
+    // Copy only the certificates from ca.crt. Some tools also store the CA's private key in that file.
     const cas = `${certificatesIn(requireText(this.path("ca.crt"))).join("\n")}\n`;
     for (const identity of this.identities(plan)) {
       await this.certificates.ensure(identity, options);

@@ -58,7 +58,10 @@ export type EditableFile = {
   readonly merge: Merge;
 };
 
-/** Merges newly generated text into a file. `basePath` is written last, so a rerun completes an interrupted update. */
+/**
+ * Merges newly generated text into a file. `basePath` is written last. If the update is interrupted, the next run
+ * therefore sees the same changes and applies them.
+ */
 export async function update({ path, basePath, mode, merge }: EditableFile, next: string, out: Output): Promise<void> {
   const current = readText(path);
   const { text, conflicts } =

@@ -1,4 +1,4 @@
-/** `deploy install`. It never restarts a member, because running it on all machines at once must cause no outage. */
+/** The `deploy install` command. It never restarts a member, so it can run on all machines at once with no outage. */
 import { chmodSync, chownSync, mkdirSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { type Command, command } from "../ctl/command.ts";
@@ -82,9 +82,9 @@ async function installFiles(
     mkdirSync(dirname(path), { recursive: true });
     return update({ path, basePath: join(paths.bases, basename(path)), merge, mode }, text, out);
   };
-  // A new machine of an existing cluster must only join. Otherwise, if all machines were replaced, they would form an
-  // empty cluster without auth. The setting is appended outside the generated text, so that a later installation does
-  // not bring it back after the operator has removed it for a restore.
+  // A machine that is added to an existing cluster may only join it. Without this rule, replacing all machines would
+  // create an empty cluster without auth. To restore a backup, the operator must remove the JOIN_ONLY setting. So the
+  // setting is written only once and is not part of the generated text, where a later install could bring it back.
   if (oldSettings === "" && folder.hasClusterStarted) {
     mkdirSync(dirname(paths.settings), { recursive: true });
     await write(paths.settings, folder.settings + JOIN_ONLY, PRIVATE);
@@ -111,8 +111,8 @@ async function start({ service }: MachineFolder, { bases }: InstalledPaths, hasC
     systemctl("start", "--no-block", service);
     return `The service is starting, and \`sudo journalctl -u ${service}\` shows its log.`;
   }
-  // If the settings changed, save systemd's ID of the running process in a file. Later installations then keep asking
-  // for a restart until that ID changes.
+  // Remember that the running process has outdated settings, by saving its systemd invocation ID in a file. A restart
+  // changes the ID. Until then, every later install asks for the restart again.
   const outdated = join(bases, `${service}.outdated`);
   if (hasChanged) await write(outdated, runId, PRIVATE);
   if (readText(outdated) !== runId) return "The service is running, and needs no restart.";

@@ -1,6 +1,7 @@
 /**
- * Reads a machine's folder, and checks that installing it would do no harm. A running member loads new certificates at
- * once, so the folder of another cluster, or an old copy of the right folder, could cut it off or undo a revocation.
+ * Reads a machine's folder, and checks that it is safe to install. A mistake would take effect immediately, because a
+ * running member reloads its certificates. The folder of another cluster could cut the member off from its peers, and
+ * an old copy of the right folder could undo a revocation.
  */
 import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";

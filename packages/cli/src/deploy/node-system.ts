@@ -23,7 +23,10 @@ export function checkSystem(): void {
   if (process.getuid?.() !== 0) throw usageError("run this command as root, for example with sudo");
 }
 
-/** Tries to bind the address, because Node does not list the addresses of an interface whose link is down. */
+/**
+ * Returns true if this machine has the address. The test binds the address instead of listing the interfaces, because
+ * Node omits interfaces whose link is down.
+ */
 export async function isOwnAddress(address: string): Promise<boolean> {
   const server = createServer();
   try {

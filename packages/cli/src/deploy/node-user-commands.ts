@@ -111,7 +111,10 @@ async function addUser(api: Auth, { name, prefix, access, isNew }: Application):
   return wanted;
 }
 
-/** Connects with the folder's own endpoints and certificate, because the shell's variables may name another cluster. */
+/**
+ * Runs `work` as the root user. The endpoints and the certificate come from the cluster's folder. The ETCDCTL_*
+ * variables are not used for them, because the variables may point to another cluster.
+ */
 async function asRoot<T>(context: Context, folder: ClusterFolder, work: (api: Auth) => Promise<T>): Promise<T> {
   const { givenFlags, timeoutMs, out } = context;
   out.progress("Waiting for the cluster");

@@ -1,6 +1,6 @@
 /**
- * The plan of a cluster lists its machines and ports, and is stored as cluster.json. Every name and address passes the
- * checks here. They admit no character that a path, a shell, systemd or YAML would interpret.
+ * The plan of a cluster lists its machines and ports, and is stored as cluster.json. This file validates every name and
+ * address in a plan. It rejects any character that has a special meaning in a path, a shell, systemd or YAML.
  */
 import { messageOf } from "@quorate/base";
 import { quote } from "@quorate/flags";
@@ -33,7 +33,10 @@ const NAME = /^[a-z\d][\w.-]{0,63}$/i;
 const HOST_NAME = /^(?=.{1,253}$)\w[\w-]{0,62}(\.\w[\w-]{0,62})*$/;
 const MAX_PORT = 65_535;
 
-/** Checks the name of a member or an application. Case is ignored, because some file systems ignore it. */
+/**
+ * Validates the name of a member or an application. Reserved names are rejected in upper case too, because names become
+ * file names and some file systems ignore case.
+ */
 export function parseName(name: string): string {
   if (typeof name !== "string" || !NAME.test(name))
     throw usageError(
@@ -103,8 +106,9 @@ function checkUnique(problem: string, values: readonly (string | number)[]): voi
 }
 
 /**
- * A member accepts a peer only from an address that the peer's certificate lists. So if members advertise both IPv4 and
- * IPv6, each needs an address of both kinds, or a host name. Returns the members that have neither.
+ * Returns the members whose connections a peer may refuse. A peer accepts a connection only from an address in the
+ * connecting member's certificate. If a cluster mixes IPv4 and IPv6, its members connect over both. So each member
+ * needs either a host name, or both an IPv4 and an IPv6 address.
  */
 export function membersLackingAddresses({ members }: Plan): Member[] {
   const advertised = members.map(({ addresses }) => kindOf(addresses[0])).filter((kind) => kind !== "name");

@@ -110,7 +110,10 @@ scrape_configs:
 `;
 }
 
-/** As in etcd, a member cannot listen on a host name. 0.0.0.0 stands for all of its IPv4 and IPv6 addresses. */
+/**
+ * Returns the address to listen on. As in etcd, a member cannot listen on a host name other than localhost. Such a name
+ * becomes 0.0.0.0, which covers all IPv4 and IPv6 addresses of the machine.
+ */
 function listenAddress(address: string): string {
   return kindOf(address) !== "name" || address === "localhost" ? address : "0.0.0.0";
 }

@@ -1,4 +1,7 @@
-/** The ports of a local cluster. They are kept in its directory, because peer URLs are part of the replicated state. */
+/**
+ * Chooses the ports of a local cluster, and saves them in the cluster's directory. Every later start must use the same
+ * ports, because the peer URLs are part of the replicated state.
+ */
 import { existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";

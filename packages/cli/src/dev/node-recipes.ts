@@ -47,7 +47,10 @@ try, in another terminal:
   ${examples(command, endpoints.join(",")).join("\n  ")}`;
 }
 
-/** Returns example commands. On Windows they use --endpoints, as cmd.exe and PowerShell set variables differently. */
+/**
+ * Returns example commands. On Windows they use --endpoints instead of an environment variable, because cmd.exe and
+ * PowerShell have no common syntax for setting a variable.
+ */
 function examples(command: string, endpoints: string): string[] {
   const lines = ['put greeting "hello, quorum"', "get greeting", "status"].map((words) => `${command} ${words}`);
   if (platformOf(process.platform).shell === "sh") return [`export ETCDCTL_ENDPOINTS=${endpoints}`, ...lines];
@@ -73,7 +76,10 @@ export function exampleRecipe(root: string): Recipe {
   };
 }
 
-/** Returns a command that runs bin/quorate with the Node flags of its shebang line, which some systems ignore. */
+/**
+ * Returns the command that runs bin/quorate. The script's shebang line holds Node flags. Some systems ignore that line,
+ * so the command passes the flags explicitly.
+ */
 function serverProgram(root: string): string[] {
   const path = join(root, "bin/quorate");
   const [, , , ...flags] = readFileSync(path, "utf8").split(/\r?\n/, 1).join().split(" ");

@@ -13,13 +13,16 @@ const SLOW_START_MS = 30_000;
 const POLL_MS = 50;
 /** A member that does not stop within this time after SIGTERM is killed. */
 const STOP_WITHIN_MS = 10_000;
-/** SIGHUP is handled too. The members have their own process groups, and would outlive a closed terminal. */
+/**
+ * These signals stop the cluster. SIGHUP is included because closing the terminal signals only the supervisor. The
+ * members are in their own process groups, and would otherwise keep running.
+ */
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const { hasSignals } = platformOf(process.platform);
 /**
- * On Windows, SIGTERM kills a process at once. To stop gracefully there, a member preloads this script, which emits
- * SIGTERM inside the process when the supervisor closes the IPC channel. Worker threads run the script too, but they
- * have no channel, so it does nothing in them.
+ * Lets a member stop gracefully on Windows, where a real SIGTERM kills a process at once. The member preloads this
+ * script. When the supervisor closes the IPC channel, the script emits a SIGTERM event inside the process. Worker
+ * threads also load the script, but are unaffected because they have no IPC channel.
  */
 const STOP_ON_DISCONNECT = `--import=data:text/javascript,${encodeURIComponent(`
   const stop = () => process.emit("SIGTERM", "SIGTERM") || process.kill(process.pid);

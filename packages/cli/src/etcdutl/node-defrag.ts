@@ -39,8 +39,8 @@ export async function defragmentDirectory(root: string): Promise<string> {
   const lock = await lockDataDir(root);
   try {
     const [ours, etcds] = [findBackend(dir), findEtcdBackend(dir)?.path];
-    // If both files are found, etcd has run after Quorate and its file is newer. Leave that file alone: after a
-    // rewrite, Quorate's next start would not notice etcd's changes, and would use its own older backend.
+    // If both files are found, etcd has run after Quorate, and etcd's file is newer. Do not rewrite that file. If we
+    // did, Quorate would not notice etcd's changes at its next start, and would use its own outdated backend.
     if (ours !== undefined && etcds !== undefined)
       return `left ${etcds} unchanged: etcd has run after Quorate, whose next start imports it without its free space`;
     if (ours !== undefined) return await replaceFile(ours, () => defragmentLmdb(ours));
@@ -52,7 +52,8 @@ export async function defragmentDirectory(root: string): Promise<string> {
 }
 
 /**
- * Rewrites a database. When run as root, it gives the new files to the old file's owner, so the member can open them.
+ * Rewrites a database. If the command runs as root, the new files get the old file's owner. Otherwise the member could
+ * not open them.
  */
 async function replaceFile(file: string, rewrite: () => Promise<void>): Promise<string> {
   const { size, uid, gid } = statSync(file);

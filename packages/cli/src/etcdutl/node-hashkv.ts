@@ -1,4 +1,4 @@
-/** `etcdutl hashkv`: computes what a member on the same data would return for HashKV. It works on a temporary copy. */
+/** `etcdutl hashkv` computes the hash that HashKV would return for stored data. It works on a temporary copy. */
 import { statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { unreachable } from "@quorate/base";

@@ -7,9 +7,10 @@ import type { Pair } from "@quorate/storage";
 type History = { readonly revision: number; readonly keys: number };
 
 /**
- * Counts the live keys while holding at most one revision's keys in memory. Before the compacted revision, one row
- * remains for each key. The compacted revision itself keeps all its changes. After it, all rows exist: a put with
- * version 1 creates a key, and a tombstone deletes a key.
+ * Counts the live keys, without holding them all in memory. The rows fall into three groups:
+ * - Before the compacted revision, each key has only one row, so each row counts as a key.
+ * - At the compacted revision, all changes remain. A set of this revision's keys tracks which of them survive.
+ * - After it, no row is missing. A put with version 1 adds a key, and a tombstone removes a key.
  * @param compactedAt the revision of a finished compaction, or 0.
  */
 export function historyOf(rows: Iterable<Pair>, compactedAt: number): History {

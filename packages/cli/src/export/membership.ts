@@ -1,4 +1,7 @@
-/** Computes a cluster's members and version from a backend that is behind its log, and finds its read replicas. */
+/**
+ * Computes a cluster's members and version, and detects read replicas. The backend may be behind the raft log, so the
+ * log's entries are taken into account too.
+ */
 import type { MemoryBackend } from "@quorate/base";
 import { type ClusterMember, decodeMembershipEntry, isV2Request, openMachine } from "@quorate/machine";
 import { decodeInternalRaftRequest, type Entry, EntryType } from "@quorate/proto";

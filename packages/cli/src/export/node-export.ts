@@ -1,7 +1,7 @@
 /**
- * Creates an etcd data directory from that of a stopped member. The WAL already has etcd's format and is copied from
- * the newest snapshot on; the backend becomes a bbolt file. Whatever the backend lacks after a crash is in the WAL, and
- * etcd applies it on start.
+ * Converts a stopped member's data directory into a data directory for etcd. The WAL already has etcd's format, so it
+ * is copied, starting at the newest snapshot. The backend is converted to a bbolt file. After a crash, the backend may
+ * lack the latest entries. They are in the WAL, and etcd applies them when it starts.
  *
  *     DIR/export.tmp/member/wal,snap/*.snap   the WAL, and the snapshot that it starts with
  *     DIR/export.tmp/member/snap/db           the backend

@@ -47,7 +47,7 @@ export type CheckRequest = {
   readonly token: string | undefined;
   readonly format: "simple" | "json";
   readonly isBack: boolean;
-  /** The variables to export so that the printed etcdctl commands connect the same way. They never include a secret. */
+  /** The environment variables that the printed etcdctl commands need for connecting. They never include a secret. */
   readonly variables: ReadonlyMap<string, string>;
 };
 
@@ -58,7 +58,10 @@ const SHARED = Object.entries(GLOBAL_FLAGS).filter(
   ([key, { isHidden }]) => isHidden !== true && !["json", "writeOut", "hex", "debug"].includes(key),
 );
 
-/** This command asks each member once and never prompts, so these flags have their own defaults or descriptions. */
+/**
+ * Overrides the defaults and help texts of some shared flags. Unlike the other client commands, `migrate check` asks
+ * each member only once, and never prompts for a password.
+ */
 const DIFFERENCES: Partial<Record<keyof Globals, Partial<Flag>>> = {
   endpoints: { initial: "127.0.0.1:2379", help: "some members of the cluster; the others are found automatically" },
   user: { help: "NAME or NAME:PASSWORD; only root can check everything" },

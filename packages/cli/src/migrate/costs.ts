@@ -1,7 +1,7 @@
 /** Estimates the time and disk space to migrate a member. Measured with databases of a few hundred megabytes. */
 import { type ClusterView, reachableIn } from "./cluster-view.ts";
 
-/** If its database is at most this large, a stopping member writes a copy in etcd's format, which etcd can use. */
+/** When a member stops, it writes a copy of its database in etcd's format, unless the database exceeds this size. */
 export const MAX_COPIED_BYTES: number = 256 * 1024 * 1024;
 /** The size of our backend relative to etcd's, for the same rows. */
 const BACKEND_FACTOR = 1.25;
@@ -9,7 +9,7 @@ const BACKEND_FACTOR = 1.25;
 const SPARE_BYTES = 256 * 1024 * 1024;
 /** The time that a member needs to stop, start and rejoin the cluster. */
 const RESTART_SECONDS = 5;
-/** The import rate on a busy machine; others are faster. */
+/** The import rate that was measured on a busy machine. An idle machine is faster. */
 const BYTES_PER_SECOND = 15_000_000;
 
 /** Returns the largest `dbSizeInUse` among the reachable members. */

@@ -54,7 +54,7 @@ async function withDiscoveredEndpoints(request: CheckRequest): Promise<CheckRequ
 function credentialsOf(user: User | undefined, token: string | undefined): Credentials {
   if (token === undefined) return ANONYMOUS;
   if (user === undefined) return { kind: "token", token };
-  // With the password, the client logs in again at a member that does not know the token.
+  // Keep the password too. If a member does not know the token, the client can then log in again.
   return { kind: "password", user: user.name, password: user.password, token };
 }
 
@@ -227,8 +227,8 @@ async function alarmsAt(client: MemberClient): Promise<ClusterView["alarms"]> {
 }
 
 /**
- * Returns the target version of a downgrade in progress. etcd 3.5 does not report a downgrade in its status, so we ask
- * it to validate a new downgrade, which fails if one is in progress.
+ * Returns the target version of a downgrade in progress. etcd 3.5 does not report a downgrade in its status. So we ask
+ * the member to validate another downgrade. The member refuses if a downgrade is already in progress.
  */
 async function downgradeAt({ client, status }: Contacted): Promise<string | undefined> {
   if (status.downgradeInfo?.enabled === true) return status.downgradeInfo.targetVersion;

@@ -44,7 +44,7 @@ function describeMembers(cluster: ClusterView): string {
   return `${counted(cluster.members.length, "member")}. ${groups.join("; ")}`;
 }
 
-/** Names the program that a member runs. Only /metrics reveals that, and it may not be served on the client port. */
+/** Says whether a member runs etcd or Quorate. The answer is unknown if the client port does not serve /metrics. */
 function programOf({ http: { isQuorate } }: MemberState): string {
   if (isQuorate === undefined) return "etcd or Quorate";
   return isQuorate ? "Quorate" : "etcd";

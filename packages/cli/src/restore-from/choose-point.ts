@@ -1,4 +1,7 @@
-/** Chooses what --restore-from restores. It runs unattended, so it fails rather than skip newer data. Does no I/O. */
+/**
+ * Chooses the snapshot and revision for --restore-from. No operator supervises this restore, so it fails if the newest
+ * data cannot be restored, instead of falling back to older data. Does no I/O.
+ */
 import { type Catalog, describeCurrent, describeDoubt, planRestore } from "@quorate/backup";
 import { chooseForRestore } from "@quorate/control";
 import type { BackupPort } from "@quorate/server";
@@ -6,8 +9,8 @@ import type { BackupPort } from "@quorate/server";
 export type BackupPoint = NonNullable<Awaited<ReturnType<BackupPort["findLatest"]>>>;
 
 /**
- * Each series of backup files begins with a snapshot, which takes time to save. If a series has changes for this long
- * but no snapshot, the snapshot has probably been lost.
+ * A new series of backup files has no snapshot at first, because saving a snapshot takes time. But if the series covers
+ * this much time and still has no snapshot, the snapshot has probably been lost.
  */
 const FIRST_SNAPSHOT_MS = 60 * 60_000;
 /** A cluster in which nothing has been written has this revision. */

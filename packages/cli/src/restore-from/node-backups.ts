@@ -21,7 +21,7 @@ export async function findLatest(
   const histories = scans.map(({ catalog }) => catalog);
   const point = choosePoint(histories, (line) => log("warn", line), history);
   const chosen = scans.find(({ catalog }) => catalog.history === point?.history);
-  // Fail if a file is damaged. The list of restorable revisions ends before it, so later writes would be lost silently.
+  // Fail if a file is damaged. The restore would otherwise stop before that file, and silently lose all later writes.
   if (chosen?.damage[0] !== undefined) throw chosen.damage[0];
   if (chosen?.catalog.recipients !== undefined && access.decrypt === undefined)
     throw new Error(`${needsIdentity(location).message}; give it as --restore-identity`);
@@ -36,8 +36,8 @@ export async function restorePlan(request: MemberRestore, log: Log): Promise<Ids
   const snapshot = catalog?.snapshots.find(({ name }) => name === plan.snapshot);
   if (catalog === undefined || snapshot === undefined) throw new Error(`${location} lacks ${plan.snapshot}`);
   const out = loggedOutput(log);
-  // Ignore backup files that were saved after the members chose what to restore. Otherwise they could restore different
-  // users and lease TTLs.
+  // Ignore backup files that were saved after the members chose what to restore. Otherwise members that read the backup
+  // at different times could restore different users and lease TTLs.
   const source = Source.pinned(catalog, snapshot, { revision: plan.revision, observation }, out);
   const savedMs = savedMsOf(catalog, source);
   log("warn", `restoring the state of ${formatTime(savedMs)}, which is ${formatAge(savedMs, Date.now())} old`);
@@ -56,7 +56,10 @@ function savedMsOf({ ranges }: Catalog, { plan }: Source): number {
   return (ranges.findLast(({ last }) => last === plan.revision) ?? plan.segments.at(-1))?.toMs ?? plan.snapshot.timeMs;
 }
 
-/** Sends a restore's progress and warnings to the member's log. Other notes are dropped, as they advise an operator. */
+/**
+ * Sends a restore's progress and warnings to the member's log. Other notes are dropped, because they are advice for an
+ * operator who runs the restore by hand.
+ */
 function loggedOutput(log: Log): Pick<Output, "progress" | "note" | "result"> {
   const write = (text: unknown): void => log("info", String(text).trim());
   const sink = { isTerminal: false, columns: 0, write, flush: () => Promise.resolve() };

@@ -1,6 +1,7 @@
 /**
- * Checks --bump-revision against the revisions that clients may have seen. The current time affects only the advice, so
- * a bump that is accepted for one member is also accepted for the others. Does no I/O.
+ * Checks that --bump-revision raises the revision above any that clients may have seen. The members are restored at
+ * different times, and all must accept the same bump. So the current time affects only the advice, and never causes an
+ * error. Does no I/O.
  */
 import { startRevisionOf } from "@quorate/control";
 
@@ -15,8 +16,8 @@ export type Bump = {
 };
 
 /**
- * The suggested --bump-revision is derived from the clock, so it keeps growing. A suggested value is accepted without a
- * warning for this long, so that the operator can restore all members with the same value.
+ * The suggested --bump-revision is derived from the clock, so it grows over time. But the operator must restore all
+ * members with the same value. A suggestion therefore stays good for this long, and causes no warning.
  */
 const ADVICE_LASTS_MS = 24 * 60 * 60_000;
 
@@ -25,8 +26,9 @@ const ADVICE_LASTS_MS = 24 * 60 * 60_000;
  * @throws Error if the bump is too small.
  */
 export function checkBump({ bump, base, highestRevision, nowMs }: Bump): string[] {
-  // --restore-from derives its start revision from the clock. Using the same formula makes the suggested bump large
-  // enough even for a cluster that was restored that way and never backed up.
+  // --restore-from starts a cluster at a very high revision, which it derives from the clock. If such a restore has
+  // happened since the last backup, clients have seen revisions far above `highestRevision`. So the suggested bump uses
+  // the same formula with the current time, which gives a higher revision still.
   const enough = startRevisionOf({ highestRevision }, nowMs) - base;
   const remedy = `give all members the same bump, such as --bump-revision ${enough} --mark-compacted`;
   if (bump === 0) {

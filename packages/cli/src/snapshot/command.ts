@@ -26,7 +26,11 @@ export type RestoreRequest = {
   readonly skipHashCheck: boolean;
   /** This is added to the revision, and all earlier revisions are marked as compacted. With 0, neither happens. */
   readonly bumpRevision: number;
-  /** Can throw to refuse the restore. --bump-revision is added to `base`, and `saved` is the snapshot's revision. */
+  /**
+   * Lets the caller refuse the restore by throwing.
+   * @param base the revision to which --bump-revision is added.
+   * @param saved the snapshot's revision.
+   */
   readonly checkRevision?: (base: number, saved: number) => void;
   /** When the restored data was saved. This is recorded in the new data directory. */
   readonly savedMs?: number;

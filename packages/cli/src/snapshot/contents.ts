@@ -1,4 +1,4 @@
-/** What a snapshot holds besides keys, and the sentences in which a restore reports it. Does no I/O. */
+/** Reads a snapshot's metadata, such as its auth state and alarms, and describes it for the user. Does no I/O. */
 import { type BucketName, equalBytes, formatBytes, latin1FromBytes, viewOf } from "@quorate/base";
 import { AUTH_ENABLED_KEY, AUTH_REVISION_KEY, CLUSTER_VERSION_KEY } from "@quorate/machine";
 import { decodeRevision, META_SCHEDULED_COMPACT } from "@quorate/mvcc";
@@ -45,8 +45,8 @@ export function describeAuth(isEnabled: boolean): string {
 }
 
 /**
- * Reports the database's size, so that the operator can compare it with the quota, which snapshots do not record.
- * `savedBytes` is the size of the same rows in the saved files.
+ * Reports the database's size. A snapshot does not record the quota, so the operator has to compare the two.
+ * @param savedBytes the size of the same rows in the snapshot or backup.
  */
 export function describeSize(sizeBytes: number, savedBytes: number): string {
   const size = formatBytes(sizeBytes);

@@ -14,7 +14,7 @@ export async function highestRevisionIn(location: string): Promise<number> {
 
 /**
  * Returns the highest revision of the backup that contains this snapshot file. Returns 0 if the file is not part of a
- * backup, or if the backup cannot be read, which must not prevent restoring the snapshot.
+ * backup. It also returns 0 if the backup cannot be read, because the snapshot alone is enough for a restore.
  */
 export async function highestRevisionBeside(file: string): Promise<number> {
   if (!/^snapshot-[\da-f]+-\d+-/.test(basename(file))) return 0;

@@ -1,6 +1,7 @@
 /**
- * Reads the data for a path such as `member/snap/db`. etcd's manual restores from that file, but in our data
- * directories it is only a copy. It may be outdated, damaged or missing, while the backend and the WAL are complete.
+ * Reads a member's data when the user passes the path `member/snap/db`. etcd's documentation tells operators to restore
+ * from that file. In a Quorate data directory, the file is only a copy, which may be outdated, damaged or missing. So
+ * this code reads the member's backend and WAL instead.
  */
 import { existsSync, mkdirSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
@@ -21,12 +22,15 @@ import { replayOf, type Source } from "./node-replay.ts";
 import { BadFileError, type Reporter } from "./node-saved-file.ts";
 
 /**
- * To detect a running member, its directory's lock is tried this many times. One attempt is not enough, because a
- * concurrent restore also takes the lock briefly.
+ * A member counts as running if this many attempts to lock its directory all fail. One failure proves nothing, because
+ * a concurrent restore also holds the lock briefly.
  */
 const LOCK_PROBES = 10;
 const LOCK_PROBE_PAUSE_MS = 50;
-/** A running member may overwrite pages while we read them. Checksums detect that, and we try this many times. */
+/**
+ * The maximum number of attempts to read a running member's data. The member may overwrite pages during a read, which
+ * then fails on a checksum.
+ */
 const RUNNING_ATTEMPTS = 3;
 
 /** `file` is the path that the user gave. */
@@ -34,7 +38,10 @@ export type MemberSource = { readonly file: string; readonly dir: DataDir; reado
 
 /**
  * Returns the member whose backend should be read instead of `file`. Returns undefined if `file` itself should be read,
- * because it is outside a Quorate data directory, is a saved snapshot, or has newer data written by etcd.
+ * which happens in three cases:
+ * - The file is not in a Quorate data directory.
+ * - The file is a saved snapshot.
+ * - etcd has written newer data to the file.
  */
 export function findMemberSource(file: string): MemberSource | undefined {
   const path = realPathOf(file);
@@ -49,7 +56,10 @@ export function findMemberSource(file: string): MemberSource | undefined {
   return etcd === undefined || hasMoreThan(member, etcd.applied.index) ? member : undefined;
 }
 
-/** Resolves symbolic links. That fails for a missing file, and for the descriptor path of a deleted file. */
+/**
+ * Resolves symbolic links. If that fails, it only makes the path absolute. It fails for a missing file, and also for a
+ * path such as /proc/self/fd/3 that refers to a deleted file.
+ */
 function realPathOf(file: string): string {
   try {
     return realpathSync(file);
@@ -69,7 +79,7 @@ function hasMoreThan({ dir, backend }: MemberSource, etcdIndex: number): boolean
   return (log.entries.at(-1)?.index ?? own) > etcdIndex;
 }
 
-/** Returns the applied index of Quorate's backend, or -1 if it is damaged, so that etcd's bbolt file is preferred. */
+/** Returns the applied index of Quorate's backend. A damaged backend gives -1, so that etcd's file is preferred. */
 function appliedIndexOf(backend: string): number {
   try {
     const pages = new PinnedPages(backend, undefined);
@@ -81,9 +91,9 @@ function appliedIndexOf(backend: string): number {
 }
 
 /**
- * Converts the member's backend to a bbolt file in `staging`, and reads the entries that only its WAL has. As with
- * --force-new-cluster, uncommitted entries are included, because the commit index on disk lags behind what was
- * acknowledged.
+ * Converts the member's backend to a bbolt file in `staging`, and reads the WAL entries that the backend has not
+ * applied. As with --force-new-cluster, this includes entries beyond the stored commit index. That index can be out of
+ * date, so such entries may already have been acknowledged to clients.
  * @throws BadFileError
  */
 export async function readMember(member: MemberSource, staging: DataDir, progress: Reporter): Promise<Source> {

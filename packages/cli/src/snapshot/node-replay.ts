@@ -17,7 +17,7 @@ export const NO_POSITION: BackendOrigin["position"] = { index: 0, term: 0, confS
 export type Replay = {
   /** An estimate of the bytes that the changes add to the backend. */
   readonly bytes: number;
-  /** True if `run` itself writes all keys, including those from the snapshot, whose key bucket is then not imported. */
+  /** True if `run` writes all keys, including the snapshot's. The import then skips the snapshot's key bucket. */
   readonly writesAllKeys?: boolean;
   /** Applies the changes, and resolves to the resulting revision. It must await `pace` regularly to bound memory. */
   run(backend: HostBackend, pace: () => Promise<void> | undefined): Promise<number>;

@@ -1,9 +1,9 @@
 /**
- * Creates the data directory of a new cluster's member from a snapshot, as if the member had installed that snapshot
- * before anything else. All members restore the same file under their own names, and start with the same log.
+ * Creates a data directory from a snapshot, for one member of a new cluster. The result looks as if an empty member had
+ * just installed that snapshot. Every member restores the same file, so all members start with the same log.
  *
  *     DIR/restore.tmp/member/backend   the rows, with the new cluster's members
- *     DIR/restore.tmp/member/wal,snap  a log that starts with a snapshot of them
+ *     DIR/restore.tmp/member/wal,snap  a log that starts with a snapshot of those members
  *     DIR/member                       renamed when everything is on disk
  */
 import { existsSync, rmSync, statSync } from "node:fs";
@@ -171,9 +171,9 @@ function addMembers(backend: HostBackend, plan: ClusterPlan, file: string): Uint
 }
 
 /**
- * Raises the revision to `main` and marks all earlier revisions as compacted, so that clients never see a lost revision
- * reused. As in etcd, the new revision is an empty row. It decodes as a put of the empty key, which no request can
- * access.
+ * Raises the revision to `main`, so that the cluster does not reuse revision numbers that clients have already seen.
+ * All earlier revisions are marked as compacted. As in etcd, the new revision is stored as an empty row. That row
+ * decodes as a put of the empty key, which is harmless because no request can access that key.
  */
 function compactTo(backend: HostBackend, main: number): void {
   const revision = encodeRevision({ main, sub: 0 });

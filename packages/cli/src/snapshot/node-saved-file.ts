@@ -51,7 +51,10 @@ export function missingHash(path: string): BadFileError {
   );
 }
 
-/** Verifies the image. For a file from a data directory, also verifies our checksum, if any, and reports its age. */
+/**
+ * Verifies a bbolt file. If the file was copied from a data directory, this also prints its age, and verifies the
+ * checksum that Quorate appends to its own copies.
+ */
 export function checkCopy(path: string, source: FileSource, progress: Reporter): void {
   const image = new BboltImage(source);
   if (hasDigest(source.size)) return;

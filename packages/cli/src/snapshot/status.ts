@@ -1,6 +1,6 @@
 /**
- * Computes what `snapshot status` reports, as the `etcdutl` of the file's version would, and prints it in etcdutl's
- * formats. It reads all rows, so it also finds damaged pages.
+ * Computes and formats the output of `snapshot status`. The figures match those of `etcdutl` from the etcd release that
+ * wrote the file. All rows are read, so damaged pages are detected too.
  */
 import { bytesFromLatin1, crc32c, formatBytes, latin1FromBytes, unreachable } from "@quorate/base";
 import { printable } from "@quorate/flags";
@@ -13,7 +13,10 @@ export type SnapshotStatus = {
   /** CRC-32C over the names, keys and values of all buckets. */
   readonly hash: number;
   readonly revision: number;
-  /** Live keys if the file has a storage version, as in etcdutl 3.6 and later; otherwise the rows of all buckets. */
+  /**
+   * If the file has a storage version, this is the number of live keys, as in etcdutl 3.6 and later. Otherwise it is
+   * the number of rows in all buckets.
+   */
   readonly totalKeys: number;
   readonly totalBytes: number;
   /** The storage version, which etcd 3.6 and later write. */

@@ -1,4 +1,7 @@
-/** `ui`: serves the dashboard on loopback, and makes its requests with the command line's certificate and login. */
+/**
+ * The `ui` command serves the dashboard on the loopback interface. It forwards the dashboard's requests to the cluster,
+ * using the certificate and login from the command line.
+ */
 import { randomBytes, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
 import type { Server } from "node:http";

@@ -1,6 +1,6 @@
 /**
- * The methods behind the JSON gateway of `quorate ui`: each call is made again on the cluster, over gRPC and as the
- * command line's user. Credentials that the browser sends are ignored.
+ * Forwards the calls of the JSON gateway of `quorate ui` to the cluster over gRPC. Every call runs as the user given on
+ * the command line. Credentials from the browser are ignored.
  */
 import { messageOf, StatusCode } from "@quorate/base";
 import { type ClientCore, ClientError, type Result } from "@quorate/client";
@@ -21,7 +21,10 @@ type Call = Parameters<NonNullable<Served["onCall"]>>[0];
 type AnyMethod = Method<unknown, unknown>;
 type Status = { readonly code: Parameters<Call["fail"]>[0]; readonly message: string };
 
-/** The default timeout must be finite, because only a call with a deadline fails as soon as its member is down. */
+/**
+ * The default timeout of a call. It must be finite: if a member is down, the client fails calls that have a deadline at
+ * once, but keeps other calls waiting.
+ */
 const LONGEST_CALL_MS = 24 * 3_600_000;
 /**
  * The dashboard cannot send watch progress requests, so the relay sends them at this interval. Their responses let the
@@ -77,8 +80,8 @@ function relayWatch(core: ClientCore, call: Call): void {
       onEvents: () => {},
       onError: (error) => fail(call, error),
       onResponse: (response) => {
-        // Forward a cancellation only after a compaction. In other cases, such as an expired token, the client either
-        // resumes the watch or calls `onError`.
+        // Forward a cancellation only if a compaction caused it. Our client handles other causes, such as an expired
+        // token, by resuming the watch or calling `onError`.
         const isInterrupted = response.canceled && response.compactRevision === 0;
         if (!isInterrupted && !call.write(response)) watch.pause();
       },

@@ -77,7 +77,8 @@ export class Upstream {
 }
 
 /**
- * Returns a handler that turns "permission denied" into `value`. Some etcd versions allow these calls only for root.
+ * Returns a `catch` handler that turns "permission denied" into `value`. Some etcd versions allow only root to call
+ * Status and AuthStatus.
  */
 function ifDenied<T>(value: T): (error: unknown) => T {
   return (error) => {

@@ -1,10 +1,12 @@
 /**
- * Decides whether a restored member keeps the revisions before the restored one. Keeping them could exceed the quota: a
- * backup has every change, but records neither the source cluster's quota nor its compactions since the snapshot. We
- * only know that the snapshot fitted the quota, and that the current keys did. So old revisions are kept if the result
- * is hardly larger than either of these two sizes.
+ * Decides whether a restored member keeps its old revisions or compacts them.
  *
- * All members must reach the same decision, so it must not depend on the machine or on later backup files.
+ * Keeping them could exceed the quota. A backup has every change since its snapshot, including changes that the source
+ * cluster had already compacted. The backup records neither those compactions nor the quota. Only two sizes are known
+ * to fit the quota: the size of the snapshot and the size of the current keys. So the member keeps old revisions if its
+ * database would be at most slightly larger than one of these sizes.
+ *
+ * All members must reach the same decision. It must therefore not depend on the machine or on later backup files.
  */
 import { formatBytes } from "@quorate/base";
 

@@ -1,4 +1,4 @@
-/** The sentences that say how a member restored from a backup differs from what the cluster had. Does no I/O. */
+/** Builds the notes that tell the user how a restored member differs from the original cluster. Does no I/O. */
 import { type AuthState, formatTime, type RestorePlan, type Snapshot } from "@quorate/backup";
 import { type Contents, describeAuth, describeSize } from "../../snapshot/contents.ts";
 import { describeCompaction, type HistorySizes } from "./history.ts";
@@ -80,9 +80,9 @@ function savedBytes({ plan: { snapshot }, sizes, isCompacted }: MemberReport): n
 }
 
 /**
- * Returns the flags that restore the same state on the other members. Usually --revision is enough, and starts from the
- * last snapshot up to that revision. If --time may have made this restore start from an earlier snapshot, the other
- * members need the same --time instead.
+ * Returns the flags that restore the same state on the other members. All members must start from the same snapshot.
+ * Usually --revision is enough: it selects the last snapshot at or before the revision. But --time can select an
+ * earlier snapshot. If that may have happened, the other members need the same --time.
  */
 function sameFlags({ plan, timeMs, seriesFlag, next, options }: MemberReport): string {
   const needsTime = timeMs !== undefined && (next === undefined || next.snapshot.revision <= plan.revision);

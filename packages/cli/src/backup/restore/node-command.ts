@@ -1,4 +1,7 @@
-/** The command line of `backup restore`, which creates a member's data directory, or with --prefix writes keys. */
+/**
+ * The command line of `backup restore`. The command creates a member's data directory. With --prefix, it writes keys to
+ * a running cluster instead.
+ */
 import { formatTime } from "@quorate/backup";
 import { type Command, type Context, command } from "../../ctl/command.ts";
 import { usageError } from "../../ctl/failure.ts";

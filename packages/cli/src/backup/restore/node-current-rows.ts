@@ -1,6 +1,7 @@
 /**
- * Finds the rows of a backup that a compaction at the restored revision keeps. It sorts on disk, first by key to find
- * each key's last row, then by revision, so that the rows can be recognized while the backup is read again.
+ * Finds the rows of a backup that would survive a compaction at the restored revision. This takes two sorts on disk.
+ * The first sorts by key, to find the last row of each key. The second sorts those rows by revision, which is the order
+ * of the backup. A later pass over the backup can then match the rows one by one.
  */
 import { latin1FromBytes } from "@quorate/base";
 import { encodeRevision, type Revision } from "@quorate/mvcc";

@@ -1,4 +1,4 @@
-/** Turns changes in revision order into the keys that exist after them, in key order: an external merge sort. */
+/** An external merge sort. It takes changes in revision order, and yields the surviving keys in key order. */
 import { appendRecord, type KeyRecord, readRecords, type Span, Spool } from "./node-spool.ts";
 
 const RUN_BYTES = 32 * 1024 * 1024;

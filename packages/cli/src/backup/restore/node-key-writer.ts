@@ -11,8 +11,9 @@ import type { PrefixLeases } from "./node-prefix-leases.ts";
 import type { KeyRecord, Spool } from "./node-spool.ts";
 
 /**
- * The maximum number of keys in one transaction. Each key is written by a nested transaction with one operation. That
- * operation and all outer operations together must fit --max-txn-ops, which defaults to 128.
+ * The maximum number of keys in one transaction. Each key takes one operation: a nested transaction with a single
+ * write. The server adds that one nested write to the number of outer operations. The sum must not exceed
+ * --max-txn-ops, which defaults to 128.
  */
 const BATCH_STEPS = 127;
 /** A transaction is tried at most this many times if its outcome is unknown or one of its leases has expired. */

@@ -10,7 +10,10 @@ import { counted } from "../../ctl/text.ts";
 import { bucketRows } from "./node-rows.ts";
 import type { Source } from "./node-source.ts";
 
-/** The default of --unknown-ttl. It is short, because most such leases ended before the backup read their TTL. */
+/**
+ * The default of --unknown-ttl. It is short because a missing TTL usually means that the lease was short-lived: the
+ * lease ended before the backup could look it up.
+ */
 export const UNKNOWN_TTL_SECONDS = 60;
 const LISTED_LEASES = 10;
 

@@ -46,7 +46,10 @@ export class MemberRows implements Replay {
     return main;
   }
 
-  /** Gives each lease its full TTL. The snapshot's lease checkpoints are stale, as a backup records no renewals. */
+  /**
+   * Resets each lease to its full TTL. The remaining TTLs in the snapshot may be out of date, because a backup does not
+   * record lease renewals.
+   */
   async #resetRemainingTtls(backend: Backend, pace: Pace): Promise<void> {
     for (const { value } of bucketRows(this.#source.snapshotFile, "lease")) {
       const { ID, TTL, RemainingTTL } = decodeLease(value);
@@ -64,8 +67,8 @@ export class MemberRows implements Replay {
       // Even a compacted restore keeps all events of the restored revision, so that a watch can start there.
       if (isCurrent || !isCompacted || revision.main === this.#source.plan.revision)
         backend.put("key", encodeRevision(revision, isDelete), stored ?? encodeKeyValue(kv));
-      // A lease granted after the snapshot is restored only if it still has a key. Otherwise it has most likely ended,
-      // and its owner must not be able to renew it.
+      // A lease that was granted after the snapshot is restored only if it still has a key. A lease without keys has
+      // most likely ended, and its owner must not be able to renew it.
       if (isCurrent && stored === undefined && kv.lease !== 0n) this.#addLease(backend, kv.lease, ttl);
     };
     if (isCompacted) await visitSnapshot(this.#source, { visit, pace });

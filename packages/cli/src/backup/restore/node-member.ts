@@ -1,6 +1,6 @@
 /**
- * Creates a member's data directory from a backup: a restored snapshot with the rows of the later changes. No index of
- * keys is built, so the memory does not depend on the size of the data.
+ * Creates a member's data directory from a backup. It restores a snapshot, and adds a backend row for each later
+ * change. It builds no key index, so its memory use does not depend on the size of the data.
  */
 import { dirname, resolve } from "node:path";
 import { formatTime, readSnapshotAuth } from "@quorate/backup";
@@ -26,8 +26,8 @@ type Printer = Pick<Output, "note" | "result">;
 export async function restoreMember(source: Source, request: Request, out: Printer): Promise<Restored> {
   checkDirs(request);
   const current = new CurrentRows([nearestExisting(request.dataDir), ...tempDirs()]);
-  // Choose a directory for the temporary copy of the snapshot. The data directory must stay empty. On Linux the copy
-  // has no file name, so it can still go there. On other systems it goes into the parent directory.
+  // Choose a directory for the temporary copy of the snapshot. The data directory must stay empty. On Linux the copy is
+  // an unnamed file, so it can use the data directory without appearing in it. Other systems use the parent.
   const volume = nearestExisting(
     platformOf(process.platform).isLinux ? request.dataDir : dirname(resolve(request.dataDir)),
   );
@@ -65,8 +65,8 @@ export async function restoreMember(source: Source, request: Request, out: Print
 function createMember(source: Source, request: Request, rows: MemberRows, out: Printer): Promise<Restored> {
   const { snapshot, revision } = source.plan;
   const { cluster, bumpRevision } = request;
-  // Members that were restored with different data must not form a cluster. So the cluster token, from which the
-  // cluster ID is derived, is extended with a description of the data.
+  // Members that were restored with different data must not form a cluster. The cluster ID is derived from the cluster
+  // token, so adding a description of the data to the token gives such members different cluster IDs.
   const data = [snapshot.name, revision, bumpRevision, ...(rows.writesAllKeys ? ["compacted"] : [])];
   const initialClusterToken = [cluster.initialClusterToken, ...data].join("/");
   return restoreSnapshot(

@@ -51,8 +51,8 @@ function creation(saved: KeyRecord): Step {
 }
 
 /**
- * Whether a key in the cluster matches the backup. Lease IDs are not compared, only whether the key has a lease,
- * because a restore may have replaced the lease.
+ * Returns true if a key in the cluster matches the backup. Both sides must agree on whether the key has a lease. The
+ * lease IDs may differ, because a restore may have replaced the lease.
  */
 export function isRestored(entry: Entry | undefined, { value, lease }: KeyRecord, values: Spool): boolean {
   if (entry === undefined || value === undefined) return entry === undefined && value === undefined;

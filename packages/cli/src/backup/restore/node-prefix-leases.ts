@@ -17,8 +17,8 @@ type Group = {
   /** The number of this lease's keys that are still to be written. */
   pending: number;
   /**
-   * A lease that may be reusable as the replacement. One of these keys is already attached to it in the cluster, so an
-   * interrupted earlier restore may have granted it.
+   * A lease in the cluster that may serve as the replacement. A key of this group is already attached to that lease,
+   * which suggests that an earlier, interrupted restore granted it.
    */
   candidate: bigint | undefined;
   /** The lease in the cluster that the keys are written with. Undefined if a new lease must be granted. */
@@ -96,8 +96,8 @@ export class PrefixLeases {
   }
 
   /**
-   * Reuses the cluster's lease `candidate` in place of the backup's ended `lease`. It does so only if their TTLs are
-   * equal, and `candidate` is not already used for another lease of the backup.
+   * Reuses `candidate`, which exists in the cluster, as the replacement for `lease`, which has ended. Does nothing if
+   * their TTLs differ, or if `candidate` is already in use for another lease of the backup.
    */
   async #adopt(lease: bigint, candidate: bigint, taken: Set<bigint>): Promise<void> {
     const ttl = (await this.#db.leases.get(candidate))?.grantedTtl;

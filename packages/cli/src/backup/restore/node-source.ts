@@ -100,7 +100,7 @@ export class Source {
     return new Source(catalog, plan, out, { observation, timeMs: time.ms, seriesFlag });
   }
 
-  /** Creates a source that ignores later snapshots and revisions, so its data stays the same as the backup grows. */
+  /** Creates a source that ignores later snapshots and revisions. Files added to the backup cannot change its data. */
   static pinned(catalog: Catalog, snapshot: Snapshot, { revision, observation }: Pin, out: Notes): Source {
     const earlier = withoutSnapshots(catalog, catalog.snapshots.slice(catalog.snapshots.indexOf(snapshot) + 1));
     return new Source(earlier, planRestore(earlier, revision), out, { observation, endsAtRevision: true });
@@ -128,8 +128,8 @@ export class Source {
   }
 
   /**
-   * The backup's folder, as a last resort for temporary files. The list is empty for a bucket, and for an encrypted
-   * backup, because decrypted data must not be written to its folder.
+   * The backup's folder, as a last resort for temporary files. The list is empty if the backup is in a bucket. It is
+   * also empty if the backup is encrypted, because decrypted data must not be written to the backup's folder.
    */
   get localDirs(): string[] {
     return this.plan.access.store.kind === "folder" && this.#catalog.recipients === undefined ? [this.plan.dir] : [];
@@ -241,8 +241,8 @@ function canRestore({ ranges }: Catalog, revision: number): boolean {
 }
 
 /**
- * Returns the newest revision in any file, even if it cannot be restored. The restore then fails instead of silently
- * using an older revision.
+ * Returns the newest revision in any file, even if that revision cannot be restored. In that case the restore should
+ * fail, and not silently fall back to an older revision.
  */
 function newestRevision({ lastRevision }: Catalog): number {
   return Math.max(lastRevision, 1);

@@ -1,4 +1,4 @@
-/** Temporary files that hold keys and values of a backup, which may be larger than the memory. */
+/** Temporary files for the keys and values of a backup, which may not fit in memory. */
 import { closeSync, readSync, writeFileSync } from "node:fs";
 import { assert, messageOf } from "@quorate/base";
 import { Failure } from "../../ctl/failure.ts";

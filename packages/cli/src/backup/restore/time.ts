@@ -66,8 +66,8 @@ function parseOffset(zone: string): Parsed<number> {
 }
 
 /**
- * Accepts a time without a zone only if local time is UTC. Otherwise the user could mean either the local clock or UTC,
- * which backups show.
+ * Accepts a time without a zone only if the local zone is UTC. In any other zone the time is ambiguous: the user may
+ * have read it from the local clock, or copied it from the backup commands, which print UTC.
  */
 function impliedOffset(wall: string, wallMs: number, { offsetAt }: LocalClock): Parsed<number> {
   const near = new Set([offsetAt(wallMs - DAY_MS), offsetAt(wallMs + DAY_MS)]);

@@ -15,7 +15,7 @@ const ACCESS: readonly Access[] = ["read", "write", "readwrite"];
 const PERMISSION_HEADING = ["ROLE", "ACCESS", "MATCH", "KEY", "END"];
 const INTERACTIVE = toggle("=false: read the password from standard input, even on a terminal", { initial: true });
 
-/** A command that makes one change. `apply` resolves when it is made, and `done` describes it. */
+/** Defines a command that makes one auth change. `apply` makes the change, and `done` returns the success message. */
 export function change(
   row: { readonly name: string; readonly summary: string; readonly args?: string },
   apply: (auth: Auth, first: string, second: string) => Promise<void>,

@@ -67,7 +67,8 @@ export async function compactTo(
   physical: boolean,
 ): Promise<void> {
   const db = await connect();
-  // A physical compaction has no timeout by default. First detect a lost quorum with a call that does time out.
+  // A physical compaction has no timeout by default, so it could hang without a quorum. Check for a quorum first, with
+  // a call that does time out.
   if (physical) await db.cluster.members();
   const options = physical ? { physical, timeoutMs: timeoutMs ?? Number.POSITIVE_INFINITY } : {};
   await withProgress(out, "compacting", db.compact(revision, options));
@@ -109,7 +110,7 @@ export const defrag: Command = command({
   },
 });
 
-/** The cluster does not depend on a read replica, so its failure does not fail the command. */
+/** Defragments a read replica. A failure only prints a note, because the cluster does not depend on replicas. */
 async function defragmentReplica(context: Context, db: Client, replica: Member): Promise<void> {
   try {
     await defragment(context, db, await locate(db, replica), replica.name);

@@ -1,6 +1,6 @@
 /**
- * Reads facts from a member's Status response and metrics. It also derives the state of members that serve no state
- * report, such as etcd. Does no I/O.
+ * Extracts facts from a member's Status response and metrics. Quorate members report their own state over HTTP, but
+ * etcd and older releases do not. For those members, this file derives the state from the facts. Does no I/O.
  */
 import { idFromHex, idToHex } from "@quorate/base";
 import type { Alarm, MemberState, MemberStatus } from "@quorate/client";
@@ -29,8 +29,8 @@ export type RaftFacts = {
 };
 
 /**
- * Derives a member's state from its status and metrics. Metrics need no login, so they are used alone if the member
- * refused the Status call. Returns undefined if both are missing.
+ * Derives a member's state from its status and metrics. If the member refused the Status call, the state comes from the
+ * metrics alone, which need no login. Returns undefined if both sources are missing.
  */
 export function stateOf(status: MemberStatus | undefined, metrics: string): Identified | undefined {
   const gauge = (name: string): number => gaugeIn(metrics, name) ?? 0;
@@ -120,7 +120,7 @@ function isCatchingUpIn(metrics: string): boolean {
   return gaugeIn(metrics, "quorate_server_catching_up") === 1;
 }
 
-/** Says when --restore-from restored the cluster, and the time of the state that it restored. */
+/** `atMs` is when --restore-from restored the cluster. `savedMs` is when the restored state was backed up. */
 export type Restored = { readonly atMs: number; readonly savedMs: number };
 
 export function restoredIn(metrics: string): Restored | undefined {

@@ -50,7 +50,8 @@ export function statusAt(db: Client, url: string): Promise<MemberStatus> {
 }
 
 /**
- * Returns one of the user's endpoints whose member has a leader and is a voter or a read replica, if there is any.
+ * Returns a healthy endpoint from the user's list, or undefined if there is none. An endpoint is healthy if its member
+ * has a leader, and is either a voter or a read replica.
  * @param except the ID of a member to exclude.
  */
 export function healthyEndpoint(db: Client, except?: bigint): Promise<string | undefined> {
@@ -63,8 +64,9 @@ export function healthyEndpoint(db: Client, except?: bigint): Promise<string | u
 }
 
 /**
- * Finds a URL at which `member` responds. Behind a port mapping, its advertised URLs may be unreachable or lead to
- * another member, so the user's endpoints are tried too. They are tried last, because they may be load balancers.
+ * Finds a URL at which `member` responds. The advertised URLs are tried first, but behind a port mapping they may be
+ * unreachable or lead to another member. The user's endpoints are only the fallback, because they may be load
+ * balancers, which could send the next call to a different member.
  */
 export async function locate(db: Client, member: Member): Promise<Located> {
   const objection = ({ memberId }: MemberStatus): string | undefined =>

@@ -75,7 +75,10 @@ function passwordFile(path: string, flag: string): string {
   return password;
 }
 
-/** A password that works already is left alone, because setting it again would invalidate root's tokens. */
+/**
+ * Creates the root user or changes its password. If the password is already correct, it is not set again, because that
+ * would invalidate root's tokens.
+ */
 async function setRootPassword(api: Auth, password: string): Promise<void> {
   if (!(await api.users.list()).includes("root")) return api.users.add("root", password);
   try {

@@ -8,7 +8,8 @@ export type Dialing = { readonly tls: ConnectionOptions; readonly timeoutMs: num
 
 /**
  * Returns the certificate chain of a port, or an empty list if the port has no TLS or the handshake fails. The chain is
- * not verified, because expired certificates must be reported too. For that reason no data is sent.
+ * not verified, because expired certificates must be reported too. No application data is sent over this unverified
+ * connection.
  */
 export function certificatesAt(
   { host, port, socket: path, secure }: MemberUrl,

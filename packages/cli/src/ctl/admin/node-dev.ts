@@ -44,8 +44,9 @@ export const dev: Command = command({
 });
 
 /**
- * Returns no flag if ETCD_AUTO_COMPACTION_RETENTION is set. `npm start` always passes a retention, and a member refuses
- * to start if it gets both a flag and the flag's environment variable.
+ * Returns the retention flag for the members. A member refuses to start if it gets both a flag and the matching
+ * environment variable, and `npm start` always passes a retention. So the flag is dropped if the user has set
+ * ETCD_AUTO_COMPACTION_RETENTION.
  */
 function retentionFlags(retention: string | undefined): string[] {
   const { ETCD_AUTO_COMPACTION_RETENTION: variable = "" } = process.env;
@@ -53,8 +54,9 @@ function retentionFlags(retention: string | undefined): string[] {
 }
 
 /**
- * Returns the command that starts this program in another terminal. If npm started the program, it may not be on the
- * PATH, so the command is a path. `npx` could download the unrelated package that has our name on npm.
+ * Returns the command that the user can type to run this program in another terminal. If npm started the program,
+ * `quorate` may not be on the PATH, so the command uses a file path. We do not suggest `npx quorate`, because it could
+ * download an unrelated npm package with the same name.
  */
 function commandName(root: string): string {
   const isSh = platformOf(process.platform).shell === "sh";

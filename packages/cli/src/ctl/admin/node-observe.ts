@@ -88,9 +88,9 @@ export async function observe(options: ConnectOptions): Promise<Observed> {
 }
 
 /**
- * Asks one member to fetch its peers' state reports, if this command could not get them all directly. That happens
- * behind a port mapping, or when HTTP has a separate port. The call needs the root role and the dashboard service, so a
- * failure is ignored.
+ * Asks one member to relay the state reports of its peers, if some reports could not be fetched directly. A direct
+ * fetch fails behind a port mapping, or when a member serves HTTP on a separate port. Relaying needs the root role and
+ * the dashboard service. Either may be missing, so a failure is ignored.
  */
 async function relayedReports(members: readonly Member[], probes: readonly Probe[]): Promise<Reported[]> {
   const isKnown = ({ id }: Member): boolean =>
@@ -143,8 +143,9 @@ async function survey(
 }
 
 /**
- * Surveys the cluster. The member list may have come from a member that still has data from before a restore. If such a
- * member is found, the survey is repeated with the list of a member that has a leader.
+ * Surveys the cluster. After a restore, some members may still run with their old data, and `members` may have come
+ * from one of them. If the survey finds such a member, it fetches the member list from a current member that has a
+ * leader, and runs again.
  */
 async function surveyCurrent(db: Client, members: Survey["members"], dialing: Dialing): Promise<Survey> {
   const first = await survey(db, members, dialing);
@@ -207,8 +208,8 @@ async function listMembers(options: ConnectOptions): Promise<Listing> {
 }
 
 /**
- * Lists the members. If the endpoints belong to different clusters, `status` must report that instead of failing, so
- * the list is taken from the first connected endpoint.
+ * Lists the members. The call fails if the endpoints belong to different clusters, but `status` must continue and
+ * report that problem. So in that case the list comes from the first connected endpoint.
  */
 async function membersOf(db: Client, signal: AbortSignal): Promise<Member[]> {
   const options = { serializable: true, signal };

@@ -44,11 +44,14 @@ export type Probe = {
   metrics: string;
   /** When the metrics first arrived. */
   readonly scrapedMs: number;
-  /** The followers that sent this leader nothing since `scrapedMs`. etcd still reports a frozen peer as connected. */
+  /**
+   * The followers that have sent nothing to this leader since `scrapedMs`. Silence is how we detect a frozen follower,
+   * because etcd still reports it as connected.
+   */
   silent?: readonly bigint[];
 };
 
-/** The time limit of the read and commit tests. Without it, they would wait for the user's timeout, however long. */
+/** Caps the duration of the read and commit tests, even if the user has set a longer timeout. */
 const MAX_TEST_MS = 10_000;
 /** A follower counts as silent only after this time, in which it should have answered several heartbeats. */
 const MIN_SILENCE_MS = 1_000;
@@ -96,8 +99,9 @@ export function identify(one: Probe): Identified | undefined {
 }
 
 /**
- * Samples the members again, the leader first, so that the time between two responses is not mistaken for lag. By now
- * the members may also have noticed the failure of a peer that timed out in the first round.
+ * Samples the members again. The leader goes first: if it were sampled after a follower, the writes in between would
+ * look like lag. This second round also lets the members report a failed peer that they had not yet noticed in the
+ * first round.
  */
 export async function resample(probes: readonly Probe[]): Promise<void> {
   const responding = probes.filter(({ servesGrpc, status, reported }) => servesGrpc && (status ?? reported));

@@ -17,8 +17,9 @@ export type Advice = Problem["advice"][number] & { readonly flags?: readonly str
 
 type Forcing = Extract<Recovery, { action: "force-new-cluster" }>;
 /**
- * The plan when the best survivor is a read replica. It may lack revisions that clients have seen, so it is restored
- * with --bump-revision instead of started with --force-new-cluster.
+ * The plan when the best survivor is a read replica. A replica may lack revisions that clients have already seen, and
+ * those revision numbers must not be reused. So the plan restores the replica's data with --bump-revision instead of
+ * using --force-new-cluster.
  */
 type FromReplica = Omit<Forcing, "action"> & { readonly action: "restore-replica" };
 

@@ -15,7 +15,10 @@ import type { Output } from "../output.ts";
 import { toggle, whole } from "../values.ts";
 import { givenUrls, locate, memberLabel, transferLeadership, via } from "./members.ts";
 
-/** A removal is retried, because it fails during an election and until members have been connected for five seconds. */
+/**
+ * A removal is retried up to this many times. The cluster refuses removals during an election, and also until its
+ * members have been connected for five seconds.
+ */
 const MAX_FAILURES = 10;
 const PAUSE_MS = 1_000;
 /** Matches the connection errors which mean that no server answered. Other errors may come from a running member. */

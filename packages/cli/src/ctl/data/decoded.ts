@@ -1,4 +1,4 @@
-/** Prints entries for `get --decode`. The output is for reading, so even a pipe gets control characters escaped. */
+/** Prints entries for `get --decode`. The output is meant for people, so control characters are always escaped. */
 import type { Entry } from "@quorate/client";
 import { decodeValue, jsonOfTree, textOfTree } from "@quorate/decode";
 import { printable } from "@quorate/flags";

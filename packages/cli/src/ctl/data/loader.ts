@@ -5,7 +5,10 @@ import { Failure, failureOf, hasCode } from "../failure.ts";
 
 export type Survey = {
   readonly count: number;
-  /** The rows that the cluster is most likely to refuse: the largest, and those with the first and the last key. */
+  /**
+   * The rows that the cluster is most likely to refuse. The largest row may exceed the request limit, and the rows with
+   * the lowest and highest keys may be outside the user's permissions.
+   */
   readonly extremes: readonly Row[];
 };
 
@@ -25,7 +28,10 @@ export async function survey(rows: AsyncIterable<Row>, onProgress: (count: numbe
   return { count, extremes: [...new Set([largest, first, last])].flatMap((row) => row ?? []) };
 }
 
-/** Has the cluster check a row's size and permission without writing it. The put is in a branch that never runs. */
+/**
+ * Asks the cluster whether it would accept a row, without writing the row. The put is in a transaction branch that
+ * never runs, but the cluster still checks the put's size and the user's permission.
+ */
 export async function probe(db: Client, { key, value, line }: Row): Promise<void> {
   try {
     await db.txn({ failure: [op.put(key, value)] });

@@ -7,7 +7,10 @@ import { delimiter, join, resolve } from "node:path";
 
 /** The extensions of programs, in the order in which Windows tries them. */
 const EXTENSIONS = [".com", ".exe", ".bat", ".cmd"];
-/** The command line is passed in this variable. cmd.exe expands only once, so percent signs in it stay literal. */
+/**
+ * The command line is passed in this environment variable. cmd.exe does not expand the contents of a variable a second
+ * time, so percent signs in the arguments stay literal.
+ */
 const VARIABLE = "QUORATE_COMMAND_LINE";
 const PLAIN = /^[\w+./:@\\-]+$/;
 
@@ -31,9 +34,9 @@ export function batchCommand(name: string, args: readonly string[], env: NodeJS.
 }
 
 /**
- * Quotes an argument, so that cmd.exe treats its operators and parentheses as text. A quote in the argument is doubled:
- * cmd.exe then stays in quoted mode, and a program that the batch file calls reads a single quote character. That
- * program also needs backslashes before a quote to be doubled.
+ * Quotes an argument, so that cmd.exe treats any operators and parentheses in it as text. Each `"` becomes `""`, which
+ * keeps cmd.exe in quoted mode. A program that the batch file calls reads the pair as one `"`. Such a program treats
+ * backslashes before a quote as escapes, so those backslashes are doubled too.
  */
 function quoted(arg: string): string {
   return PLAIN.test(arg) ? arg : `"${arg.replace(/(\\+)("|$)/g, "$1$1$2").replaceAll('"', '""')}"`;

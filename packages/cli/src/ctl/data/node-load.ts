@@ -1,4 +1,7 @@
-/** `load`. It reads its input twice, first to check it and then to write it, so a pipe is copied to a file. */
+/**
+ * The `load` command. It reads its input twice: first to check every line, and then to write the keys. A pipe cannot be
+ * read twice, so piped input is copied to a temporary file.
+ */
 import { closeSync, fstatSync, openSync, readSync, writeFileSync } from "node:fs";
 import { messageOf } from "@quorate/base";
 import { dumpRowsOf } from "@quorate/client";

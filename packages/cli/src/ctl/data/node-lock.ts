@@ -11,8 +11,9 @@ import { runLocked } from "./node-locked-program.ts";
 import { stopAbandoned } from "./node-watchdog.ts";
 
 /**
- * The time between SIGTERM and SIGKILL when the lock is lost, for each second of the TTL. A lock reports its loss a
- * tenth of the TTL before its lease can expire, and the program gets half of that time to stop.
+ * When the lock is lost, the program gets SIGTERM, and then SIGKILL after a grace period. The grace period is this many
+ * milliseconds per second of TTL, or 5% of the TTL. The client reports the loss while 10% of the TTL remains, so the
+ * program is killed before the lease can expire.
  */
 const GRACE_MS_PER_SECOND = 50;
 const WAIT_NOTICE_MS = 1_000;

@@ -1,6 +1,6 @@
 /**
- * Runs a program under a lock, until the program and its descendants have exited. Daemons (descendants that have
- * started their own session) are not waited for, unless the program was told to stop.
+ * Runs a program under a lock, and waits until the program and its descendants have exited. A descendant that has
+ * started its own session counts as a daemon. We wait for daemons only if the program was told to stop.
  */
 import { adoptOrphans, confirmed, isMarked, listProcesses, MARK_VARIABLE, pause, stopAll } from "./node-processes.ts";
 import { Program, type ProgramOptions, withSignals } from "./node-program.ts";
@@ -41,8 +41,8 @@ class LockedRun {
   readonly #received = new Set<NodeJS.Signals>();
   #program: Program | undefined;
   /**
-   * The program's start time. An older process cannot be its descendant, even if it is a child of this process, like
-   * `tee` in `quorate lock ... > >(tee log)`.
+   * The program's start time. A process that started earlier cannot descend from the program. The check is needed
+   * because `quorate lock` can have unrelated children, such as `tee` in `quorate lock ... > >(tee log)`.
    */
   #startedAt = 0;
   #reapTimer: NodeJS.Timeout | undefined;
@@ -77,7 +77,7 @@ class LockedRun {
     loss.addEventListener("abort", onLoss);
     if (this.#reap !== undefined) process.on("SIGCHLD", this.#reapSoon);
     try {
-      // Also stop waiting once the attempts to kill the program end, so that a lost lock is always reported.
+      // The program may survive every attempt to kill it. Stop waiting then, so that the lost lock is still reported.
       const exitCode = await Promise.race([program.exited, stopped.then(() => 1)]);
       await this.#awaitDescendants(program);
       if (loss.aborted) await stopped;

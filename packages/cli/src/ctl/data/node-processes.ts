@@ -7,8 +7,8 @@ import { type ProcessRow, PS_COLUMNS, parseProcStat, parsePs } from "./process-t
 const { hasSignals, isLinux } = platformOf(process.platform);
 
 /**
- * This environment variable marks the processes that run under a lock, with one ID for each enclosing lock. Every
- * descendant of the program inherits it, unless its environment is replaced.
+ * This environment variable marks the processes that run under a lock, with one ID for each enclosing lock. The
+ * program's descendants inherit the variable, unless they are started with a fresh environment.
  */
 export const MARK_VARIABLE = "QUORATE_LOCK_IDS";
 /** These signals end a process by default, can be caught, and do not report a fault of this process. */
@@ -21,7 +21,10 @@ export const TERMINATING_SIGNALS: readonly NodeJS.Signals[] = !hasSignals
     ];
 
 const POLL_MS = 20;
-/** Limits the attempts to kill, because a process survives SIGKILL if another user owns it or it waits for a device. */
+/**
+ * The maximum number of times that SIGKILL is sent. A limit is needed because a process can survive: it may belong to
+ * another user, or be blocked on a device.
+ */
 const KILL_ROUNDS = 50;
 const PR_SET_CHILD_SUBREAPER = 36;
 const WNOHANG = 1;
@@ -71,7 +74,10 @@ export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void
   for (const pid of pids) orElse(() => process.kill(pid, signal), false);
 }
 
-/** Sends SIGTERM, and after `graceMs` SIGKILL until no process is left. On Windows it kills them at once. */
+/**
+ * Stops processes. Sends SIGTERM, waits up to `graceMs`, and then sends SIGKILL to the survivors. On Windows the
+ * processes are killed at once.
+ */
 export async function stopAll(running: () => readonly number[], graceMs: number): Promise<void> {
   if (!hasSignals) for (const pid of running()) outputOf("taskkill", ["/pid", `${pid}`, "/t", "/f"]);
   const killAtMs = performance.now() + graceMs;

@@ -9,7 +9,10 @@ import { goQuote } from "./go-string.ts";
 import { runProgram } from "./node-program.ts";
 import { RANGE_FLAGS, rangeOf } from "./range.ts";
 
-/** Linux limits one variable to 128 KiB, and quoting can make four characters of a byte. */
+/**
+ * The longest key or value that is passed in an environment variable. Linux limits a variable to 128 KiB, and quoting
+ * can turn each byte into four characters.
+ */
 const MAX_VARIABLE_BYTES = 30_000;
 
 export const WATCH_FLAGS: typeof RANGE_FLAGS &

@@ -10,12 +10,18 @@ import { ProcessTree } from "./process-tree.ts";
 
 export type Watchdog = {
   readonly pid: number | undefined;
-  /** Tells the watchdog the program's pid, so that it finds the program even if that replaces its environment. */
+  /**
+   * Sends the program's pid to the watchdog. The watchdog otherwise finds processes by the lock ID in their
+   * environment, and would miss a program that replaces its environment.
+   */
   readonly watch: (pid: number) => void;
   readonly dismiss: () => Promise<void>;
 };
 
-/** The watchdog's script. Its arguments are in variables, so that killing quorate by name does not match the shell. */
+/**
+ * The watchdog's script. It takes its arguments from environment variables, which keeps the word "quorate" out of the
+ * shell's command line. A user who kills quorate by name therefore does not kill the watchdog too.
+ */
 const SCRIPT = 'read -r root; read -r end; exec "$NODE" "$MAIN" lock --stop-abandoned "$ORDER $root"';
 
 /**

@@ -21,7 +21,7 @@ export class ProcessTree {
   #known = new Map<number, number>();
 
   /**
-   * @param isOrphan recognizes a descendant whose parent exited before it was seen.
+   * @param isOrphan recognizes a descendant that lost its parent before `update` could add it to the tree.
    */
   constructor(isOrphan: (row: ProcessRow) => boolean) {
     this.#isOrphan = isOrphan;
@@ -54,7 +54,10 @@ export function parseProcStat(stat: string): ProcessRow {
 
 export const PS_COLUMNS: readonly string[] = ["pid", "ppid", "pgid", "stat", "lstart"];
 
-/** Reads the lines of `ps` with `PS_COLUMNS`. It has no portable session id, so the group is used instead. */
+/**
+ * Parses the output of `ps` for `PS_COLUMNS`. `ps` has no portable column for the session ID, so the process group ID
+ * takes its place.
+ */
 export function parsePs(table: string): ProcessRow[] {
   return Array.from(
     table.matchAll(/^ *(\d+) +(\d+) +(\d+) +(\S+) +(.+)$/gm),

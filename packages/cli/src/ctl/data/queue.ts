@@ -1,4 +1,4 @@
-/** `queue`: shows and cancels the jobs of a queue of `quorate/client`, and retries or removes the failed ones. */
+/** The `queue` command, for the job queues of `quorate/client`. It shows, cancels, retries and removes jobs. */
 import type { JobInfo, Queue } from "@quorate/client";
 import { type Command, type Context, command } from "../command.ts";
 import { EXIT, usageError } from "../failure.ts";

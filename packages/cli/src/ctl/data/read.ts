@@ -119,7 +119,7 @@ export function readOptionsOf(flags: ValuesOf<GetFlags>): RangeOptions {
   };
 }
 
-/** Returns a function that prints more entries of one result. */
+/** Returns a function that prints entries. Call that function once for each page of a result. */
 export function entryPrinter(out: Output, flags: ValuesOf<GetFlags>): (entries: readonly Entry[]) => void {
   const addRows = out.pagedTable(["KEY", "VALUE"]);
   return (entries) => {

@@ -1,4 +1,4 @@
-/** `txn`, which reads etcdctl's format: comparisons, then the requests for success, then those for failure. */
+/** The `txn` command. Its input has etcdctl's format: comparisons, success requests, and failure requests. */
 import { type Comparison, compare, type Line, linesOf, type Op, type Operator, op } from "@quorate/client";
 import { quote } from "@quorate/flags";
 import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
@@ -49,7 +49,10 @@ export const txn: Command = command({
   },
 });
 
-/** Reads the three parts of a transaction. When it prompts, as on a terminal, it stops at the third empty line. */
+/**
+ * Reads the three parts of a transaction. In interactive use, reading stops at the third empty line. Otherwise it
+ * continues to the end of the input.
+ */
 export async function readParts(
   { input, isInteractive, out }: Context,
   ownPrompt?: (part: number) => void,
@@ -70,7 +73,10 @@ export async function readParts(
   return parts;
 }
 
-/** Reports input that is not text as a usage error, so that etcdctl mode also uses the matching exit code. */
+/**
+ * Yields the lines of the input. Input that is not text becomes a usage error, so that the command gets the right exit
+ * code even when it imitates etcdctl.
+ */
 async function* inputLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Line, void> {
   try {
     yield* linesOf(chunks);

@@ -10,7 +10,10 @@ import { type Flag, leaseId, option, seconds, toggle, type ValuesOf } from "../v
 import { entryJson, printKeys, printPair } from "./entries.ts";
 import { RANGE_FLAGS, rangeOf } from "./range.ts";
 
-/** Limits a value from standard input, as in `put KEY < /dev/zero`. It is far above any member's request limit. */
+/**
+ * The largest value that is read from standard input. Without a limit, `put KEY < /dev/zero` would exhaust the memory.
+ * The limit is far above any member's request limit.
+ */
 const MAX_INPUT_BYTES = 128 * 1024 * 1024;
 
 type PutFlags = Record<"prevKv" | "ignoreValue" | "ignoreLease", Flag<boolean>> & {
@@ -74,7 +77,8 @@ export const del: Command = command({
     }
     if (range.key === undefined && !flags.yes && context.isInteractive) {
       const count = await db.count(range);
-      // If the range is empty, neither ask nor delete. A deletion could remove newly created keys without confirmation.
+      // An empty range needs no confirmation. Skip the deletion too: another client may have just created keys in the
+      // range, and the user has not agreed to delete them.
       if (count === 0) return out.result({ deleted: 0 }, 0);
       await context.confirm(`Delete ${counted(count, "key")} ${describe(range)}?`);
     }

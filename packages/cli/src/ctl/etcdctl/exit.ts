@@ -38,8 +38,8 @@ export function exitWith(code: number, describe = (reason: string): string => re
 }
 
 /**
- * Translates a command's error into etcdctl's message and exit code. With a login, etcdctl connects before its first
- * request, so an unreachable cluster is then reported as a bad connection.
+ * Translates a command's error into etcdctl's message and exit code. An unreachable cluster counts as a bad connection
+ * only if the user logs in, because only then does etcdctl connect before its first request.
  */
 export function etcdctlFailureOf(error: unknown, hasLogin: boolean): unknown {
   if (error instanceof Exit || isSignalOrClosedPipe(error) || hasCode(error, "Aborted")) return error;

@@ -24,9 +24,10 @@ export function goJson(value: unknown): string {
   return `{${fields.map(([name, field]) => `"${name}":${goJson(field)}`).join(",")}}`;
 }
 
-/** A decoded message with the field names of etcd's Go structs, and without the fields that have their zero value. */
+/** Converts a decoded message to the shape that Go prints: etcd's field names, and no fields with a zero value. */
 export function goMessage(message: object | undefined): object {
-  // All fields of a response header are in snake case. It has raft_term, for example, where a status has raftTerm.
+  // A response header has all its fields in snake case. For example, a header has `raft_term`, but a Status response
+  // has `raftTerm`.
   const isHeader = message !== undefined && "clusterId" in message;
   const fields = Object.entries(message ?? {}).flatMap(([name, value]) => {
     if (!value || value.length === 0 || UNKNOWN.test(name)) return [];

@@ -1,4 +1,7 @@
-/** `check perf`: writes at one of etcdctl's rates under an unused prefix, which it deletes even after Ctrl-C. */
+/**
+ * `check perf` writes keys under an unused prefix, at one of etcdctl's rates. It deletes the keys afterwards, even if
+ * the user presses Ctrl-C.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "@quorate/client";
 import { KVService } from "@quorate/proto";

@@ -1,4 +1,4 @@
-/** `endpoint`, and `defrag` as etcdctl prints it: the commands that ask each endpoint on a connection of its own. */
+/** The `endpoint` commands, and etcdctl's version of `defrag`. They open a separate connection to each endpoint. */
 import { formatBytes, idToHex, messageOf } from "@quorate/base";
 import { type Client, connect } from "@quorate/client";
 import { formatGoDuration } from "@quorate/flags";

@@ -121,7 +121,7 @@ const keepAlive: Runner<{ once: Flag<boolean> }> = async ({ connect, out }, [id 
   if ((out.format ?? "simple") === "simple") out.line(`lease ${idText(ID)} expired or revoked.`);
 };
 
-/** Waits until the next renewal is due, and tries it for as long as the lease may be alive. */
+/** Waits until the lease is due for renewal, and renews it. Transient errors are retried until the TTL runs out. */
 async function renewInTime(db: Client, { ID, TTL }: LeaseKeepAliveResponse): Promise<LeaseKeepAliveResponse> {
   const endMs = performance.now() + TTL * 1000;
   let timeoutMs = Math.min(MAX_TIMER_MS, TTL * 1000 * RENEW_PART);

@@ -1,6 +1,7 @@
 /**
- * Decides whether a command should imitate etcdctl's output and exit codes, and runs it that way. Under the name
- * `quorate`, `-w simple`, `json` and `table` keep Quorate's own output, which scripts rely on.
+ * Decides whether a command imitates etcdctl's output and exit codes, and runs the imitation. If the program is called
+ * as `quorate`, then `-w simple`, `-w json` and `-w table` do not select the imitation. Existing scripts rely on
+ * Quorate's own output for those formats.
  */
 import { toolVersionLines } from "../../tool-version.ts";
 import type { Context } from "../command.ts";

@@ -94,8 +94,8 @@ async function runForEach(
 }
 
 /**
- * Fetches a response header for the formats that print one. The client's watches and elections may move between members
- * and report only revisions, so the other header fields are requested once here.
+ * Fetches a response header if the output format prints headers. Our client's watches and elections report only a
+ * revision, because they can move between members. So one extra request supplies the other header fields.
  */
 export async function headerFor({ out }: Context, db: Client): Promise<ResponseHeader> {
   const isPrinted = out.format === "json" || out.format === "fields";

@@ -1,4 +1,7 @@
-/** Sums up the writes of `check perf`, and grades them with etcdctl's limits, in the lines that scripts look for. */
+/**
+ * Collects the results of `check perf`, and grades them against etcdctl's limits. The report uses etcdctl's wording,
+ * because scripts search for it.
+ */
 
 const MIN_SHARE_OF_RATE = 0.9;
 const MAX_SLOWEST_SECONDS = 0.5;

@@ -9,8 +9,8 @@ import { ETCDCTL_EXIT, Exit } from "./exit.ts";
 import { goJson, goMessage } from "./go-format.ts";
 
 /**
- * Runs a command, and prints as etcdctl does. If etcdctl lacks a feature, it calls `runOwn` to run Quorate's command
- * instead.
+ * Runs a command with etcdctl's output. If the user asks for a feature that etcdctl lacks, the runner calls `runOwn`,
+ * which runs Quorate's own version of the command.
  */
 export type Runner<F extends Flags = Record<never, never>> = (
   context: Context,
@@ -35,7 +35,10 @@ export type Forms<R> = {
   readonly table?: (response: R) => Table;
 };
 
-/** Returns the printer for the chosen format. Call this before the request, so that a bad format changes nothing. */
+/**
+ * Returns the printer for the chosen format. Call this before sending the request, so that an unsupported format is
+ * rejected before the cluster is changed.
+ */
 export function printerOf<R extends object>(out: Output, forms: Forms<R>): (response: R) => void {
   const { format = "simple" } = out;
   const { simple, json = goMessage, fields, table } = forms;
@@ -51,7 +54,7 @@ export function printerOf<R extends object>(out: Output, forms: Forms<R>): (resp
   };
 }
 
-/** Returns the formats of a list whose `simple` output is its table's rows, with commas between the cells. */
+/** Returns the `table` and `simple` formats of a list. `simple` prints the same rows with commas between the cells. */
 export function tabular<R>(table: (response: R) => Table): Pick<Forms<R>, "simple" | "table"> {
   return { table, simple: (response) => table(response).rows.map((row) => row.join(", ")) };
 }

@@ -1,7 +1,7 @@
 /**
- * Collects the load reports of all members. The connected member fetches them from its peers, which also works behind a
- * port mapping. Missing reports are then requested directly at the members' client URLs. That is needed if the user
- * logs in with a certificate, or if the connected member runs etcd.
+ * Collects the load reports of all members in two steps. First, the connected member fetches the reports from its
+ * peers. This works even behind a port mapping, but not if the user logs in with a certificate or the connected member
+ * runs etcd. Second, any missing report is requested directly at its member's client URLs.
  */
 import { messageOf } from "@quorate/base";
 import type { Client } from "@quorate/client";

@@ -1,4 +1,4 @@
-/** `top`: who and what causes the load of a cluster. On a terminal it refreshes until it is ended. */
+/** The `top` command shows which clients and keys load a cluster. On a terminal it refreshes until the user quits. */
 import { setTimeout as delay } from "node:timers/promises";
 import { MAX_TIMER_MS } from "@quorate/base";
 import { LOAD_DIMENSIONS, LOAD_MEASURES, type LoadMeasure, summarizeLoad } from "@quorate/client";
@@ -12,7 +12,10 @@ import { LoadGatherer } from "./gather.ts";
 import { fitted, type Layout, loadJson, loadLines, type Summary } from "./render.ts";
 import { summarizeRules } from "./rules.ts";
 
-/** The values of --sort and --by, in the order of `LOAD_MEASURES` and `LOAD_DIMENSIONS`. The extra "rule" is last. */
+/**
+ * The values of --sort and --by. `SORTS` has the same order as `LOAD_MEASURES`. `GROUPS` has the same order as
+ * `LOAD_DIMENSIONS`, with "rule" added at the end.
+ */
 const SORTS = ["calls", "rows", "read", "written", "watched"] as const;
 const GROUPS = ["user", "address", "prefix", "key", "rule"] as const;
 const DEFAULT_LIMIT = 10;

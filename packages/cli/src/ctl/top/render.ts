@@ -37,7 +37,10 @@ const NUMBER_COLUMNS = 7;
 const MAX_TEXT_COLUMNS = 24;
 const ELLIPSIS = "...";
 
-/** Formats the tables to fit `layout.height`. It reduces the rows of all tables, and finally drops the blank lines. */
+/**
+ * Formats the tables to fit `layout.height`. If they are too tall, every table shows fewer rows. If they are still too
+ * tall, the blank lines between them are dropped.
+ */
 export function loadLines(summary: Summary, layout: Layout): string[] {
   const lists = [...layout.dimensions, "slow", "watchers", "limits", "auditPolicy", "warnings"] as const;
   const longest = Math.max(1, ...lists.map((one) => summary[one].length));

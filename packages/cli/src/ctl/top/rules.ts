@@ -36,7 +36,7 @@ function totalsOf(files: readonly MemberFile[]): RuleTotal[] {
   return [...totals.values()];
 }
 
-/** Collects the warnings about rule files. Load errors come first, because a terminal may show only the first rows. */
+/** Collects the warnings about rule files. Failed reloads come first, as a terminal may show only the first rows. */
 function warningsOf(files: readonly MemberFile[]): RuleSummary["warnings"] {
   const byText = new Map<string, readonly string[]>();
   const add = (text: string, member: string): void => void byText.set(text, [...(byText.get(text) ?? []), member]);
