@@ -1,6 +1,6 @@
 /**
- * HTTP Basic authentication, as sent by `curl --user`. The first request logs the user in, and later ones reuse its
- * token while it is valid, because checking a password is slow by design.
+ * HTTP Basic authentication, as sent by `curl --user`. Checking a password is slow by design. So only a user's first
+ * request logs in. Later requests reuse the token from that login for as long as the token is valid.
  */
 import { type Digest, MessageCall, NO_CREDENTIALS, type Origin, SharedWork, StatusCode } from "@quorate/api";
 import { base64Decode, type Cancel, toHex } from "@quorate/base";

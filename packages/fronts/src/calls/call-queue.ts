@@ -1,6 +1,6 @@
 /**
- * Limits the concurrent calls of the JSON gateway. Further calls are queued, as in etcd, whose gateway is a single gRPC
- * client limited by `--max-concurrent-streams`.
+ * Limits the concurrent calls of the JSON gateway, and queues the rest. etcd behaves the same way: its gateway is a
+ * single gRPC client, so `--max-concurrent-streams` limits all gateway calls together.
  */
 import type { ResponseStream, StreamListener } from "@quorate/http";
 import { Semaphore } from "./semaphore.ts";

@@ -1,6 +1,7 @@
 /**
- * A call that arrived over plain HTTP, whatever the format of its responses. It reserves memory before a large response
- * is built, and streams long responses in slices if the writer supports that.
+ * A call that arrived through the JSON gateway or the REST API. A `ResponseWriter` decides the format of its responses.
+ * The call reserves memory before a large response is built. If the writer supports it, a long response is streamed in
+ * slices.
  */
 
 import {
@@ -18,11 +19,11 @@ import type { ResponseStream } from "@quorate/http";
 import type { AuthStore } from "@quorate/machine";
 import { isAdmitted, type Reservation, type ResponseBudget } from "./response-budget.ts";
 
-/** With this much queued for the client, encoding stops and services wait. */
+/** Once this many bytes are queued for a client, encoding pauses and the service must wait for the client to read. */
 export const MAX_QUEUED_BYTES: number = 256 * 1024;
 /** Responses up to this size do not count against the shared memory budget, only against their connection's limits. */
 const SMALL_RESPONSE_BYTES = 64 * 1024;
-/** With more unread response bytes than this, the client's requests are not read until it catches up. */
+/** If a client leaves more response bytes than this unread, the server stops reading that client's requests. */
 const MAX_UNREAD_BYTES = 1024 * 1024;
 
 /** Turns a call's responses into an HTTP response. */
@@ -56,7 +57,7 @@ export class HttpCall extends MessageCall {
   readonly #budget: ResponseBudget;
   /** The call's HTTP stream. It is undefined until `start`, which client-streaming calls do not use. */
   #stream: ResponseStream | undefined = undefined;
-  /** This call's entry among the running calls of its HTTP/2 connection, which limits how many run at once. */
+  /** An HTTP/2 connection runs only a limited number of calls at once. This is the slot that this call occupies. */
   #work: RunningWork | undefined = undefined;
   /** The part of the `ResponseBudget` that this call holds or waits for, if its response is large. */
   #reservation: Reservation | undefined = undefined;
@@ -99,7 +100,7 @@ export class HttpCall extends MessageCall {
     stream.connection.schedule(requestBytes, (work) => {
       this.#work = work;
       if (!this.isFinished) take();
-      // A cancellable call, such as Lock, may wait forever, so it stops counting against its connection's capacity.
+      // A cancellable call, such as Lock, may wait forever. Free its slot, so that it does not block other calls.
       if (this.isFinished || this.onCancel !== undefined) work.finish();
     });
   }
@@ -129,14 +130,15 @@ export class HttpCall extends MessageCall {
     this.cancel();
     const reservation = this.#reservation;
     this.#reservation = undefined;
-    // A connection limits its running calls. Stop counting this call if it could be cancelled, or was still waiting for
-    // response memory. Any other call keeps running, so it counts until its handler responds.
+    // Free the call's slot on the connection only if the call has really stopped. That is true if it was cancellable,
+    // or was still waiting for response memory. Any other call keeps running, and frees the slot when it responds.
     if (this.onCancel !== undefined || (reservation !== undefined && !isAdmitted(reservation))) this.#work?.finish();
     if (reservation !== undefined) this.#budget.release(reservation);
   }
 
   /**
-   * Fails the call from the HTTP side. Unlike `fail`, it also cancels the call, so that the service drops its watches.
+   * Fails the call for an HTTP-level reason, such as a deadline. Unlike `fail`, this also cancels the call, so that the
+   * service releases resources such as watches.
    */
   refuse(code: StatusCode, message: string): void {
     if (this.isFinished) return;
@@ -190,7 +192,7 @@ export function expireAfter(timeoutMs: number, timers: Timers, request: Pick<Htt
   });
 }
 
-/** Wraps a method so that a call is counted when its service receives it. Malformed requests are not counted. */
+/** Wraps a method so that the metrics count a call only when it reaches its service. Malformed requests never do. */
 function counting(method: ServedMethod, writer: ResponseWriter): ServedMethod {
   const { definition, onRequest, onCall } = method;
   return {

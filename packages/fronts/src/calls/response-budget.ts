@@ -1,25 +1,29 @@
 /**
- * The memory budget for large responses over plain HTTP, for all clients together. A read that does not fit waits and
- * is repeated. No client can keep the others waiting: a connection gets only a share of the budget, and a client that
- * stops reading loses its response while others wait.
+ * Limits the total memory of large responses over plain HTTP. If a response does not fit the budget, its read waits,
+ * and runs again when memory is free. Two rules keep one client from blocking the others:
+ * - Each connection may use only a share of the budget.
+ * - If a client stops reading while other reads are waiting, its response is aborted.
  */
 import type { Timers } from "@quorate/base";
 import { type Permit, Semaphore } from "../calls/semaphore.ts";
 
 const MIB = 1024 * 1024;
-/** The memory budget for all large responses together. One response counts as at most `MAX_COUNTED_BYTES` of it. */
+/** The budget for all large responses together. A single response is charged at most `MAX_COUNTED_BYTES`. */
 const MAX_HELD_BYTES = 256 * MIB;
 const MAX_COUNTED_BYTES = 64 * MIB;
-/** Each HTTP/2 connection may use this much. One response counts as at most `MAX_COUNTED_SHARE_BYTES` of it. */
+/** The share of one HTTP/2 connection. A single response is charged at most `MAX_COUNTED_SHARE_BYTES` of the share. */
 const MAX_SHARE_BYTES = 32 * MIB;
 const MAX_COUNTED_SHARE_BYTES = 16 * MIB;
-/** While other reads wait for memory, a response is aborted if its client reads nothing during this many checks. */
+/**
+ * A response is aborted if its client reads nothing for this many checks in a row. The checks run only while other
+ * reads are waiting for memory.
+ */
 const MAX_STALLED_CHECKS = 10;
 const STALL_CHECK_MS = 1_000;
 
 /** The call that wants to send a large response. */
 export type Recipient = {
-  /** Identifies an HTTP/2 connection; other connections carry one request at a time. */
+  /** Identifies the HTTP/2 connection. Other connections need no share, because they carry one request at a time. */
   readonly connection: object | undefined;
   /** Called when the reservation has been granted after a wait, so that the read can run again. */
   readonly retry: () => void;

@@ -1,4 +1,4 @@
-/** A weighted FIFO semaphore. A request for more than its capacity is granted when nothing else is held. */
+/** A weighted FIFO semaphore. A permit that exceeds the whole capacity is granted once no other permit is held. */
 
 export type Permit = { readonly weight: number; isGranted: boolean; readonly onGranted: () => void };
 
@@ -30,7 +30,7 @@ export class Semaphore {
     this.#waiting.delete(permit);
     if (permit.isGranted) this.#held -= permit.weight;
     permit.isGranted = false;
-    // An `onGranted` callback may call `release` again. Avoid recursion then, since the outer loop grants the permits.
+    // An `onGranted` callback may call `release` again. The nested call stops here, and the running loop continues.
     if (this.#isGranting) return;
     this.#isGranting = true;
     for (const next of this.#waiting) {

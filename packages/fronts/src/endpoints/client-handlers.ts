@@ -41,7 +41,7 @@ export function clientHandlers(
   return controlAccess(route(new Map([...clientEndpoints(deps), ...more]), otherwise), accessCheck(rules));
 }
 
-/** The endpoints that no flag disables, by path. tools/reference/endpoints.ts describes them. */
+/** Returns the endpoints that are always enabled, keyed by path. tools/reference/endpoints.ts describes them. */
 export function clientEndpoints(deps: HealthDeps): ReadonlyMap<string, Handler> {
   return new Map<string, Handler>([
     ...healthHandlers(deps),
@@ -154,7 +154,10 @@ export function controlAccess(handler: Handler, check: AccessCheck): Handler {
 /** /version reports this as the cluster version until the members have agreed on one. */
 const UNDECIDED = "not_decided";
 
-/** /version, on the client and peer ports, where members poll it. `disk` is present only while space is low. */
+/**
+ * Serves /version on both the client port and the peer port. Members poll each other's version on the peer port. The
+ * response has a `disk` field only while disk space is low.
+ */
 export function versionHandler(
   server: Pick<HandledServer, "serverVersion" | "clusterVersion" | "storageVersion" | "shortDisk">,
 ): Handler {
@@ -170,7 +173,10 @@ export function versionHandler(
   });
 }
 
-/** Serves the member's state report. It needs no login, because logging in fails when the cluster cannot commit. */
+/**
+ * Serves the member's state report. No login is required: the report must be available when the cluster cannot commit,
+ * and logins fail in that state.
+ */
 function stateHandler(server: HandledServer): Handler {
   return getOnly((_request, respond) => {
     const state = server.ownState?.();

@@ -1,6 +1,7 @@
 /**
- * Serves the dashboard's files at /ui/, and sends browsers there. Every URL is relative, so that it works under any
- * path of a reverse proxy. These responses are public: the page gets the cluster's data from the API, as its user.
+ * Serves the dashboard's files at /ui/, and redirects browsers there. All URLs are relative, so a reverse proxy can
+ * serve the dashboard under any path. The files need no login, because they contain no cluster data. The dashboard
+ * fetches the data from the API with the user's credentials.
  */
 import { messageOf } from "@quorate/base";
 import {

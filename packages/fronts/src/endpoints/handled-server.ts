@@ -1,6 +1,7 @@
 /**
- * What the HTTP handlers need from the server. IDs are bigints, and failures are codes that the handlers turn into
- * messages. Each callback is called exactly once, synchronously or later: the server puts a deadline on each.
+ * What the HTTP handlers need from the server. IDs are bigints. Failures are codes, which the handlers turn into
+ * messages. Every operation has a deadline, so its callback is always called, and exactly once. The callback may run
+ * synchronously.
  */
 import type {
   DigestReport,
@@ -84,7 +85,10 @@ export interface HandledServer {
   afterElection?(done: () => void): void;
   /** Returns false for a read replica, which is a raft learner but does serve clients. */
   isLearner(): boolean;
-  /** True until a new member has applied the entry that added it. Before that, it does not know if it is a learner. */
+  /**
+   * Returns true until a new member has applied the raft entry that added it to the cluster. Until then, the member
+   * does not know whether it is a learner.
+   */
   isJoining?(): boolean;
   /** Returns true while the member refuses key requests because its data may be outdated. */
   isCatchingUp?(): boolean;
@@ -95,7 +99,10 @@ export interface HandledServer {
   alarms(): readonly Alarm[];
   /** The directory whose disk is low on space, if any. */
   shortDisk?(): string | undefined;
-  /** True while low disk space makes the member reject requests that grow the store, or direct clients elsewhere. */
+  /**
+   * Returns true while disk space is so low that the member either rejects requests that grow the store, or sends its
+   * clients to other members.
+   */
   isRoomShort?(): boolean;
   /** Returns the status that peers poll, to learn of memory pressure and to coordinate automatic defragmentation. */
   memberStatus?(): MemberStatus;

@@ -1,6 +1,7 @@
 /**
- * /health for operators and load balancers, /livez and /readyz for Kubernetes. A check calls back with undefined, or
- * with the reason for its failure. Checks run concurrently, and are reported in the order listed.
+ * Serves /health for operators and load balancers, and /livez and /readyz for Kubernetes. Each check passes its
+ * callback the reason for a failure, or undefined on success. The checks run concurrently, but the response lists them
+ * in a fixed order.
  */
 
 import { statusOf } from "@quorate/api";
@@ -40,8 +41,9 @@ const NON_LEARNER: Check = {
 };
 const AUDIT_REASON = "the audit log cannot be written, so this member refuses changes";
 /**
- * Fails if this member cannot write its audit log, but only while a peer still accepts writes. Disks tend to fill at
- * the same time, and if all members became unready, a load balancer would stop sending them reads too.
+ * Fails if this member cannot write its audit log and some peer still accepts writes. The second condition matters
+ * because the members' disks tend to fill up together. If every member became unready, a load balancer would stop
+ * sending even reads, which the members can still serve.
  */
 const AUDIT_LOG: Check = {
   name: "audit_log",

@@ -155,7 +155,10 @@ function promoteHandler(server: PeerHandledServer): Handler {
   };
 }
 
-/** Tells a starting peer what it has acknowledged to this member, so it can detect lost data. etcd has no such path. */
+/**
+ * Tells a starting peer what that peer had acknowledged to this member. The peer compares the report with its own log
+ * to detect lost data. etcd has no such endpoint.
+ */
 function progressReportHandler(server: PeerHandledServer): Handler {
   return getOnly((request, respond) => {
     const headers = [clusterHeader(server)];

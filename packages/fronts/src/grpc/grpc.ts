@@ -92,7 +92,7 @@ export class ServiceRouter extends MethodRegistry {
     }
   }
 
-  /** Adds `client` to the gRPC call, which makes it a `Call` of the api package without allocating a wrapper. */
+  /** Turns a gRPC call into a `Call` of `@quorate/api`. Setting `client` in place avoids allocating a wrapper. */
   #received(call: ServerCall): Call<unknown, unknown> {
     call.client = this.#clients.of(call.metadata, call.peer as GrpcPeer);
     return call as ServerCall & { readonly client: Client };

@@ -1,6 +1,6 @@
 /**
- * Reads request bodies for the JSON gateway: one value for most methods, a sequence of values for client-streaming
- * ones. As in etcd, malformed JSON ends the stream of requests while the responses continue.
+ * Reads request bodies for the JSON gateway. Most methods take one JSON value. A client-streaming method takes a
+ * sequence of values. As in etcd, malformed JSON ends such a sequence, but the call can still send responses.
  */
 
 import { StatusCode } from "@quorate/api";

@@ -48,12 +48,13 @@ const OLD_PREFIX = "/v3beta/";
 
 /**
  * etcd's error for a client certificate with a common name. The gateway never logs in by certificate, because the
- * certificate may belong to a proxy. The request is rejected, since its sender may expect to be logged in.
+ * certificate may belong to a proxy. Ignoring the name silently would surprise a client that expects to be logged in,
+ * so the request is rejected.
  */
 const IGNORED_NAME = "CommonName of client sending a request against gateway will be ignored and not used as expected";
 /**
- * With this header, a caller accepts that its certificate is ignored. The dashboard sends it, because a browser cannot
- * leave out its client certificate.
+ * A caller sends this header to have its certificate ignored instead of getting the error above. The dashboard needs
+ * the header, because a web page cannot stop the browser from sending a client certificate.
  */
 const IGNORE_NAME = "quorate-ignore-common-name";
 

@@ -1,6 +1,7 @@
 /**
- * How the JSON gateway reports errors: the HTTP status for each gRPC code, and the JSON body. etcd 3.5 uses
- * grpc-gateway v1, later versions use v2, and clients rely on the fields of each.
+ * How the JSON gateway reports errors: the HTTP status for each gRPC code, and the JSON body. There are two error
+ * formats, because etcd 3.5 uses grpc-gateway v1 and later versions use v2. Clients depend on the exact fields of both
+ * formats.
  */
 import { StatusCode } from "@quorate/grpc";
 import { type HandlerResponse, type Header, json, textLine } from "@quorate/http";

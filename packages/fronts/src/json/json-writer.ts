@@ -15,7 +15,7 @@ import { errorJson, type JsonStyle } from "./json-status.ts";
 const PIECE_BYTES = 64 * 1024;
 const TURN_BYTES = 256 * 1024;
 
-/** The estimated memory overhead of each queued response. For small responses it exceeds their own size. */
+/** The estimated memory overhead of each queued response. Without it, many small responses would be undercounted. */
 const RESPONSE_BYTES = 1024;
 
 const JSON_TYPE: Header = ["Content-Type", "application/json"];
@@ -73,7 +73,7 @@ export class JsonWriter implements ResponseWriter {
   readonly queuedBytes = (): number =>
     this.#unreadBytes + this.#lineBytes + this.#responses.length * RESPONSE_BYTES + this.#options.stream.queuedBytes();
 
-  /** True if producers should stop writing until `onDrain`, which is then certain to be called. */
+  /** True if producers should stop writing and wait for `onDrain`. A call of `onDrain` is then guaranteed. */
   get isFull(): boolean {
     return this.#cancelTurn !== undefined || this.#options.stream.queuedBytes() >= MAX_QUEUED_BYTES;
   }

@@ -1,6 +1,7 @@
 /**
- * Ends watches under /kv/ when their user is deleted, changes the password, or may no longer read the keys. Nothing
- * else ends them: neither the expiry of a token nor a change of other users and roles.
+ * Ends a watch under /kv/ when its user loses access. That happens if the user is deleted, gets a new password, or
+ * loses the permission to read the keys. Other auth events do not end the watch, such as the expiry of its token or
+ * changes to unrelated users and roles.
  */
 import { type Cancel, EMPTY_BYTES, equalBytes, type Timers } from "@quorate/base";
 import type { AuthStore } from "@quorate/machine";
@@ -65,7 +66,10 @@ export class WatchGrants {
   }
 }
 
-/** Returns the user's password hash. Its salt is random, so it also changes if the user is deleted and recreated. */
+/**
+ * Returns the user's password hash. The hash has a random salt, so it changes even if the user is deleted and recreated
+ * with the same password.
+ */
 function passwordOf(auth: AuthStore, { user, usesPassword }: Watcher): Uint8Array {
   return (usesPassword ? auth.user(user)?.password : undefined) ?? EMPTY_BYTES;
 }

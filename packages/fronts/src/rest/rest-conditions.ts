@@ -1,6 +1,6 @@
 /**
- * If-Match and If-None-Match. An ETag is a key's mod revision. Conditions are checked against a key that was read, or
- * become the comparisons of a transaction.
+ * Implements If-Match and If-None-Match. A key's ETag is its mod revision. A read checks the conditions against the key
+ * that it has found. A write turns them into the comparisons of a transaction.
  */
 
 import type { RequestHead } from "@quorate/http";
@@ -41,7 +41,8 @@ export function violated({ match, noneMatch }: Conditions, modRevision: number):
 }
 
 /**
- * Rejects conditions that can never hold for a list or a watch, which always exists and has no ETag.
+ * Checks the conditions of a list or a watch. These resources always exist and have no ETag. So `If-None-Match: *` and
+ * an If-Match with ETags can never hold, and are rejected.
  * @throws RestError
  */
 export function checkWithoutEtag({ match, noneMatch }: Conditions): void {

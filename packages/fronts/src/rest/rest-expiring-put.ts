@@ -21,7 +21,7 @@ import { writeResponse } from "./rest-responses.ts";
 import { restFailure } from "./rest-status.ts";
 import { CallTask, type RestTask, type TaskContext } from "./rest-task.ts";
 
-/** After these errors the put may still be applied, so its lease is not revoked: that could delete the key. */
+/** After these errors the put may still be applied. Its lease must stay, because revoking it could delete the key. */
 const UNDECIDED: readonly StatusCode[] = [
   StatusCode.Unavailable,
   StatusCode.DeadlineExceeded,

@@ -1,4 +1,7 @@
-/** The HTTP response for one key: the raw value, which browsers must never run, and its metadata in headers. */
+/**
+ * Builds the HTTP response for one key. The body is the raw value, and the headers hold the key's metadata. The headers
+ * also keep browsers from treating a value as HTML or a script.
+ */
 import { EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { StatusCode } from "@quorate/grpc";
 import { type HandlerResponse, type Header, NO_SNIFF } from "@quorate/http";

@@ -6,9 +6,7 @@ import type { StatusCode } from "@quorate/grpc";
 import { type HandlerResponse, type Header, json, NO_SNIFF } from "@quorate/http";
 import { errorJson, httpStatusOf, retryHeaders } from "../json/json-status.ts";
 
-/**
- * HTTP statuses keyed by error message. A call reports only a gRPC code and a message, and many errors share a code.
- */
+/** HTTP statuses keyed by error message. The gRPC code cannot be the key, because many errors share a code. */
 const STATUSES: ReadonlyMap<string, number> = new Map(
   (
     [

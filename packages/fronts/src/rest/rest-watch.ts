@@ -1,6 +1,6 @@
 /**
- * A watch under /kv/: streams the current values if they are wanted, then watches from the revision after them. It also
- * reports the loss of the member's quorum, and ends when its user loses access.
+ * Serves a watch under /kv/. With `?initial`, it first reads and sends the current values, and then watches from the
+ * next revision. The watch tells the client when the member loses its quorum, and ends if the user loses access.
  */
 import { statusOf } from "@quorate/api";
 import type { Cancel } from "@quorate/base";
@@ -93,7 +93,10 @@ export class RestWatch implements RestTask {
     this.#events.drop();
   }
 
-  /** Starts the Watch call although the token is invalid, so that the refusal is rate-limited and audited as usual. */
+  /**
+   * Refuses a watch whose token is invalid. The request still goes to the Watch service, so that it is rate-limited and
+   * audited like any other refused call.
+   */
   #denyAtGates(): void {
     this.#start(WatchService.watch.path, this.#createRequest(0), {
       onMessage: (bytes) => {
@@ -137,8 +140,8 @@ export class RestWatch implements RestTask {
         });
       },
     });
-    // If the quorum is lost, send that event now, so that the HTTP response starts with status 200. The read is about
-    // to fail then, and a browser's EventSource does not reconnect after an error status.
+    // Without a quorum, the read is about to fail, and a browser's EventSource never reconnects after an error status.
+    // So report a lost quorum right away. Sending that event starts the HTTP response with status 200.
     this.#reportQuorum();
   }
 

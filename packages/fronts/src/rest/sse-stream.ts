@@ -98,7 +98,10 @@ export class SseStream {
     this.#cancelTurn?.();
   }
 
-  /** Writes a limited amount of queued events and schedules the rest, as one revision may have any number of events. */
+  /**
+   * Writes up to about `TURN_BYTES` of queued events, and leaves the rest for the next turn of the event loop. The
+   * limit is needed because a single revision can have any number of events.
+   */
   #send(): void {
     if (this.#isClosed || this.#cancelTurn !== undefined || this.#stream.queuedBytes() >= MAX_QUEUED_BYTES) return;
     const pieces = [...this.#takeQuorumEvent(), ...this.#takePieces()];

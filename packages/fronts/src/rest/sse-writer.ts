@@ -15,8 +15,8 @@ export class SseWriter implements ResponseWriter {
   readonly #listener: SseListener;
   readonly #report: CallReport;
   /**
-   * True while the service is waiting for `onDrain`. It must be called only then, because an extra call would make a
-   * range stream start a second read.
+   * True while the service is waiting for `onDrain`. Calling `onDrain` at any other time would make a range stream
+   * start a second, concurrent read.
    */
   #isBlocked = false;
 
