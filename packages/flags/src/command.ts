@@ -11,7 +11,7 @@ export type Command = Help & {
   readonly hidden?: readonly Flag[];
 };
 
-/** The result of a command line that only makes the program print its help or an error, and exit. */
+/** The result of parsing a command line when there is nothing to run. The program prints the text and exits. */
 export type EarlyExit =
   | { readonly kind: "print"; readonly text: string }
   /** Without `exitCode`, the program exits with its usual code for a failure. */

@@ -33,7 +33,7 @@ export function parseGoInt(text: string, bounds: { readonly min: number; readonl
   if (digits === undefined) return { problem: PARSE_ERROR };
   const [, sign, prefix = ""] = match ?? [];
   if (sign !== "" && bounds.min === 0) return { problem: PARSE_ERROR };
-  // A decimal number must not start with an underscore. Nor may it start with 0, which makes "09" an invalid octal.
+  // A decimal number must not start with an underscore or a 0. Go reads "09" as octal, and so rejects it.
   if (prefix === "" && /^_|^0\d/.test(digits)) return { problem: PARSE_ERROR };
   const plain = digits.replaceAll("_", "");
   const base = BASES.get(prefix.toLowerCase()) ?? 10;

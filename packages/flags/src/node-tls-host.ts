@@ -1,4 +1,7 @@
-/** Reads TLS files and validates them before use, at start and on renewal, so that each error names its file. */
+/**
+ * Reads and validates TLS files, both at startup and on renewal. Checking the files before they are used lets each
+ * error name the file at fault.
+ */
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createSecureContext } from "node:tls";

@@ -6,10 +6,13 @@ import { type Flag, FlagValues } from "./flag.ts";
 import { quote } from "./go-values.ts";
 
 /**
- * - "go", for a member: `-name` and `--name` are the same, and the first other argument ends the flags.
- * - "pflag", for subcommands: `--name`, or `-n` and `-nVALUE` for a short flag, anywhere between other arguments.
+ * The syntax of a command line:
+ * - A member uses "go". `-name` and `--name` are the same. The flags end at the first argument that is not a flag.
+ * - Subcommands use "pflag". A long flag is `--name`, and a short flag is `-n` or `-nVALUE`. Flags and other arguments
+ *   can be mixed.
  *
- * In both, a value follows "=" or is the next argument, a switch takes a value only after "=", and `--` ends the flags.
+ * In both styles, a flag's value either follows "=" or is the next argument. A boolean flag takes a value only after
+ * "=". The argument `--` ends the flags.
  */
 export type FlagStyle = "go" | "pflag";
 

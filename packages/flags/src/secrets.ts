@@ -30,7 +30,7 @@ export function redactFlagValue(name: string, value: string): string {
 
 /** Returns the command line with all passwords redacted. */
 export function redactCommandLine(words: readonly string[]): string[] {
-  // The name of the preceding credential flag if the next word is its value, and otherwise "".
+  // After a credential flag without "=", the next word is its value. `open` then holds the flag's name.
   let open = "";
   return words.map((word) => {
     const flag = open;

@@ -23,7 +23,10 @@ export function errorText(problem: string): string {
   return `Error: ${printableLines(redactText(problem))}\n`;
 }
 
-/** Quotes a word for any POSIX shell. Hidden characters are produced by printf, because dash has no `$'...'`. */
+/**
+ * Quotes a word for any POSIX shell. A word with control characters or other hidden characters becomes a call of
+ * printf. The shorter `$'...'` syntax would not work in the dash shell.
+ */
 export function shellWord(text: string): string {
   if (PLAIN.test(text)) return text;
   // Command substitution drops trailing newlines, so those are quoted literally.

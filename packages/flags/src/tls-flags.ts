@@ -1,4 +1,4 @@
-/** The TLS flags of the proxy and of clients, mapped to a member's flags so that tls.ts can load them. */
+/** Loads the TLS flags of the proxy and of clients. tls.ts knows only a member's flag names, so they are translated. */
 
 import type { FlagValues } from "./flag.ts";
 import type { Parsed } from "./go-values.ts";
@@ -44,7 +44,8 @@ export function clientTlsOf(flags: FlagValues, host: TlsHost, listenHost: string
 
 /**
  * Loads the TLS settings with which the proxy connects to members. The value is undefined if no flag is set. The
- * certificate must have no common name, because a member would treat every client of the proxy as that user.
+ * proxy's certificate must have no common name. A member treats a common name as a user name, so every client of the
+ * proxy would get that user's permissions.
  */
 export function memberTlsOf(flags: FlagValues, host: ProxyTlsHost): Parsed<TlsConfig | undefined> {
   const tls = dialTlsOf(flags, host);

@@ -36,8 +36,8 @@ export type TlsConfig = TlsTexts & {
   /** The paths of the files, for reloading; "" if not set. */
   readonly files: Readonly<Record<keyof TlsTexts, string>>;
   /**
-   * A self-signed certificate to use instead of the files. With it, the other side's certificate is not verified, just
-   * as the other side cannot verify a self-signed certificate.
+   * A self-signed certificate to use instead of the files. If it is set, the other side's certificate is not verified,
+   * because the other side is expected to be self-signed too.
    */
   readonly own: OwnCertificate | undefined;
   /** Requires a certificate signed by the CA. As in etcd, setting a CA implies this. */
@@ -96,7 +96,7 @@ const SUITES: ReadonlyMap<string, string> = new Map([
   ["TLS_CHACHA20_POLY1305_SHA256", "TLS_CHACHA20_POLY1305_SHA256"],
 ]);
 
-/** Reads the TLS flags by their names on a member's command line, even if this program names them differently. */
+/** Gives access to the TLS flags. Callers always use a member's flag names, even in a program with other names. */
 export type TlsFlags = {
   readonly text: (name: string) => string;
   readonly texts: (name: string) => readonly string[];

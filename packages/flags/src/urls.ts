@@ -63,7 +63,7 @@ export function textsOf(urls: readonly MemberUrl[]): string[] {
 
 /**
  * Parses `--initial-cluster`: name=url,name=url. A name may be repeated, and its URLs are sorted. An empty value is
- * allowed, because a member that has started before does not need it.
+ * allowed, because a member needs this flag only for its first start.
  */
 export function parseInitialCluster(text: string): Parsed<ReadonlyMap<string, readonly MemberUrl[]>> {
   const listed = new Map<string, string[]>();
