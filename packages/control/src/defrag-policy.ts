@@ -3,9 +3,9 @@
  * threshold on the free space alone would copy the database after every compaction, although steady writes are about to
  * reuse those pages.
  *
- * So once enough is free, the policy observes how fast the used size grows. A defragmentation is due only if, at that
- * rate, enough will still be free at the end of `horizonMs`. While writes are refused for lack of space, less is enough
- * and the rate is ignored.
+ * So once enough space is free, the policy measures how fast the used size grows. A defragmentation is due only if, at
+ * that rate, enough space will still be free after `horizonMs`. While writes are refused for lack of space, the policy
+ * uses a lower threshold and ignores the growth rate.
  */
 import type { BackendSize } from "./ports.ts";
 
@@ -48,7 +48,8 @@ type TimedSize = BackendSize & { readonly atMs: number };
 export class DefragPolicy {
   readonly #options: DefragOptions;
   /**
-   * The sample from which growth is measured. Enough of the file to justify a defragmentation has been free ever since.
+   * The sample from which growth is measured. It is cleared whenever too little space is free to justify a
+   * defragmentation.
    */
   #baseline: TimedSize | undefined;
   /** The sizes right after the last successful defragmentation. */

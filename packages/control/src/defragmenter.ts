@@ -1,19 +1,24 @@
 /**
- * Runs this member's defragmentations, and starts automatic ones on one voter at a time. A defragmentation slows its
- * member down. All members have the same data, so if each decided alone, all would start together and delay the quorum.
+ * Runs this member's defragmentations, and ensures that only one voter at a time defragments automatically. A
+ * defragmentation slows its member down. All members have the same data, so without coordination they would all start
+ * together and slow down the quorum.
  *
- * A member first shows a claim in its status, then reads the status of every other voter, and starts only if none shows
- * a claim. Of two voters, the one that claims later always sees the other's claim. This needs neither a coordinator nor
- * a clock, and a claim ends with its process. A voter that does not respond may be defragmenting, so it blocks the
- * others. Nobody waits for a learner, because a slow one delays no quorum.
+ * A member first announces in its status that it wants to defragment. This announcement is called a claim. The member
+ * then reads the status of every other voter, and starts only if no voter has a claim. If two voters make claims, the
+ * later voter always sees the earlier claim. This protocol needs neither a coordinator nor a clock, and a claim
+ * disappears when its process exits.
+ *
+ * A voter that does not respond may be defragmenting, so the others wait for it. They do not wait for learners, because
+ * a slow learner does not delay the quorum.
  *
  *     from      to        when
  *     idle      claiming  A defragmentation is due, and the disk has space for a copy.
- *     claiming  idle      There is no leader, a voter is silent or has a claim, or it is no longer due.
+ *     claiming  idle      There is no leader, a voter is silent or has a claim, or no defragmentation is due any more.
  *     claiming  running   Every other voter has responded without a claim.
  *     running   idle      The defragmentation has succeeded or failed.
  *
- * An operator's defragmentation asks no peer and leaves the state alone, but shows a claim while it runs.
+ * A manual defragmentation neither asks the peers nor changes this state. The member still announces a claim while it
+ * runs.
  */
 import { assert, idToHex, messageOf } from "@quorate/base";
 import { type DefragOptions, DefragPolicy } from "./defrag-policy.ts";
@@ -21,8 +26,8 @@ import { parseStatus } from "./member-status.ts";
 import type { BackendPort, ClusterPort, Runtime } from "./ports.ts";
 
 /**
- * A member that must postpone its defragmentation retries after a random one to three times this delay, so that two
- * members do not try at the same moment again.
+ * A postponed defragmentation is retried after one to three times this delay. The factor is random, so that two members
+ * do not collide again.
  */
 const RETRY_MS = 500;
 /** The free disk space needed, as a multiple of the used size. The margin is for writes that arrive during the copy. */

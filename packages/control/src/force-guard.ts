@@ -1,13 +1,13 @@
 /**
- * Decides whether --force-new-cluster may proceed. The flag is for a lost quorum; anywhere else it evicts healthy
- * members or splits the cluster. Its presence does not prove that an operator wants this, because it is easily left in
- * a unit file. So the start is refused in two cases:
+ * Decides whether --force-new-cluster may proceed. The flag is meant for a cluster that has lost its quorum. In any
+ * other cluster, the flag evicts healthy members or splits the cluster. An operator can easily forget to remove the
+ * flag from a unit file, so the start is refused in two cases:
  *
- * - A majority of the voters, counting this member, responds. The member asks the peers in its log, and then the
- *   members that those list.
- * - The previous start had the flag too, and voters have been added since it took effect.
+ * - A majority of the voters responds, counting this member. The member first asks the peers that its log names, and
+ *   then any further members that those peers list.
+ * - The previous start had the flag too, and voters have been added since the flag took effect.
  *
- * The check only reads: the member's log, and /members of its peers, which etcd serves too.
+ * The check changes nothing. It reads the member's log and the peers' /members endpoint, which etcd serves too.
  */
 import { idFromHex, idToHex, StartError } from "@quorate/base";
 import { type ClusterMember, newMember, parseMembers } from "@quorate/machine";
@@ -28,7 +28,10 @@ const FOR_A_COPY = `If this is a copy of a data directory that must become a sep
 export type ForcedStart = {
   readonly label: HistoryLabel;
   readonly log: Pick<StoredLog, "snapshot" | "entries">;
-  /** Where to look for peers if the log lacks their URLs, as the snapshots of etcd 3.7 do. */
+  /**
+   * Further URLs at which to look for peers. The log may lack the peers' URLs, because etcd 3.7 omits them from
+   * snapshots.
+   */
   readonly otherUrls: readonly string[];
   /** The last log index after the previous start, if that start also had --force-new-cluster. */
   readonly forcedIndex: number | undefined;

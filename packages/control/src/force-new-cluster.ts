@@ -1,7 +1,10 @@
 /**
- * --force-new-cluster: a member whose cluster has lost its quorum for good continues alone. It keeps its whole log, as
- * a leader would: acknowledged writes may be at the end of it, because the commit index on disk lags. One configuration
- * change is appended to remove each other member, and one to set its own peer URLs.
+ * Implements --force-new-cluster, which lets a member continue alone after its cluster has lost its quorum for good.
+ *
+ * The member keeps its whole log, as a new leader would. The commit index on disk lags, so the entries after that index
+ * may include acknowledged writes. The member then appends configuration changes that remove every other member and set
+ * its own peer URLs.
+ *
  * Divergence: etcd drops the entries after the stored commit index, and keeps the old peer URLs.
  */
 import { idToHex, StartError } from "@quorate/base";

@@ -1,11 +1,12 @@
 /**
- * Keeps several members that all have --force-new-cluster from becoming several clusters, as would happen if the flag
- * is put into a shared manifest. Looking for running peers is not enough, because members that start together do not
- * serve yet.
+ * Prevents a split when several members start with --force-new-cluster, for example from a shared manifest. Each member
+ * would otherwise form its own cluster. Looking for running peers is not enough, because members that start together
+ * are not serving yet.
  *
- * So a member first shows a claim on its peer port (the caller does that), and continues only if it finds no rival: a
- * peer that shows a claim or already runs a forced cluster. Of two members that reach each other, the one that claims
- * later sees the other. Both may be refused.
+ * So the caller first announces on the peer port that this member is starting with the flag. This announcement is
+ * called a claim. The member continues only if it finds no rival. A rival is a peer that also has a claim, or that has
+ * already forced a new cluster. If two members can reach each other, the later member always sees the earlier member.
+ * They may also see each other, and then both are refused.
  *
  *     GET /quorate/forcing/CLUSTER/MEMBER   200 while that member is starting with the flag
  */
@@ -46,8 +47,8 @@ export function checkRivals(search: RivalSearch, done: Verdict): void {
 }
 
 /**
- * Searches twice for a peer that also has --force-new-cluster, even if the first search finds one. This member thus
- * stays up long enough for that peer to find it and exit too, so timing does not decide which member survives.
+ * Searches twice for a rival, even if the first search finds one. The second search keeps this member running long
+ * enough for the rival to see this member's claim. Both members then exit, so timing does not pick a survivor.
  */
 function* searchTwice(search: RivalSearch): Task<StartError | undefined> {
   const first = yield* waitForAll([findForced(search), findClaim(search)], runTask<StartError | undefined>);

@@ -2,8 +2,8 @@
  * Transfers leadership before a member stops, so that clients do not wait for an election and no proposal is lost.
  * Proposals that arrive during the transfer are held by the member.
  *
- * Stopping right after the transfer would still lose the proposals that peers forward until they learn of the new
- * leader. So the member stays until a heartbeat interval has passed without one.
+ * Peers keep forwarding proposals to this member until they learn of the new leader. Stopping right after the transfer
+ * would lose those proposals. So the member keeps running until no proposal has arrived for a heartbeat interval.
  */
 import { idToHex, type Timers } from "@quorate/base";
 import type { Runtime } from "./ports.ts";
@@ -34,7 +34,7 @@ export type HandOverDeps = {
 };
 
 /**
- * If the member is the leader, tries to transfer the leadership to each connected voter, best first, until it succeeds.
+ * Transfers the leadership, if this member is the leader. Tries the connected voters, best first, until one takes over.
  */
 export function handOver(member: StoppingMember, deps: HandOverDeps, done: () => void): void {
   const { hasDiskSpace, logger } = deps;

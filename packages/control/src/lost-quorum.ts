@@ -1,9 +1,10 @@
 /**
- * Decides how a cluster without a leader gets back to service, from what its running members report. It only advises:
- * it cannot tell a dead member from one that is cut off, so an operator must confirm the loss.
+ * Recommends how to bring a cluster without a leader back into service, based on the reports of its running members.
+ * The reports cannot distinguish a dead member from a partitioned member, so an operator must confirm the loss.
  *
- * --force-new-cluster keeps a member's whole log, and an acknowledged write can be after the commit index that a
- * follower knows. So survivors are compared as in an election, by their last entries.
+ * Survivors are ranked by their last log entries, as in an election. The commit index is not enough, because a follower
+ * can hold acknowledged writes that it does not yet know to be committed. --force-new-cluster keeps the whole log, and
+ * so preserves those writes.
  */
 import type { EntryId } from "@quorate/raft";
 
@@ -40,7 +41,10 @@ export type Recovery = {
       readonly best: bigint;
       /** If false, the logs were compared only by commit index, and another survivor may have more entries. */
       readonly isRankingExact: boolean;
-      /** Whether acknowledged writes may be lost. False if every quorum includes a survivor whose log was compared. */
+      /**
+       * Whether acknowledged writes may be lost. Each such write is stored on a quorum. So no write is lost if every
+       * possible quorum includes a survivor whose log was compared.
+       */
       readonly mayLoseWrites: boolean;
     }
 );

@@ -1,13 +1,17 @@
 /**
- * Decides the level of one kind of memory, so that a member refuses new data before it runs out. Comparing each sample
- * with a threshold would refuse writes because of garbage. A sample is only an upper bound: any sample may lower the
- * level, but only one taken after a full collection may raise it.
+ * Rates the usage of one kind of memory as "ok", "high" or "exhausted", so that a member can refuse new data before it
+ * runs out of memory.
  *
- *     level      is entered when                   is left for a lower one when
- *     high       the usage reaches its threshold   the usage is `HYSTERESIS` below that
- *     exhausted  the usage reaches its threshold   the same, or the data has shrunk, or freeing it needs a write
+ * An ordinary sample includes garbage, so it is only an upper bound and must not cause writes to be refused. Any sample
+ * may therefore lower the level, but only a sample taken after a full garbage collection may raise the level.
  *
- * Otherwise the level is "ok", as it always is while the data takes only a small part of the memory.
+ * The levels "high" and "exhausted" each begin when the usage reaches a threshold, and end when the usage has fallen
+ * well below that threshold. "exhausted" also ends in two other cases:
+ *
+ * - The data has shrunk considerably.
+ * - Deleted keys can be freed only after another write.
+ *
+ * While the data takes only a small part of the memory, the level is always "ok".
  */
 import { assert } from "@quorate/base";
 import { MEMORY_LEVELS, type MemoryLevel } from "./member-status.ts";

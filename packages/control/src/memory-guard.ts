@@ -1,7 +1,10 @@
 /**
- * Watches this member's memory, so that it can refuse new data instead of being killed. Only a full garbage collection
- * shows how much is really in use, but it pauses the member. So the guard takes cheap samples, and collects only if a
- * sample suggests a higher level, or now and then while writes are refused. It logs changes of the level.
+ * Watches this member's memory, so that the member can refuse new data instead of being killed. Changes of the memory
+ * level are logged.
+ *
+ * Only a full garbage collection shows how much memory is really in use, but a collection pauses the member. So the
+ * guard normally takes cheap samples. It forces a collection when a sample suggests a higher level, and periodically
+ * while writes are refused.
  */
 import type { MemoryLevel } from "./member-status.ts";
 import { MemoryBudget, rank } from "./memory-budget.ts";

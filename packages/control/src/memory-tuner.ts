@@ -1,7 +1,9 @@
 /**
- * Makes a process's memory follow its load. V8 and the C allocator keep whatever a burst once needed, and under any
- * steady load V8 grows its young generation to the maximum. So they may grow only at a peak. At other times garbage is
- * collected and free pages are returned, each when enough has gathered to be worth it.
+ * Shrinks the process's memory when the load is low. V8 and the C allocator keep all the memory that a burst once
+ * needed. V8 also grows its young generation to the maximum under any steady load.
+ *
+ * So the tuner lets memory grow freely only during a peak of load. At other times, the tuner collects garbage and
+ * returns free pages to the system whenever enough of either has accumulated.
  *
  *     from      to        when
  *     (start)   peak      The tuner is created.
@@ -29,8 +31,8 @@ export type TunedMemory = {
 /** How often `tick` is called. */
 export const TUNER_TICK_MS = 500;
 /**
- * A peak begins when the process uses `BUSY_SHARE` of a core for `PEAK_TICKS` in a row, which is longer than a list or
- * a small compaction takes. The peak ends `CALM_MS` after the process was last that busy.
+ * A peak begins when the process uses `BUSY_SHARE` of a core for `PEAK_TICKS` ticks in a row. A single list request or
+ * a small compaction is too short for that. The peak ends `CALM_MS` after the process was last that busy.
  */
 const BUSY_SHARE = 0.3;
 const PEAK_TICKS = 4;
@@ -76,11 +78,11 @@ export class MemoryTuner {
    */
   #releaseAtMs = 0;
   /**
-   * The smallest heap size since the last garbage collection, which resets it to infinity. High load sets it to 0,
-   * which forces a collection once the load is over.
+   * The smallest heap size since the last garbage collection. A collection resets this field to infinity. A peak sets
+   * it to 0, to force a collection once the peak is over.
    */
   #leastHeapBytes = 0;
-  /** The smallest resident size since free pages were last returned to the system, which resets it to infinity. */
+  /** The smallest resident size since free pages were last released. Each release resets this field to infinity. */
   #leastResidentBytes = 0;
   /**
    * The resting size of the process: its smallest resident size since the heap was last shrunk while idle. A size

@@ -1,10 +1,11 @@
 /**
- * Fits the time limits of requests to the distance of each peer. Callers give the limits for a nearby peer, so that a
- * dead one costs them little. A distant one gets several round trips more, for its handshakes and the request.
+ * Adjusts request timeouts to each peer's round-trip time. Callers give short timeouts that suit a nearby peer, so that
+ * they do not wait long for a dead peer. For a distant peer, several round trips are added to cover the handshakes and
+ * the request.
  *
- * The round trip is assumed to follow the election timeout. A read replica may be further away than that, so a request
- * that times out also starts a measurement, which the caller's next attempt benefits from. A dead peer never
- * completes one, and so its limits stay short.
+ * The round-trip time is first estimated from the election timeout. A read replica may be further away than that
+ * estimate. So when a request times out, the real round-trip time is measured for use in later requests. The
+ * measurement fails for a dead peer, so that peer's timeouts stay short.
  */
 
 export type PeerLimits = {
@@ -49,8 +50,8 @@ export class PeerDistances {
   }
 
   /**
-   * Sets the round-trip time assumed for peers without a measurement. A joining member has timed the requests of its
-   * join.
+   * Sets the round-trip time to assume for peers that have not been measured. A member that has just joined takes this
+   * value from the duration of its join requests.
    */
   assume(roundTripMs: number): void {
     this.#assumedMs = Math.min(roundTripMs, MAX_MEASURED_MS);

@@ -1,11 +1,13 @@
 /**
  * Requests to one particular peer.
  *
- * Many decisions count the peers' responses, so each response must come from the member that it is counted for. A URL
- * does not ensure that: DNS caches keep a name's old address, and another member may have that address by now.
- * Certificates do not either, because members often share one. So a request names its addressee and a response names
- * its responder, and the response of another member counts as silence. etcd and releases up to 0.2.1 name nobody, and
- * are taken for the member that was asked.
+ * Many decisions count the peers' responses, so each response must come from the intended member. The URL does not
+ * ensure that: a DNS cache may hold an old address that now belongs to another member. A certificate does not ensure it
+ * either, because members often share a certificate.
+ *
+ * So each request carries the ID of its addressee, and each response carries the ID of its responder. A response from
+ * the wrong member is treated as no response. etcd and releases up to 0.2.1 send no ID, so their responses are assumed
+ * to come from the addressee.
  */
 import { idFromHex, idToHex } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
@@ -19,8 +21,8 @@ export const RESPONDER_HEADER = "x-quorate-responder";
 export type PeerAddress = Pick<ClusterMember, "id" | "peerUrls">;
 
 /**
- * The target of a request. Without `id`, any member's response is accepted. That is for members that joined later,
- * whose URLs are in the flags but whose IDs cannot be derived.
+ * The target of a request. Without `id`, any member's response is accepted. A caller omits `id` if it knows a peer only
+ * from the flags. The flags do not determine the ID of a member that joined after the bootstrap.
  */
 export type Addressee = { readonly id?: bigint; readonly peerUrls: readonly string[] };
 

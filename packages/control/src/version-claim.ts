@@ -1,12 +1,15 @@
 /**
- * Decides which version of etcd a member claims to be. The cluster version follows the members' claims: a lower claim
- * may lower it, and a higher one raises it when the last older member leaves, which locks the older members out. So by
- * default a member claims the cluster version. An operator who wants another one sets it member by member, as if the
- * binaries were replaced.
+ * Decides which etcd version a member advertises. That version is called the member's claim.
  *
- * The cluster version can be below all claims: it rises only while every member responds, and only every few seconds. A
- * new member that claimed it then would keep it low for good. So a new member claims what the oldest responding member
- * does, except during a downgrade. That cannot lock a silent member out, because the leader still waits for its claim.
+ * The cluster version follows the members' claims. A lower claim may lower the cluster version. A higher claim raises
+ * the cluster version once the last older member leaves, and older members then cannot return. So by default, a member
+ * claims the current cluster version. To change the version, an operator changes the claims one member at a time, as in
+ * a rolling upgrade of etcd.
+ *
+ * The cluster version can lag behind all claims, because the leader raises it only every few seconds, and only if every
+ * member responds. If a new member claimed that lagging version, the cluster version would never rise. So a new member
+ * adopts the lowest claim among the responding members, except during a downgrade. This cannot lock out an older member
+ * that is down, because the leader waits for that member's claim before raising the version.
  */
 import { StartError } from "@quorate/base";
 import { compareMinor, formatVersion, isOlder, mayServe, parseVersion, type Version } from "@quorate/machine";
@@ -100,10 +103,12 @@ export type SkippingStart = {
 };
 
 /**
- * Returns true if the member may advertise a version more than one minor version above the cluster's. Normally it may
- * not, because members that are two versions apart need not be compatible. A freshly restored cluster is the exception:
- * its version comes from the snapshot, and no member runs that version. The cluster version rises only after all
- * members have started, so a member that was allowed to skip may also restart with the same version.
+ * Returns true if the member may advertise a version more than one minor version above the cluster's. That is normally
+ * forbidden, because members that are two versions apart may be incompatible. There are two exceptions:
+ *
+ * - The cluster was just restored. Its version comes from the snapshot, and no member runs that version.
+ * - The member was allowed to skip versions at an earlier start. The cluster version rises only after all members have
+ *   started, so the member may have to restart before then.
  */
 export function maySkipVersions({ claim, isFreshRestore, earlierClaim, peerClaims }: SkippingStart): boolean {
   if (earlierClaim !== undefined && !isOlder(earlierClaim, claim)) return true;

@@ -1,16 +1,19 @@
 /**
- * Decides which history at a backup's location a restore uses. A history is the snapshots and the change log that a
- * writer (`quorate backup run`) has saved from one cluster. A restored cluster begins another one beside it.
+ * Decides which history a restore uses. A history consists of the snapshots and the change log that a writer
+ * (`quorate backup run`) has saved from one cluster. A restored cluster gets a new history, so one backup location can
+ * hold several histories.
  *
- * Taking the newest history would be wrong: it may come from a drill, a copy that was restored as a test while the
- * original kept running. Only the original's log tells a drill from a recovery, because the log of a running cluster
- * grows even while it is idle. So each new history has a lineage, which names the histories that it replaces and
- * records where their logs ended.
+ * The newest history is not always the right choice. It may come from a drill, in which a copy was restored as a test
+ * while the original cluster kept running. A running cluster's change log grows even while the cluster is idle. So the
+ * original's log keeps growing after a drill, but not after a real recovery.
  *
- *     a history is  if
- *     dismissed     an operator has ended it with --take-over. This is final.
- *     replaced      a lineage names it and its log has not grown since, or a later history has no lineage.
- *     current       it has data, and is neither of these. A replaced history whose log grows is current again.
+ * To detect such growth, each new history stores a lineage. The lineage names the histories that the new history
+ * replaces, and records where their logs ended. A history with data is in one of three states:
+ *
+ * - Dismissed: an operator has ended the history with --take-over. This state is final.
+ * - Replaced: a later history's lineage names this history. If this history's log grows afterwards, the history becomes
+ *   current again. A later history without a lineage replaces all earlier histories.
+ * - Current: the history is neither dismissed nor replaced.
  *
  * If several histories are current, the location is in doubt, and an operator must choose. See docs/adr/0012.
  */
@@ -54,8 +57,8 @@ export type SavedHistory = {
   readonly historyId?: bigint | undefined;
   readonly peerUrls?: readonly string[] | undefined;
   /**
-   * Says which earlier series of backup files this series replaces. If it is missing, this series replaces all of them.
-   * It is missing in the first series of a location, and in series that release 0.2.0 began.
+   * Says which earlier histories this history replaces. A history without a lineage replaces all earlier histories. The
+   * first history at a location has no lineage, and neither do histories begun by release 0.2.0.
    */
   readonly lineage?: Lineage | undefined;
   /** True if `backup.json` is lost, so that the cluster's IDs and `lineage` are unknown. */
@@ -86,9 +89,12 @@ export function observeLog({ history, answeredMs }: SavedHistory, seenMs: number
 }
 
 /**
- * Returns true if the cluster has responded to its backup process since `observation` was made. `answeredMs` is where
- * the change log ends now. Growth of up to `lateMs` could come from a delayed upload, so only in that case are the
- * clocks of two hosts compared.
+ * Returns true if the cluster has responded to its backup process since `observation` was made. `answeredMs` is the
+ * time at which the change log now ends.
+ *
+ * If the log's end has moved by more than `lateMs`, the cluster has responded. A smaller move could come from a delayed
+ * upload, so it counts only if the new end is later than `observation.seenMs`. Only this last check compares the clocks
+ * of two hosts.
  */
 export function hasAnsweredSince(
   observation: LogObservation,
@@ -134,8 +140,8 @@ export type RestoreChoice<H> =
   | { readonly kind: "doubt" | "notCurrent"; readonly current: readonly H[] };
 
 /**
- * Chooses the history (series of backup files) to restore. If `name` selects a history that has been replaced, it is
- * refused: the name may come from a flag that was left in a manifest after an earlier recovery.
+ * Chooses the history to restore. A `name` that refers to a replaced history is refused, because the flag may have been
+ * left in a manifest after an earlier recovery.
  */
 export function chooseForRestore<H extends SavedHistory>(histories: readonly H[], name?: string): RestoreChoice<H> {
   const current = currentHistories(histories);
@@ -181,9 +187,10 @@ function notReplaced<H extends SavedHistory>(histories: readonly H[]): H[] {
 }
 
 /**
- * Returns true if a later history (series of backup files) has no `lineage`, and so replaces all earlier histories. The
- * exception is a later history that has merely lost its `backup.json`. It may come from a test restore, so it does not
- * replace a history that was still being written when it began.
+ * Returns true if a later history has no `lineage`, and so replaces all earlier histories.
+ *
+ * A later history also lacks a lineage if its `backup.json` is lost. Such a history may come from a drill. It replaces
+ * the named history only if the named history's log had already ended when the later history began.
  */
 function isReplacedImplicitly(name: string, histories: readonly SavedHistory[]): boolean {
   const at = histories.findIndex(({ history }) => history === name);

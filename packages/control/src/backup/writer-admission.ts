@@ -1,27 +1,39 @@
 /**
- * Decides whether a writer (`quorate backup run`) may save the cluster at its endpoints, and into which history of its
- * location (a directory or a bucket). A history is the snapshots and the change log of one cluster. A recovery restores
- * the current history, so a test copy, an unrelated cluster or one that has lost its data must not replace it. If
- * several are current, the location is "in doubt", and an operator chooses (lineage.ts).
+ * Decides whether a writer (`quorate backup run`) may save the cluster at its endpoints, and into which history. A
+ * history consists of the snapshots and the change log of one cluster. A backup location (a directory or a bucket) can
+ * hold several histories.
  *
- * Comparing IDs is not enough: a copy that was restored for a drill can have the same flags, URLs and cluster ID as one
- * that was restored after a disaster. They differ only in whether the original still runs. So a restored cluster
- * remembers its source, which is where the original's log ended at the time of the restore, and the writer checks
- * whether that log has grown since. For a copy without a source, it uses its own first observation of the log. A log
- * grows for as long as its cluster answers its writer, even if no key changes.
+ * A recovery restores the current history. So the writer must not replace that history with the backup of a test copy,
+ * an unrelated cluster, or a cluster that has lost its data. If several histories are current, the location is "in
+ * doubt", and an operator must choose (lineage.ts).
  *
- *     verdict    the cluster
- *     continue   has the IDs of a history, and as far as is known its data.
- *     begin      gets a new history: its original is silent or unknown, its own has ended, or --take-over says so.
- *     fork       is refused: it is a copy, and its original has run since.
- *     dismissed  is refused: --take-over has given the location to another cluster.
- *     unrelated  is refused: nothing connects it with any history here.
- *     empty      is refused: it has started again without its data.
+ * IDs cannot tell a test copy from a real recovery. Both can have the same flags, URLs and cluster ID. The only
+ * difference is whether the original cluster still runs. The original's change log shows this: a log grows for as long
+ * as the cluster responds to its writer, even if no key changes.
  *
- * The first of these cases decides: --take-over; the cluster's own history; a copy of a known cluster's volumes; the
- * return of a replaced cluster; a source at this location; and last, shared IDs, peer URLs or endpoints.
+ * So a restore records where the original's log ended. This record is called the restored cluster's source. The writer
+ * checks whether the log has grown past that point. If a copy has no source, the writer uses the point at which the log
+ * ended when the writer first saw the copy.
  *
- * The writer asks before it takes the history's lock, and again afterwards. See docs/adr/0012.
+ *     verdict    meaning
+ *     continue   The cluster has the IDs of a history, and its data is not known to differ from that history.
+ *     begin      The cluster gets a new history. This happens if the original cluster is silent or unknown,
+ *                if the cluster's own history has ended, or with --take-over.
+ *     fork       Refused: the cluster is a copy, and the original has run since the copy was made.
+ *     dismissed  Refused: --take-over has given the location to another cluster.
+ *     unrelated  Refused: nothing connects the cluster with any history here.
+ *     empty      Refused: the cluster has restarted without its data.
+ *
+ * The first case that applies determines the verdict:
+ *
+ * 1. The operator has given --take-over.
+ * 2. The cluster already has a history here.
+ * 3. The cluster runs on a copy of a known cluster's volumes.
+ * 4. The cluster was replaced earlier, and has returned.
+ * 5. The cluster was restored from this location.
+ * 6. Otherwise, the writer looks for a history with the same cluster ID, peer URLs or endpoints.
+ *
+ * The writer requests a verdict before it takes the history's lock, and again afterwards. See docs/adr/0012.
  */
 import {
   currentHistories,
@@ -40,7 +52,10 @@ import {
 export type ObservedCluster = {
   /** The cluster's ID, or 0 if a proxy has omitted it. */
   readonly clusterId: bigint;
-  /** The cluster's revision. It must be read after the backup location was listed. */
+  /**
+   * The cluster's revision. Read it after listing the backup location. Otherwise the backup could advance in between
+   * and seem to be ahead of the cluster.
+   */
   readonly revision: number;
   readonly peerUrls: readonly string[];
   /**
@@ -111,7 +126,7 @@ type DataLoss = { readonly maxStartRevision: number };
 /** Holds what one writer process has learned about the cluster at its endpoints. */
 export class WriterAdmission {
   readonly #options: WriterAdmissionOptions;
-  /** The cluster at the last call of `judge`. If its IDs change, the fields below are reset, except `#followed`. */
+  /** The cluster at the last call of `judge`. A change of its IDs resets all the fields below except `#followed`. */
   #cluster: ObservedCluster | undefined;
   /** The names of the backup series that have the cluster's IDs, but whose data differs from the cluster's. */
   readonly #diverged = new Set<string>();
@@ -141,9 +156,11 @@ export class WriterAdmission {
   }
 
   /**
-   * Returns true if IDs cannot show whether this backup belongs to the cluster, so that the caller must compare their
-   * data and set `ObservedCluster.matches`. That is the case if the backup has lost its `backup.json`, or if an etcd
-   * cluster that was found empty may have been restored since.
+   * Returns true if the caller must compare this history's data with the cluster's, and set `ObservedCluster.matches`.
+   * That is necessary in two cases, in which IDs prove nothing:
+   *
+   * - The history has lost its `backup.json`.
+   * - An etcd cluster was found empty, and may have been restored since.
    */
   needsComparison({ isAnonymous }: SavedHistory): boolean {
     return isAnonymous === true || (this.#loss !== undefined && this.#cluster?.hasStartedEmpty === undefined);
@@ -219,7 +236,8 @@ export class WriterAdmission {
   }
 
   /**
-   * Decides on a cluster that was copied at an unknown time. It is refused if the original's backup grows from now on.
+   * Decides on a cluster that was copied at an unknown time. The copy is refused if the original's change log grows
+   * from now on.
    */
   #judgeByWatching(original: SavedHistory, situation: Situation): WriterVerdict {
     this.#firstObservation ??= observeLog(original, situation.nowMs);
@@ -237,7 +255,7 @@ export class WriterAdmission {
     const id = known.find(({ historyId }) => historyId !== undefined)?.historyId;
     // The original cluster may now be saved in a newer backup series, for example after a change of encryption keys.
     const latest = histories.find(({ historyId }) => id !== undefined && historyId === id);
-    // If this process itself backed up the original cluster, a small growth of that log is its own delayed upload. An
+    // If this process backed up the original cluster, its own delayed upload may extend the original's log a little. An
     // infinite `seenMs` makes `hasAnsweredSince` ignore such growth.
     const observation = this.#followed === name ? { ...source, seenMs: Infinity } : source;
     // An upload that was under way during the restore does not show that the original still runs.
@@ -258,8 +276,8 @@ export function beginAfter(parent: SavedHistory, nowMs: number): Extract<WriterV
 /** Continues the cluster's own backup series, or begins a successor if that series cannot take more changes. */
 function resume(own: SavedHistory, { cluster, histories, nowMs }: Situation): WriterVerdict {
   if (isDismissed(own.history, histories)) return { kind: "dismissed" };
-  // Release 0.2.0 has replaced this backup series, and uses one lock for the old and the new series. That lock may
-  // never be released, so begin a successor without waiting for it.
+  // A writer of release 0.2.0 has replaced this history. That release uses one lock for all histories, so the writer
+  // may hold this history's lock indefinitely. Begin a successor without waiting for the lock.
   if (standingOf(own.history, histories) === "ended") return { ...beginAfter(own, nowMs), awaits: undefined };
   if (own.isAnonymous === true) return beginAfter({ ...own, historyId: cluster.historyId }, nowMs);
   return { kind: "continue", history: own.history };
@@ -299,8 +317,9 @@ function isRelated({ clusterId, peerUrls }: ObservedCluster, saved: SavedHistory
  * Detects a cluster that has lost the backup's data. etcd does not report whether it started empty. But if its revision
  * is below every restorable revision, it has neither kept its data nor been restored from this backup.
  *
- * New writes raise the revision, and a restore may keep all IDs. So the `earlier` finding stays until the cluster has
- * the last saved change, or has more revisions than its own writes can explain.
+ * New writes soon raise the revision of an empty cluster, so the `earlier` finding must last until the cluster is
+ * restored. A restore may keep all IDs, so it is recognized in one of two other ways. Either the cluster has the last
+ * saved change, or it has more revisions than its own writes can explain.
  */
 function dataLossOf({ cluster, histories }: Situation, earlier: DataLoss | undefined): DataLoss | undefined {
   const { revision, hasStartedEmpty, matches, minStartRevision = 0 } = cluster;

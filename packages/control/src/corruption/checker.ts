@@ -1,15 +1,17 @@
 /**
- * Finds members whose data differs from the others'. Raft ensures only that the logs are equal, so a bug or a bad disk
- * can change a member's data unnoticed. A leader cannot take its own data as the standard, since that may be the wrong
- * one.
+ * Finds members whose data has diverged. Raft ensures only that the logs are equal, so a bug or a bad disk can change a
+ * member's data unnoticed. The leader's data cannot serve as the reference, because the leader may be the corrupt
+ * member.
  *
- * So, as in etcd's periodic and compaction hash checks, the leader compares the members' hashes at one revision, and
- * blames every member that differs from the majority, itself included. Such a member repairs itself if it can.
- * Otherwise the CORRUPT alarm stops all writes until an operator has replaced it.
+ * As in etcd's periodic and compaction hash checks, the leader compares the members' hashes at one revision. Every
+ * member that differs from the majority is blamed, even the leader. A blamed member repairs itself if it can. Otherwise
+ * the CORRUPT alarm stops all writes until an operator has replaced that member.
  *
- * - After compactions, members compare digests if all have them, so that a compaction need not read every row.
- * - If some members run etcd, the Quorate member with the lowest ID checks, and mixed-checker.ts confirms a mismatch.
- * - A read replica runs the same checks for itself alone, and never raises the alarm.
+ * - etcd's hash makes a compaction read every row. If all members support digests, which are cheaper checksums, they
+ *   compare those after a compaction instead (digest-check.ts).
+ * - If some members run etcd, the Quorate member with the lowest ID runs the checks. mixed-checker.ts then confirms any
+ *   mismatch.
+ * - A read replica runs the same checks, but acts only if its own data differs. It never raises the alarm.
  */
 import { hashKv, isReplica } from "@quorate/api";
 import { assert, type Cancel, idToHex, messageOf } from "@quorate/base";
@@ -99,8 +101,8 @@ export class CorruptionChecker {
   }
 
   /**
-   * True if this member runs the checks. Normally the leader does. If some members run etcd, the Quorate member with
-   * the lowest ID does, because the leader may be an etcd whose checks are turned off.
+   * True if this member runs the checks. Normally the leader runs them. In a mixed cluster, the leader may be an etcd
+   * member with its checks turned off, so the Quorate member with the lowest ID runs them.
    */
   get #isInCharge(): boolean {
     const { kinds } = this.#mixed;
@@ -122,9 +124,9 @@ export class CorruptionChecker {
   }
 
   /**
-   * Compares compaction hashes, newest first, until it finds a hash that all members have. An incomplete comparison is
-   * repeated in the next check, for peers that compact slowly. It is repeated only once, because a peer that lost its
-   * hashes in a restart reads all its data for each request.
+   * Compares compaction hashes, newest first, until one is found that all members have. A peer that compacts slowly may
+   * not have a hash yet, so the next check retries an incomplete comparison. There is only one retry, because requests
+   * can be costly: a restarted peer has lost its stored hashes, and reads all its data for each request.
    */
   #compactHashCheck(done: () => void): void {
     const { server, logger } = this.#deps;
@@ -179,8 +181,8 @@ export class CorruptionChecker {
   }
 
   /**
-   * Makes a read replica that differs from the voters repair itself or exit. If only a single voter contradicts it, the
-   * replica's data may be the correct copy, so it exits without a repair.
+   * Handles a mismatch on a read replica. A replica that differs from the voters either repairs itself or exits. If
+   * only one voter contradicts the replica, the replica may have the correct data, so it exits without a repair.
    */
   #judgeReplica(corrupt: readonly bigint[], comparison: Comparison, revision: number): void {
     const { server, logger } = this.#deps;

@@ -72,8 +72,9 @@ export function compareHashes(
 }
 
 /**
- * Has all members hash their data at the same time, so that no compaction comes between them however long it takes.
- * Calls back with undefined if this member has no comparable hash.
+ * Asks all members to hash their data at the same time. Hashing can be slow, so if the members took turns, a compaction
+ * could happen in between and make the hashes incomparable. Calls back with undefined if this member has no comparable
+ * hash.
  * @param wanted A revision, or 0 for the current one.
  */
 export function hashTogether(

@@ -1,10 +1,10 @@
 /**
- * Compares the members' data after each compaction. etcd's hash reads every row, which is too slow to repeat that often
- * in a large database. So members compare digests, the checksums that each store records for its compactions, which
- * takes one small request to each peer.
+ * Compares the members' data after each compaction. etcd's hash reads every row, which is too slow to do that often in
+ * a large database. So members compare digests instead. A digest is a checksum that the store records at each
+ * compaction. Comparing digests takes one small request to each peer.
  *
- * A different digest is only a suspicion. All members then compute etcd's hash, and only that can lead to a repair or
- * an alarm. If the hashes are equal, the same differences are not examined again.
+ * Different digests do not prove corruption, so all members then compute etcd's hash. Only different hashes lead to a
+ * repair or an alarm. If the hashes are equal, later checks ignore the same digest differences.
  */
 import { idToHex, messageOf } from "@quorate/base";
 import { AlarmType } from "@quorate/proto";

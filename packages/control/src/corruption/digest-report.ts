@@ -25,7 +25,7 @@ export function digestReportOf({ clusterId, machine }: Pick<EtcdServer, "cluster
   return { clusterId: idToHex(clusterId), revision: currentRev, compactions: compactionDigests };
 }
 
-/** Requests a peer's data checksums. A response from a member of another cluster gives "silent", like no response. */
+/** Requests a peer's digests. The result is "silent" if the peer does not respond or belongs to another cluster. */
 export function requestDigests(
   deps: CheckerDeps,
   peer: PeerAddress,

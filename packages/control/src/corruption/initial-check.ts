@@ -1,8 +1,11 @@
 /**
- * etcd's InitialCorruptCheck: before a member rejoins, it compares a hash of its data with those of the running members
- * at the same revision. A mismatch stops the start; a peer without a comparable hash is only logged. The quick check,
- * which is the default, must not delay a start: it skips a large database, which the next compaction hash check covers.
- * It also goes by the majority, if there is one: a member that agrees with it starts, and one that differs is repaired.
+ * Implements etcd's InitialCorruptCheck. Before a member rejoins, it compares a hash of its data with the running
+ * members' hashes at the same revision. A mismatch prevents the start. If a peer has no comparable hash, the member
+ * only logs a warning.
+ *
+ * The default is a quick check, which must not delay the start. The quick check skips a large database, and leaves it
+ * to the next compaction hash check. The quick check also accepts a majority's hash as correct. A member with that hash
+ * starts despite the mismatch. A member with another hash is repaired, if repairs are enabled.
  */
 import { idToHex } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";

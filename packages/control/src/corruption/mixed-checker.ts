@@ -1,11 +1,13 @@
 /**
- * Compares the members' data while some run etcd and some run Quorate. It does not depend on who leads, because etcd's
- * own checks are off by default, and it runs often, so that a divergence cannot grow. One Quorate member does it at a
- * time. A false alarm would stop the writes of a healthy cluster, so it uses only hashes that all versions compute
- * alike: fresh ones, at a revision above every compaction. A mismatch counts only when it is found twice.
+ * Compares the members' data in a mixed cluster, where some members run etcd and some run Quorate. The check runs
+ * often, to catch a divergence early. One Quorate member runs it, whether or not that member is the leader. An etcd
+ * leader cannot be relied on, because etcd's own checks are off by default.
+ *
+ * A false alarm would stop all writes in a healthy cluster. So the check uses only freshly computed hashes at a
+ * revision above every compaction, because all versions agree on those. A mismatch must also be found twice.
  *
  *     step     next     when
- *     poll     check    The cluster needs a comparison, one is due, and it is this member's turn.
+ *     poll     check    A comparison is needed and due, and this member is responsible for it.
  *     check    confirm  The hashes differ. Otherwise the round ends, and polling continues.
  *     confirm  confirm  The result is inconclusive, up to `MAX_ATTEMPTS`.
  *     confirm  poll     The mismatch is gone, the CORRUPT alarm has been proposed, or the attempts are used up.
@@ -35,8 +37,8 @@ const TIMEOUT_MS = 60_000;
 const MAX_ATTEMPTS = 10;
 const RETRY_MS = 100;
 /**
- * While the data is equal and unchanged, the pause between comparisons is as long as the data has been unchanged, up to
- * this limit.
+ * An idle cluster is compared less and less often. If the data has been equal and unchanged for a minute, the next
+ * pause lasts a minute, and so on up to this limit.
  */
 const MAX_UNCHANGED_PAUSE_MS = 3_600_000;
 
@@ -52,9 +54,9 @@ export class MixedChecker {
   /** The earliest time of the next comparison. It is 0 if the next poll should compare. */
   #dueMs = 0;
   /**
-   * The revision to compare next, which was the current revision at the last comparison. Every member that keeps up has
-   * reached it by now, even a member whose revisions lag because it missed a write. It does not advance while a
-   * mismatch is being confirmed.
+   * The revision to compare next. It is the revision that was current at the last comparison, so the peers have had
+   * time to reach it. This matters for a peer that missed a write, because that peer's revision always lags. The value
+   * stays fixed while a mismatch is being confirmed.
    */
   #revision = -1;
   /** True while some members run etcd, and afterwards until a comparison of all members has found equal data. */
@@ -164,8 +166,8 @@ export class MixedChecker {
   }
 
   /**
-   * Collects the members' hashes. Calls back with undefined unless they are certain to cover the same rows. After an
-   * error it does not call back, and schedules the next poll instead.
+   * Collects the members' hashes. Passes undefined to `done` if the hashes might cover different rows. After an error,
+   * this method schedules the next poll and does not call `done`.
    */
   #compare(done: (found: Mismatch | undefined) => void): void {
     const { server, logger } = this.#deps;

@@ -6,7 +6,7 @@ import type { PeerGet } from "../ports.ts";
 
 /** The timeout for a hash request, for which the peer reads all its data. It equals etcd's request timeout. */
 export const HASH_TIMEOUT_MS = 7_000;
-/** No member needs longer to hash a database of the largest size. */
+/** An upper bound on the time that a member needs to hash the largest supported database. */
 export const LONGEST_HASH_MS = 120_000;
 
 export type HashRequest = {

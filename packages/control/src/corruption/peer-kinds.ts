@@ -1,6 +1,6 @@
 /**
- * Tracks which peers run Quorate and which run etcd. A peer is asked once for each connection, because a process that
- * replaces it under the same id and URL has to reconnect. So a stable cluster sends no requests.
+ * Tracks which peers run Quorate and which run etcd. Switching between the two takes a restart, and so a new
+ * connection. Each peer is therefore asked only once per connection, and a stable cluster sends no requests.
  */
 
 import { isReplica } from "@quorate/api";
@@ -24,7 +24,8 @@ type Known = {
 export class PeerKinds {
   readonly #deps: CheckerDeps;
   /**
-   * The peers that had been identified at the last refresh. A peer that is down keeps its entry until it is removed.
+   * The peers identified so far. A peer keeps its entry while it is down, and loses the entry when it leaves the
+   * cluster.
    */
   #known: readonly Known[] = [];
 
@@ -60,7 +61,7 @@ export class PeerKinds {
     return this.#known.some(({ kind }) => kind === "etcd");
   }
 
-  /** True if any member, even a stopped one, cannot report data checksums (digests): etcd, or Quorate up to 0.2. */
+  /** True if any member, running or stopped, cannot report digests. etcd and Quorate up to 0.2 lack these checksums. */
   get lacksDigests(): boolean {
     return this.#known.some(({ hasDigests }) => !hasDigests);
   }

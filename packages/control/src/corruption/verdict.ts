@@ -1,7 +1,8 @@
 /**
- * Decides from the members' hashes at one revision whose data is corrupt.
+ * Decides which members are corrupt, given their hashes at one revision.
+ *
  * A mismatch alone does not show which side is wrong, and the leader can be wrong like any other member. So a hash
- * counts as right only if a majority of all voters has it, where voters that gave no hash count against it.
+ * counts as correct only if a majority of all voters report it. A majority of just the responding voters is not enough.
  */
 import type { Peer } from "../ports.ts";
 
@@ -31,9 +32,11 @@ export function areSame(hashes: MemberHashes): boolean {
 }
 
 /**
- * Checks a mismatch against a second comparison. Returns the second hashes of the members whose result was the same
- * both times: equal to the hash of the member `comparer`, or different from it. Returns undefined if no mismatch is
- * confirmed, but a member that differed the first time is missing from `second`.
+ * Checks a mismatch against a second comparison. A member's result is confirmed if the member agreed with `comparer`
+ * both times, or differed from `comparer` both times. Returns the second hashes of the confirmed members.
+ *
+ * Returns undefined if the check is inconclusive: no mismatch is confirmed, and a member that differed the first time
+ * is missing from `second`.
  */
 export function confirmedHashes(first: MemberHashes, second: MemberHashes, comparer: bigint): MemberHashes | undefined {
   const differs = (hashes: MemberHashes, id: bigint): boolean => hashes.get(id) !== hashes.get(comparer);

@@ -10,7 +10,8 @@ import { DiskMonitor, type DiskMonitorDeps } from "./monitor.ts";
 import { type DiskActions, DiskPolicy } from "./policy.ts";
 
 /**
- * The interval between measurements. A member writes too slowly to fill a disk that had enough space within this time.
+ * The interval between measurements. A member cannot write fast enough to go from enough space to a full disk in one
+ * interval.
  */
 const MEASURE_MS = 1_000;
 
@@ -76,8 +77,8 @@ export class DiskGuard {
   }
 
   /**
-   * Asks all members, and calls back with their versions: undefined for one that did not respond. A read replica that
-   * does not respond is left out, so that it blocks no upgrade.
+   * Requests the versions of all members. The result has undefined for each member that did not respond. An
+   * unresponsive read replica is left out instead, so that it cannot block an upgrade.
    */
   poll(done: (versions: (string | undefined)[]) => void): void {
     this.#pollSpace((responses) => {

@@ -1,9 +1,11 @@
 /**
- * Measures the free space of a member's directories, so that the member can act before a write fails. It runs off the
- * request path. With a single threshold the level would change with every file that comes and goes, so a level is left
- * only well above the threshold at which it was entered.
+ * Measures the free space in a member's directories, so that the member can act before a write fails. Requests never
+ * wait for a measurement.
  *
- *     level   entered below  left from
+ * With a single threshold, the level could flap whenever a file is created or deleted. So leaving a level takes more
+ * free space than entering it:
+ *
+ *     level   entered below  left at or above
  *     low     `lowBytes`     1.25 times `lowBytes`
  *     full    16 MiB         32 MiB
  */
@@ -35,7 +37,7 @@ export class DiskMonitor {
   readonly #deps: DiskMonitorDeps;
   /** The last measurement of each directory. One that could not be measured has no entry. */
   readonly #latest = new Map<string, Measurement>();
-  /** The directories for which a failure has been logged, which happens once for each. */
+  /** The directories whose measurement failure has been logged. Each directory is logged only once. */
   readonly #unreadable = new Set<string>();
   /** The entry of `#latest` with the least free space, as of the last complete measurement. */
   #fullest: Measurement | undefined;

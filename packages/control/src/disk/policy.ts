@@ -1,15 +1,15 @@
 /**
- * Decides what a member does when its disk fills up. Refusing writes at once would let one small disk stop a healthy
- * cluster. Always stepping aside would leave no member when all disks fill together. So a member that is short of space
- * first asks whether a majority of the voters has space, and if so, tries to transfer its leadership.
+ * Decides what a member does when its disk fills up. If the member always refused writes, one small disk could stop a
+ * healthy cluster. If it always stopped serving, no member would be left when all disks fill up together. So the member
+ * first checks whether a majority of the voters has space. If so, a leader tries to transfer its leadership.
  *
- *     measured  a majority has space      next state  effect
- *     enough    (not asked)               enough      none
- *     low       yes                       low         It keeps serving.
- *     full      yes                       away        It leaves clients and peers.
- *     full      yes, but it still leads   full        It refuses requests that add data.
- *     low       no                        low         It refuses requests that add data.
- *     full      no                        full        It refuses requests that add data.
+ *     measured  a majority has space             next state  the member then
+ *     enough    (not asked)                      enough      serves normally
+ *     low       yes                              low         keeps serving
+ *     full      yes                              away        stops serving clients and peers
+ *     full      yes, but the member still leads  full        refuses requests that add data
+ *     low       no                               low         refuses requests that add data
+ *     full      no                               full        refuses requests that add data
  *
  * These transitions apply in every state. A member that leaves "away" accepts clients again.
  */

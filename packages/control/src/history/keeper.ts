@@ -1,16 +1,22 @@
 /**
- * Owns the history record of a running member. A history is the life of a cluster's data from one empty start, restore
- * or forced start to the next. Members of different histories must not mix, because raft takes entries with the same
- * index and term for equal. The cluster ID cannot tell them apart, since the same flags give the same ID. So each
- * history has a random ID.
+ * Maintains the history record of a running member. A history is one lifetime of a cluster's data. Each bootstrap,
+ * restore or --force-new-cluster begins a new history.
  *
- * The keeper gets that ID, notes which peers have stored it, and refuses peers of another history. It surveys its
- * peers, which means that it exchanges records with them, when something has changed and while it has no leader.
+ * Members of different histories must not mix, because raft assumes that entries with the same index and term are
+ * identical. The cluster ID cannot tell histories apart, since the same flags give the same cluster ID. So each history
+ * has its own random ID.
  *
- * A member takes or draws an ID only in a claim: a linearizable read, then a survey of the members as of that read. It
- * generates a new ID only if every member that has ever served replies that it has none. Only members that have served
- * may claim, so if two members claim, the later member surveys the earlier member. Either the earlier member has its ID
- * by then, or one of the two yields.
+ * The keeper obtains the history ID, tracks which peers have stored the ID, and refuses peers of another history. To do
+ * so, the keeper exchanges history records with all peers. One such exchange is called a survey. Surveys run after a
+ * change, and repeatedly while the member has no leader.
+ *
+ * A member obtains its ID through a claim, which has two steps. First, a linearizable read brings the member list up to
+ * date. Second, the member surveys the listed members. If a peer has an ID, the member adopts that ID. The member
+ * generates a new ID only if every peer that has ever served replies that it has no ID.
+ *
+ * Two claims cannot produce different IDs. A member may claim only after it has served, that is, published its name and
+ * client URLs. So a member that claims later always surveys a member that claimed earlier. Either the earlier member
+ * has its ID by then, or the member with the higher member ID gives up its claim.
  *
  * own-history.ts has the stages of the ID, and survey-schedule.ts decides when to survey. See docs/adr/0008.
  */
@@ -176,8 +182,8 @@ export class HistoryKeeper implements HistoryView {
   }
 
   /**
-   * Starts to agree on a history ID with the peers as soon as this member has published its name and client URLs, so
-   * that a new cluster has its ID before it has data.
+   * Starts agreeing on a history ID as soon as this member has published its name and client URLs. Starting this early
+   * lets a new cluster get its ID before clients write data.
    */
   afterStep(): void {
     if (this.#hasServed) return;
@@ -220,9 +226,9 @@ export class HistoryKeeper implements HistoryView {
   }
 
   /**
-   * Returns true if the sender was removed from the cluster while it generated a history ID after an upgrade. The
-   * remaining members then chose another ID, although their data has the same origin. The sender's requests must still
-   * reach the raft transport, which tells it that it was removed.
+   * Returns true if the sender was removed from the cluster while it was generating a history ID after an upgrade. The
+   * remaining members then chose another ID for the same data. The sender's requests must be accepted despite the
+   * different ID, so that the raft transport can tell the sender about its removal.
    */
   #wasRemovedWhileClaiming({ clusterId, memberId, history }: HistoryLabel): boolean {
     const own = this.label.history;
@@ -243,8 +249,8 @@ export class HistoryKeeper implements HistoryView {
   }
 
   /**
-   * Returns true if a requesting peer without a history ID must have got its data from another cluster. That is so if
-   * the peer says that it has published its name and client URLs, but this member's data has no record of that.
+   * Returns true if the requesting peer has no history ID, and its data must come from another cluster. Such a peer
+   * reports having published its name and client URLs, although this cluster has no record of them.
    */
   #hasServedElsewhere({ label, hasServed }: HistoryRequest): boolean {
     const { history, clusterId } = this.label;
@@ -398,8 +404,9 @@ export class HistoryKeeper implements HistoryView {
   }
 
   /**
-   * Records that `peers` run a cluster that has replaced this member's cluster, for example after a restore. This
-   * member's data stays stale even if they stop, so it serves keys again only when its own cluster has a leader.
+   * Records that `peers` belong to a cluster that has replaced this member's cluster, for example after a restore. This
+   * member's data remains stale even if those peers stop. So the member serves no keys until its own cluster has a
+   * leader again.
    */
   #noteSuperseding(peers: readonly ForeignPeer[]): void {
     if (peers.length === 0 || this.#isSuperseded) return;

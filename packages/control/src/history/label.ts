@@ -1,10 +1,15 @@
 /**
- * The label that a member puts on every request to a peer, and the rules by which two labels show different histories.
- * A history is the life of a cluster's data from one empty start, restore or forced start to the next.
+ * Defines the label that a member sends with every request to a peer, and decides whether two labels conflict. Labels
+ * conflict if their members belong to different histories. A history is one lifetime of a cluster's data. Each
+ * bootstrap, restore or --force-new-cluster begins a new history.
  *
- * Comparing history IDs is not enough, because a new directory has none yet. If one label lacks the ID, the two still
- * conflict if they began at different revisions, or if the other member has seen this one store an ID. Two members of
- * one history never conflict, because each rule uses only facts that were durable before they were sent.
+ * Comparing history IDs is not enough, because a new data directory has no ID yet. If member A has no ID, it still
+ * conflicts with member B in two cases:
+ *
+ * - A's data and B's data began at different revisions.
+ * - B has seen A store an ID, so A's data directory must have been replaced since.
+ *
+ * Members of the same history never conflict, because the rules use only facts that were durable before they were sent.
  */
 import { idFromHex, idToHex } from "@quorate/base";
 import { fieldsOf } from "../repair/json-fields.ts";

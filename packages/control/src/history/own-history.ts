@@ -1,11 +1,12 @@
 /**
- * Holds a running member's history record, and tracks how safe its history ID is. The ID only moves down this table.
+ * Holds a running member's history record, and tracks how durable the history ID is. The ID passes through these stages
+ * in order, and never goes back:
  *
- *     stage      from when                                     the ID is shown to
- *     missing    the start, if the record has no ID            nobody
- *     known      a claim has taken it from a peer or drawn it  peers
- *     stored     the record is on this member's disk           peers, which now count this member as a holder
- *     confirmed  a majority of the voters has stored it        peers and clients
+ *     stage      meaning                                       the ID is shown to
+ *     missing    The record has no ID.                         nobody
+ *     known      The member has adopted or generated an ID.    peers
+ *     stored     The ID is on this member's disk.              peers, which record that this member has stored it
+ *     confirmed  A majority of the voters has stored the ID.   peers and clients
  */
 import { assert } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";

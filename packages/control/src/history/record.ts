@@ -1,6 +1,7 @@
 /**
- * Defines the record of which history a data directory holds, and its JSON format. A history is the life of a cluster's
- * data from one bootstrap, restore or --force-new-cluster to the next. See docs/adr/0008.
+ * Defines the history record and its JSON format. The record says which history a data directory belongs to. A history
+ * is one lifetime of a cluster's data. Each bootstrap, restore or --force-new-cluster begins a new history. See
+ * docs/adr/0008.
  */
 import { crc32c, idFromHex, idToHex } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";

@@ -14,14 +14,14 @@ const MAX_PAUSE_MS = 60_000;
 const LEADERLESS_PAUSE_MS = 3_000;
 
 /**
- * Why the peers are asked for their history records. "scheduled" follows a change or an incomplete result, and has a
- * back-off. "poll" repeats while there is no leader, and does not lengthen that back-off.
+ * The reason for a survey. A "scheduled" survey follows a change or an incomplete result, and lengthens the back-off. A
+ * "poll" survey runs periodically while there is no leader, and leaves the back-off unchanged.
  */
 export type SurveyReason = "scheduled" | "poll";
 
 /** When any of these facts changes, the member asks its peers for their history records at once. */
 export type ClusterFacts = {
-  /** True if the member has no history ID yet and knows a leader, without which it cannot obtain an ID. */
+  /** True if the member lacks a history ID and knows a leader. Obtaining an ID requires a leader. */
   readonly wantsClaim: boolean;
   /** Maps each member that has ever started to the time at which it connected, or to 0 if it is not connected. */
   readonly connections: ReadonlyMap<bigint, number>;

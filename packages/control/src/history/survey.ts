@@ -1,13 +1,17 @@
 /**
- * The peer endpoint at which members compare their histories, and the verdict on a member that finds another one. A
- * history is the life of a cluster's data from one empty start, restore or forced start to the next.
+ * Defines the peer endpoint at which members compare their histories, and decides what a member does if the histories
+ * differ. A history is one lifetime of a cluster's data. Each bootstrap, restore or --force-new-cluster begins a new
+ * history.
  *
  *     POST /quorate/history   HistoryRequest -> HistoryReport
  *
- * If every member exited on a conflict, one stray directory could stop a healthy cluster. So a member with data only
- * refuses those peers, as long as its own history can have a quorum. It exits if too few voters are left for one, or if
- * a quorum of the other history confirms that the member never served in that history. A member with a blank log exits
- * without counting voters, and so does a read replica whose cluster has been replaced. See `refusalOf`.
+ * If every member exited on a conflict, one stray data directory could stop a healthy cluster. So a member normally
+ * keeps running, and only refuses the conflicting peers. The member exits in these cases (see `refusalOf`):
+ *
+ * - Without the conflicting peers, too few voters are left for a quorum.
+ * - A quorum of the other history confirms that the member never served in that history.
+ * - The member's log is blank, which means that it has no entry from a leader.
+ * - The member is a read replica, and its cluster has been replaced.
  */
 import { idToHex, StartError } from "@quorate/base";
 import { type ClusterMember, isStarted } from "@quorate/machine";
@@ -79,8 +83,8 @@ export type Surveyor = {
 };
 
 /**
- * Returns true if the endpoint also serves peers whose data has another origin, such as a different restore. Only the
- * endpoints from which a peer learns of that conflict do.
+ * Returns true if the endpoint also serves peers of another history. Such peers need these two endpoints to find out
+ * about the conflict.
  */
 export function isOpenToOtherHistories(path: string): boolean {
   return path === HISTORY_PATH || path === REPAIR_PATH;
@@ -172,8 +176,8 @@ function listsUrlOf({ label, members }: Surveyor, { peerUrls }: HistoryReport): 
  * healthy cluster, so a member with data runs as long as the remaining voters can form a quorum.
  */
 export function refusalOf(own: Surveyor, replies: readonly HistoryReply[]): StartError | undefined {
-  // A leader proves that this member's cluster has a quorum, so the member keeps running. It needs a history ID for
-  // that conclusion, because otherwise it could be following a leader whose data has another origin.
+  // A leader proves that this member's cluster has a quorum, so the member keeps running. This holds only if the member
+  // has a history ID. Without an ID, the member could be following the leader of another history.
   if (historyHasLeader(own, replies) && own.label.history.kind === "known") return undefined;
   const superseding = supersedingPeers(own, replies);
   if (isReplica(own) && superseding.length > 0) return otherHistory(own, superseding);

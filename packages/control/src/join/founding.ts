@@ -1,12 +1,14 @@
 /**
- * Decides whether a member without data, which has both --initial-cluster and --join, bootstraps the cluster or joins
- * it. Its own disk cannot tell a first start from a lost volume, so it bootstraps only after every other initial member
- * has shown that it has no entry from a leader and no vote from this one. Silence never counts: with an unreachable
- * peer it waits, so it cannot start a second cluster or vote twice.
+ * Decides whether a member without data bootstraps the cluster or joins it. The question arises when the member has
+ * both --initial-cluster and --join.
  *
- * A peer needs to confirm this only once, because this process does not vote while it decides. A peer also confirms it
- * by sending its own request, which only a member without data does. So when the first member bootstraps, all others
- * already know that it had no data.
+ * An empty disk can mean a first start or a lost volume. So the member bootstraps only after every other initial member
+ * has confirmed that it is empty. A peer is empty if it has no entry from a leader and no vote from this member. If a
+ * peer is unreachable, the member waits. Otherwise the member could start a second cluster or vote twice.
+ *
+ * One confirmation per peer is enough, because this member does not vote while it decides. A request from a peer also
+ * counts as a confirmation, because only members without data send such requests. So by the time the first member
+ * bootstraps, its requests have told all the others that it was empty.
  */
 import { idToHex, runTask, type Task, wait } from "@quorate/base";
 import { ClusterService, decodeUtf8 } from "@quorate/proto";

@@ -1,8 +1,13 @@
 /**
- * Carries out --join for a member without data. That takes up to three membership changes: removing its predecessor
- * (the member with its name or peer URL), adding it as a learner, and promoting it once it has caught up. A read
- * replica never votes, so it is not promoted. A predecessor must have been silent for a while. A joining learner renews
- * an etcd lease; one that has stopped doing so, and does not respond, was abandoned and is removed on the way.
+ * Carries out --join for a member without data. A join takes up to three membership changes:
+ *
+ * 1. Remove the predecessor, which is an existing member with the same name or peer URL. The predecessor must have been
+ *    silent for a while.
+ * 2. Add the new member as a learner.
+ * 3. Promote the learner once it has caught up. A read replica never votes, so it skips this step.
+ *
+ * A join also removes the learners of abandoned joins. Every joining learner renews an etcd lease. A learner counts as
+ * abandoned if it neither renews that lease nor responds.
  *
  * A fixed sequence of calls would not work, because the process can be killed between two of them, and a call that
  * failed may still have been applied. So each attempt lists the members, probes them, and lets next-step.ts choose one
@@ -10,7 +15,7 @@
  *
  *     step    then
  *     remove  The next attempt follows.
- *     wait    The next attempt follows after a pause, as it does after a call that failed for now.
+ *     wait    The next attempt follows after a pause. The same happens after a call fails with a temporary error.
  *     add     `join` ends. The caller starts the member, and calls `finishJoin` for the promotion.
  *     refuse  `join` fails, because waiting cannot help.
  */
@@ -30,8 +35,9 @@ const NEEDS_ROOT = "--join needs root's rights: set --join-user and ETCD_JOIN_PA
 /** The pause after rejected credentials. It is long, because each login costs the cluster a password check. */
 const DENIED_PAUSE_MS = 10_000;
 /**
- * The pause after an addition was refused for too many learners. Even a refused addition enters the log, and while it
- * is pending raft drops other membership changes, such as the removal that would make room for this learner.
+ * The pause after the cluster has refused to add this member because there are too many learners. Even a refused
+ * addition goes through the raft log, and raft drops other membership changes while one is pending. Frequent retries
+ * could therefore block the removal that would free a learner slot.
  */
 const LEARNER_LIMIT_PAUSE_MS = 60_000;
 const CATCH_UP_POLL_MS = 100;
@@ -75,18 +81,16 @@ class Join {
   readonly #deps: JoinDeps;
   readonly #pause: RetryPause;
   /**
-   * When each member was first probed. For the member that is to be replaced, this is the start of its silence, because
-   * any response from it makes the join fail.
+   * When each member was first probed. The predecessor has been silent since that time, because any response from the
+   * predecessor would have ended the join.
    */
   readonly #probedSinceMs = new Map<bigint, number>();
   /**
-   * When each member last responded. A joining learner normally shows that it is alive by renewing a lease, but after a
-   * restart without --join only its responses show that.
+   * When each member last responded. A learner that was restarted without --join no longer renews its lease, so its
+   * responses are the only sign that it is alive.
    */
   readonly #respondedMs = new Map<bigint, number>();
-  /**
-   * The learners' IDs from the latest member list, as one string. It shows whether they have changed since a refusal.
-   */
+  /** The learners' IDs from the latest member list, joined into one string for comparison with `#learnerLimit`. */
   #learners = "";
   /** The last refusal for too many learners. Only such a refusal reveals the cluster's --max-learners. */
   #learnerLimit: { readonly learners: string; readonly untilMs: number; readonly reason: string } | undefined;

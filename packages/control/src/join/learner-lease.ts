@@ -1,19 +1,20 @@
 /**
- * Lets one --join find out that another was abandoned. A dead learner takes up one of the few places for learners, but
- * silence alone does not justify its removal: an operator may have added it, and not started it yet.
+ * Lets a joining member detect that another member's join was abandoned. A cluster allows only a few learners, so a
+ * dead learner can block other joins. But a silent learner cannot simply be removed: an operator may have added the
+ * learner and not started it yet.
  *
- * So a --join marks its learner with a lease, whose id is derived from the member's. Every version of etcd keeps such a
- * lease, and it has no keys, so revisions and watches are unaffected. The joining process renews it until it is a
- * voter. The lease is not meant to expire: the time that it has used up tells for how long that process has been dead.
- * A new leader may restart that time, which only delays a removal.
+ * So --join marks its learner with a lease, whose ID is derived from the member ID. Leases work in every version of
+ * etcd. This lease has no keys, so it affects neither revisions nor watches.
+ *
+ * The joining member renews the lease until it becomes a voter. The lease is not meant to expire. Instead, the elapsed
+ * part of the TTL shows how long ago the renewals stopped. A new leader may reset the TTL, but that only delays the
+ * learner's removal.
  */
 import { assert, type Cancel } from "@quorate/base";
 import { LeaseService } from "@quorate/proto";
 import { type CallError, isDenied, type JoinRuntime } from "./ports.ts";
 
-/**
- * The TTL of the lease that marks a joining learner. The value tells it apart from a client's lease with the same ID.
- */
+/** The TTL of the lease that marks a joining learner. A lease with the same ID but another TTL belongs to a client. */
 export const LEARNER_LEASE_SECONDS: number = 365 * 24 * 3_600;
 const RENEW_MS = 1_000;
 /** The pause after the cluster refuses a call, for example during an alarm or for invalid credentials. */
@@ -52,7 +53,10 @@ export function holdLearnerLease(memberId: bigint, deps: JoinRuntime): HeldLease
   let isHeld = true;
   /** True while a renewal or a grant is in progress. Only one such call runs at a time. */
   let isCalling = false;
-  /** After `release`, this revokes the lease once the call in progress ends, so that it cannot overtake a grant. */
+  /**
+   * Runs when the call in progress ends. `release` defers its revocation to this hook, because a pending grant could
+   * otherwise recreate the revoked lease.
+   */
   let afterCall = (): void => {};
   const next = (pauseMs: number): void => {
     isCalling = false;

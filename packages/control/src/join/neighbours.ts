@@ -1,10 +1,13 @@
 /**
  * Recognizes a neighbouring cluster that a client has reached by mistake.
  *
- * In Kubernetes, the cached name of a deleted pod can lead to a member of another cluster, which has been given the
- * pod's address. A member without data would join that cluster, and `member shrink` would remove its members. Neither
- * knows the ID of its own cluster, and an endpoint need not be a URL that a member advertises. But a pod has a name in
- * only one Service, so pods that are named in another Service are not the ones that the endpoints mean.
+ * In Kubernetes, a deleted pod's address can be reassigned to a pod of another cluster. A cached DNS entry then leads
+ * to the wrong cluster. A member without data would join that cluster, and `member shrink` would remove that cluster's
+ * members.
+ *
+ * Neither caller knows which cluster ID to expect. Comparing URLs does not work either, because an endpoint need not be
+ * an advertised URL. But a pod's DNS name belongs to only one Service. So if the members' URLs and the endpoints name
+ * different Services, the client has reached the wrong cluster.
  */
 import { ClusterService, type MemberListResponse } from "@quorate/proto";
 import type { JoinRuntime } from "./ports.ts";

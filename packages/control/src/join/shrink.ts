@@ -1,6 +1,7 @@
 /**
- * Chooses the next step that shrinks a set of numbered members, such as the pods of a StatefulSet. It keeps no record
- * of earlier steps, so an interrupted run continues wherever the cluster is. It never removes a member of another name.
+ * Chooses the next step in shrinking a set of numbered members, such as the pods of a StatefulSet. The choice depends
+ * only on the cluster's current state, so an interrupted run can simply be restarted. Members whose names do not belong
+ * to the set are never removed.
  *
  * Stopping the surplus members, or removing them in the order of their numbers, could cost the quorum. So all voters
  * that stay must be healthy, the leadership moves to one of them first, and members that are down are removed before

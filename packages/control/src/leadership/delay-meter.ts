@@ -1,16 +1,19 @@
 /**
- * Measures a member's own delays in four signals: its event loop, WAL syncs, backend commits and applying entries. It
- * is given durations and ticks, and reads no clock.
+ * Measures four kinds of delay in a member, called signals: event loop lag, WAL syncs, backend commits and applying
+ * entries. The caller supplies all durations and times, so the meter reads no clock.
  *
- * A plain average would let one long stall look like lasting slowness. So time is divided into slots. Each signal
- * yields one value for each slot in which it had work, and the last ten values are kept. A single stall of the process,
- * however long, is one value.
+ * A plain average would make one long stall look like lasting slowness. So time is divided into intervals, called
+ * slots. Each signal yields one average per slot, unless there was nothing to measure. The last ten averages are kept.
+ * A single stall of the process thus affects only one average, however long the stall lasts.
  */
 import { type Delays, type LeaderPolicyOptions, SIGNALS, type Signal } from "./options.ts";
 
 const KEPT_VALUES = 10;
 const SUSTAINED_VALUES = 7;
-/** An average is dropped after this many slots (averaging intervals), since an idle disk yields none to replace it. */
+/**
+ * An average expires after this many slots. An idle disk yields no new averages, so old ones would otherwise stay
+ * forever.
+ */
 const EXPIRY_SLOTS = 60;
 
 export const NO_DELAYS: Delays = { loop: 0, wal: 0, commit: 0, apply: 0 };

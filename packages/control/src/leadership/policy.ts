@@ -1,22 +1,31 @@
 /**
- * Moves the leadership off a member that is much slower than its peers, and to one with a higher priority. Raft keeps a
- * slow leader as long as its heartbeats arrive, and every write then waits for it. A fixed limit on delays would pass
- * the leadership around when all members are overloaded, so a member is slow only in comparison with its peers.
+ * Transfers the leadership in two cases: when the leader is much slower than its peers, and when a peer has a higher
+ * priority.
  *
- * Every member measures itself in slots of time, and asks its peers only while its own delays are above a floor. Only
- * the leader decides. It also asks each voter once in a term, which tells it the priorities and the transfers of
- * earlier leaders. It uses raft's normal transfer and takes no part in elections, so an absent member never blocks one.
+ * Raft keeps a slow leader as long as its heartbeats arrive, and every write then waits for that leader. A member
+ * counts as slow only in comparison with its peers. With a fixed limit on delays, an overloaded cluster would keep
+ * passing the leadership around.
+ *
+ * Every member averages its own delays over short intervals, called slots. A member compares itself with its peers only
+ * while its delays are above a minimum (`floorsMs`). The leader also polls each voter once per term, to learn the
+ * voter's priority and the transfers that earlier leaders made.
+ *
+ * Only the leader starts a transfer, and it uses raft's normal mechanism. This policy takes no part in elections, so an
+ * absent member never blocks an election.
  *
  *     phase         next          when
- *     following     settling      The member leads at the end of a slot.
- *     settling      ready         It has led for `stableMs`.
- *     ready         transferring  It is slow or a peer is preferred, a target is fit, and recent transfers allow it.
- *     transferring  pausing       The transfer has returned, and the term is still the same.
+ *     following     settling      The member is the leader at the end of a slot.
+ *     settling      ready         The member has been the leader for `stableMs`.
+ *     ready         transferring  The member is slow, or a peer has a higher priority. There must also be a suitable
+ *                                 target, and the back-off from recent transfers must be over.
+ *     transferring  pausing       The transfer call has returned, but the term has not changed.
  *     pausing       ready         The pause is over.
- *     any           following     The term ends. While transferring or pausing, that counts as a finished transfer.
+ *     any           following     The term ends. In "transferring" or "pausing", the transfer then counts as finished.
  *
- * In any phase, a leader that cannot commit may step down (step-down.ts), because no follower is fit for a transfer.
- * The phase follows from `#tenure` and `#attempt`. docs/adr/0010 gives the reasons.
+ * The phase is not stored, but follows from the fields `#tenure` and `#attempt`.
+ *
+ * A leader that cannot commit has no up-to-date follower to transfer to. Such a leader may step down instead, in any
+ * phase (step-down.ts). docs/adr/0010 explains the design.
  */
 import { assert, idToHex } from "@quorate/base";
 import { DelayMeter } from "./delay-meter.ts";
@@ -60,7 +69,9 @@ export class LeaderPolicy {
   readonly #deps: LeaderPolicyDeps;
   readonly #peers: PeerReports;
   readonly #history: TransferHistory;
-  /** The delay in which this member was much slower than its peers at the last comparison, or undefined if none. */
+  /**
+   * Says how this member was much slower than its peers at the last comparison. Undefined if the member was not slow.
+   */
   #finding: Finding | undefined;
   /** While this member leads: its term, when it became the leader, and whether it was already slow at that time. */
   #tenure: { readonly term: number; readonly sinceMs: number; readonly wasSlow: boolean } | undefined;
@@ -263,7 +274,8 @@ export class LeaderPolicy {
   }
 
   /**
-   * Ends the pending transfer attempt once the raft term has changed. If that happened in time, it counts as a success.
+   * Ends the pending transfer attempt once the raft term has changed. The attempt counts as a success unless its
+   * `untilMs` has passed.
    */
   #settleAttempt(): void {
     const { member, logger } = this.#deps;

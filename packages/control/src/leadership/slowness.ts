@@ -1,14 +1,15 @@
 /**
- * Decides whether a member is much slower than its peers. A ratio alone would blame a sync of 4 ms beside one of 1 ms,
- * and a limit alone would blame every member of an overloaded cluster. So a delay must both reach a floor and be
- * several times the median of the peers.
+ * Decides whether a member is much slower than its peers. A ratio alone would flag a harmless 4 ms sync if the peers
+ * take 1 ms. A fixed limit alone would flag every member of an overloaded cluster. So a delay must reach a fixed
+ * minimum (the floor), and must also be several times the peers' median.
  */
 import { type Delays, SIGNALS, type Signal } from "./options.ts";
 
 /** A member is much slower than another if its delay is this many times as long. */
 const SLOW_RATIO = 4;
 /**
- * A peer with a delay that could count as slow may take over only if it is below this multiple of the leader's delay.
+ * If a peer's delay has reached the floor, the peer may become the leader only if that delay is less than this multiple
+ * of the current leader's delay.
  */
 const TOLERATED_RATIO = 2;
 

@@ -1,10 +1,11 @@
 /**
- * Keeps automatic transfers from passing the leadership around, as they would if the load of leading is what makes a
- * member slow. A back-off in each member would not do that, because each transfer is decided by another leader.
+ * Applies a cluster-wide back-off to automatic leadership transfers. If the work of leading is what makes a member
+ * slow, every new leader would otherwise pass the leadership on. A separate back-off in each member would not prevent
+ * that, because a different member starts each transfer.
  *
- * So a member records its own transfers and merges what its peers report, and a new leader continues the back-off of
- * the old one. Elections and hand-overs at a stop are not recorded: a rolling restart must not keep a slow leader in
- * place.
+ * So each member records its own transfers, and merges in the transfers that its peers report. A new leader thus
+ * continues the old leader's back-off. Elections are not recorded, and neither are transfers during a shutdown.
+ * Otherwise a rolling restart would build up a back-off that keeps a slow leader in place.
  */
 import type { LeaderTuning } from "./options.ts";
 

@@ -1,7 +1,10 @@
 /**
- * A member that started with a blank log accepts messages from a peer only after asking it whether it knows the member
- * from an earlier run. Asking at the start is not enough: after a power failure all members come up together, and one
- * whose disk was wiped would vote. Messages wait for the round trip.
+ * Holds back raft messages until it is clear that this member has not lost its disk. The gate is used if the member
+ * starts with a blank log, which has no entry from a leader. When a peer's first message arrives, the gate asks that
+ * peer whether this member has run before. The peer's messages wait for the response.
+ *
+ * A check at startup is not enough. After a power failure all members start together, so no peer responds yet. A member
+ * with a wiped disk would pass that check and then vote.
  *
  *     a sender is  its messages     next state
  *     unknown      start the check  waiting
@@ -17,8 +20,8 @@ const MAX_WAITING = 1_000;
 
 export type BlankLogGateDeps = {
   /**
-   * Asks a peer whether this member has run before. Calls back with an error if so, and otherwise (or without a
-   * response) with undefined.
+   * Asks a peer whether this member has run before. Calls back with an error if the peer says yes. Calls back with
+   * undefined if the peer says no or does not respond.
    */
   readonly check: (id: bigint, done: (refusal: StartError | undefined) => void) => void;
   /**

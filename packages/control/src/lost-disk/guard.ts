@@ -1,10 +1,11 @@
 /**
- * Keeps a member whose disk was wiped, or replaced by an old copy, out of its cluster. It could vote twice in a term,
- * or help to elect a leader that lacks acknowledged writes. Its own disk cannot show the loss, because an empty or old
- * directory is valid in itself.
+ * Keeps a member out of its cluster if the member's disk was wiped or replaced by an old copy. Such a member could vote
+ * twice in a term, or help to elect a leader that lacks acknowledged writes. The member cannot detect the loss by
+ * itself, because an empty or old data directory looks valid.
  *
- * So before a member takes part, it asks its running peers what they know about it, and is refused if its disk has
- * less. If no peer responds, as in a new cluster or after all members were down, the member starts.
+ * So a starting member asks its running peers what they remember about it. The start is refused if a peer remembers
+ * something that the member's disk lacks. If no peer responds, the member starts. That happens in a new cluster, and
+ * after all members were down.
  */
 import { idToHex, REPLACE_MEMBER, StartError } from "@quorate/base";
 import { type ClusterMember, parseMembers } from "@quorate/machine";
@@ -44,11 +45,11 @@ type Reports = ReadonlyMap<bigint, PeerProgressReport>;
 type Lists = ReadonlyMap<bigint, readonly ClusterMember[]>;
 
 /**
- * Checks a member that has no log. If it has run before, its votes and acknowledgements are lost, and it must not
- * make new ones under the same id. etcd only checks whether it has published its client URLs; here a vote or an
- * acknowledgement is enough.
+ * Checks a member that has no log. If the member has run before, it has lost its votes and acknowledgements, and must
+ * not run under the same ID again. etcd detects an earlier run only from published client URLs. This check also detects
+ * it from a vote or an acknowledgement that a peer remembers.
  *
- * @param isFounder Whether it bootstraps the cluster, and so writes the first entries itself.
+ * @param isFounder Whether the member bootstraps the cluster, and so writes the first entries itself.
  */
 export function checkFirstStart(deps: LostDiskDeps, isFounder: boolean, done: Verdict): void {
   const empty: LogPosition = { id: deps.id, term: 0, vote: 0n, lastIndex: 0, voters: [] };
@@ -127,9 +128,11 @@ function findRegression(id: bigint, { log, confState, backend }: RestartedLog, r
 }
 
 /**
- * Refuses to bootstrap if other initial members were restored from a snapshot. A restored log and a new log begin
- * alike, so raft would never notice the missing data. A restore can change all IDs, so members are also matched by peer
- * URL. A restored cluster that lists no initial member is unrelated, and merely reuses an address.
+ * Refuses to bootstrap if other initial members were restored from a snapshot. A restored log and a new log begin with
+ * the same indexes and terms, so raft would never notice the missing data.
+ *
+ * A restore can change all IDs, so members are also matched by peer URL. If a restored cluster lists none of the
+ * initial members, it is an unrelated cluster that reuses an address, and is ignored.
  */
 function checkNotRestored({ id, members }: LostDiskDeps, lists: Lists, reports: Reports): StartError | undefined {
   const responders = [...reports].flatMap(([responder, { isRestored }]) => (isRestored ? responder : []));

@@ -1,10 +1,11 @@
 /**
- * A member with all its policies: constructs them, connects them to each other, ticks them and stops them. The
- * host runs raft and the storage, in steps. A policy watches it and makes one kind of decision.
+ * Combines a member with all its policies. The member's host runs raft and the storage, one step at a time. Each policy
+ * observes the host and makes one kind of decision. This class constructs the policies, connects them to each other,
+ * ticks them and stops them.
  *
- * Each policy can be right while the member is wrong, if one is not ticked, reads the wrong neighbour or stops too
- * late. With a wiring of its own, the simulator would not find that. So the server and the simulator both extend this
- * class, and supply only I/O. They call it in this order:
+ * This wiring can have bugs even if every policy is correct. A policy might miss its ticks, get the wrong input or stop
+ * too late. The simulator can find such bugs only if it uses the server's wiring. So the server and the simulator both
+ * extend this class, and supply only the I/O. They call these methods in order:
  *
  *     startPolicies   begins the host's steps and the policies
  *     tick            once for each heartbeat interval, until `stopHost`
@@ -54,8 +55,8 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
   /** Refuses writes before the disk is full. */
   readonly diskGuard: DiskGuard;
   /**
-   * Refuses peers whose data has another origin, such as a different restore. It exists even if that check is turned
-   * off, because repairs need its record of this member's origin.
+   * Refuses peers whose data has another origin, such as a different restore. The keeper exists even if that check is
+   * turned off, because repairs need the keeper's history record.
    */
   readonly historyKeeper: HistoryKeeper;
   /** The same object as `historyKeeper`, or undefined if its checks are turned off. */
@@ -72,7 +73,9 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
   readonly noSpace: NoSpaceDisarmer;
   /** Begins the repair of a damaged backend, and helps peers with theirs. */
   readonly repairMonitor: RepairMonitor;
-  /** Called when a leadership transfer has succeeded that the member, and not an operator, started. */
+  /**
+   * Called after a successful automatic leadership transfer. It is not called for transfers that an operator requests.
+   */
   onTransferred: ((target: bigint) => void) | undefined = undefined;
   readonly #options: ControlOptions;
   readonly #ports: ControlPorts;
@@ -235,7 +238,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
     return error;
   }
 
-  /** Runs a leadership transfer that the member itself, and not an operator, has decided on. */
+  /** Runs an automatic leadership transfer. An operator's transfer goes through `moveLeader` instead. */
   #transfer(target: bigint, done: Confirmed, observe: ((target: bigint) => void) | undefined): void {
     observe?.(target);
     super.moveLeader(target, (failure) => {

@@ -2,12 +2,13 @@
  * Lets a cluster accept writes again after space has been freed. In etcd the NOSPACE alarm stays until an operator
  * disarms it. One member cannot decide that from its own size, because each has its own file and quota.
  *
- * So the alarm is disarmed once every voter has been well below its own quota for a while. The leader decides, and
- * needs a report from every voter that has ever started. A learner counts only while it responds and an alarm names it.
- * Without an alarm, nothing is sent. A wrong decision is harmless, because the next write that does not fit raises the
- * alarm again.
+ * So the leader disarms the alarm once every voter has been well below its own quota for a while. The leader needs a
+ * report from every voter that has ever started. A learner's report counts only if the learner responds and has an
+ * alarm of its own. Members are polled only while an alarm is raised. Disarming too early is harmless, because the next
+ * write that exceeds the quota raises the alarm again.
  *
- * Alarms that an operator has raised stay. The log does not say who raised one, so each member judges its own:
+ * An alarm that an operator has raised is not disarmed. The raft log does not record who raised an alarm, so each
+ * member infers the cause of its own alarm:
  *
  *     from    to       when
  *     none    byHand   An alarm names the member, although it is well below its quota and any request would fit.
@@ -28,7 +29,7 @@ import { parseSpaceReply, type SpaceReply, type SpaceReport, WELL_BELOW_SHARE } 
  */
 const SETTLE_MS = 10_000;
 const POLLS_PER_SETTLING = 10;
-/** The wait before disarming doubles each time that the alarm was disarmed recently, at most this many times. */
+/** Each recent disarming doubles the wait before the next one. This is the maximum number of doublings. */
 const MAX_DOUBLINGS = 5;
 const RECENT_MS = 3_600_000;
 

@@ -1,8 +1,10 @@
 /**
- * Warns when old revisions are filling the quota while nobody compacts them. The flags alone cannot show that, because
- * a client or another member may compact, and a large database may hold only current data. So once the database is half
- * full and no compaction has been seen for two hours, the advisor samples the store, a step at each tick, to estimate
- * how much of it is old.
+ * Warns when old revisions are filling the quota and nothing compacts them. The flags cannot show this, because a
+ * client or another member may be compacting. The size cannot show it either, because a large database may hold only
+ * current data.
+ *
+ * So the advisor waits until the database is half full and has not been compacted for two hours. It then samples a part
+ * of the store at each tick, to estimate how much space old revisions take.
  */
 import { messageOf } from "@quorate/base";
 import { HistorySample, type Store } from "@quorate/mvcc";
@@ -18,8 +20,8 @@ const UNATTENDED_MS = 2 * HOUR_MS;
 /** The estimate and the warning are repeated after an hour, or when the database grows by this share of the quota. */
 const GROWTH_PART = 0.05;
 /**
- * The warning needs old revisions to exceed this share of the used size. The share is low because rows can take twice
- * their size on disk, so a quarter may fill half of the database.
+ * The advisor warns only if old revisions exceed this share of the used size. The share is low because a row can occupy
+ * twice its own size on disk. Rows that add up to a quarter of the database may thus fill half of it.
  */
 const MIN_OBSOLETE_PART = 0.25;
 const WARNING =

@@ -1,7 +1,8 @@
 /**
- * Notices when a member's work does not get done. Knowing a leader proves little, because heartbeats are small and
- * need no disk. So at each tick the monitor asks of each stage of a request whether it has work, and whether it has
- * finished any. A stage that has had work and finished none for a while is "stalled". A stage that is only slow is not.
+ * Detects when a member stops making progress. A member can have a leader and still be stuck, because heartbeats are
+ * small and need no disk. So at each tick, the monitor checks every stage through which a request passes. A stage is
+ * "stalled" if it has pending work and has finished none for a while. A slow stage is not stalled as long as it
+ * finishes some work.
  *
  *     stall   the work                                         the progress
  *     disk    an append to the WAL                             An append is durable.
@@ -11,8 +12,10 @@
  *     read    the monitor's own read index                     It completes.
  *     write   proposals of this member's clients               One of them is applied.
  *
- * A stage holds up those below it, so the first stall is reported. An idle member sends nothing for this: it asks for a
- * read index only when somebody looks at it, and then until one succeeds. docs/adr/0023 gives the reasons.
+ * A stalled stage also blocks the later stages in this table, so only the first stalled stage is reported.
+ *
+ * Monitoring causes no traffic on an idle member. The monitor requests a read index only when somebody asks for the
+ * member's state, and then retries until the read succeeds. docs/adr/0023 explains the design.
  */
 import type { HealthReport } from "@quorate/proto";
 import { PeerProgress } from "./peer-progress.ts";

@@ -1,18 +1,21 @@
 /**
- * Decides when a running member stops to have its backend replaced by a peer's, and serves the peer endpoints for the
- * repairs of others. The repair itself is in procedure.ts.
+ * Decides when a running member stops for a repair, which replaces its backend with a copy from a healthy peer (the
+ * source). This file also serves the endpoints that peers use for their own repairs. The repair itself is in
+ * procedure.ts.
  *
- * A member does not vote during its repair, so stopping at the first sign of damage could cost the quorum. A member
- * that can still run therefore waits until a source is available and no other voter is repairing. One that a peer
- * blames for different data first repeats the comparison itself. Peers see its health:
+ * A member does not vote during its repair, so stopping at the first sign of damage could cost the quorum. If the
+ * member can still run, it waits until a source is available and no other voter is repairing. If a peer reports that
+ * this member's data differs, the member first repeats the comparison itself.
+ *
+ * The member reports its health to its peers:
  *
  *     from     to         when
  *     healthy  damaged    The backend reports damage, or a CORRUPT alarm names this member or the whole cluster.
  *     damaged  healthy    A snapshot from the leader has replaced the damaged data, and no such alarm is left.
- *     damaged  repairing  The reported damage is fatal, or a source is available and it is this member's turn.
- *     any      repairing  Its own comparison shows that it differs from a majority.
+ *     damaged  repairing  The damage is fatal, or a source is available and no other voter is repairing.
+ *     any      repairing  The member's own comparison shows that its data differs from the majority's.
  *
- * Only a healthy member sends snapshots for repairs. The mode says which causes may lead to "repairing".
+ * Only a healthy member sends snapshots for repairs. `RepairMode` selects which causes may start a repair.
  */
 import type { EtcdServer } from "@quorate/api";
 import { assert, type Cancel, type HostBackend, idFromHex, idToHex, messageOf } from "@quorate/base";
@@ -141,8 +144,8 @@ export class RepairMonitor {
     if (![REPAIR_PATH, CHECK_PATH, SNAPSHOT_REQUEST_PATH].includes(path)) return refusal(404, "unknown path");
     if (method !== (path === REPAIR_PATH ? "GET" : "POST")) return refusal(405, "method not allowed");
     if (path === REPAIR_PATH) {
-      // The caller may want to copy this member's backend, which it can use only if the backend's committed index
-      // reaches the start of the caller's log. So commit the backend now.
+      // The caller may want to copy this member's backend. The copy is usable only if its committed index reaches the
+      // start of the caller's log, so commit the backend now.
       this.#deps.server.backend.requestCommit();
       return stateResponse(this.#state);
     }

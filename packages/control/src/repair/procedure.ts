@@ -5,15 +5,16 @@
  *
  *     step                           if it fails
  *     1. wait, after a recent repair
- *     2. find a source               It is repeated for `PATIENCE` election timeouts, unless waiting cannot help.
+ *     2. find a source               The search is repeated for a limited time, unless waiting cannot help.
  *     3. check the log with peers    The repair fails, because peers remember votes or entries that the log lacks.
  *     4. receive the snapshot        The repair returns to step 2, for up to `MAX_TRANSFERS` transfers.
  *     5. set the old backend aside
- *     6. record the snapshot in the log, unless the log has its entry
+ *     6. record the snapshot in the log, unless the log already has the snapshot's last entry
  *     7. install the snapshot
  *
- * The caller has recorded the repair as pending, and clears that afterwards. So after a crash at any step the whole
- * procedure runs again. Unless its space is needed, the old backend stays until a complete snapshot is on disk.
+ * The caller records the repair as pending beforehand, and clears that record afterwards. So after a crash at any step,
+ * the whole procedure runs again. The old backend is kept until the complete snapshot is on disk, unless the disk has
+ * too little space for both.
  */
 import { assert, idToHex, runTask, type StartError, type Task, type Timers, wait } from "@quorate/base";
 import type { Snapshot, SnapshotMetadata } from "@quorate/proto";

@@ -1,11 +1,13 @@
 /**
- * The peer endpoints of repair, which etcd and earlier releases answer with 404. Bodies are JSON, ids hexadecimal.
+ * Defines the peer endpoints for repairs. Bodies are JSON, and IDs are hexadecimal. etcd and earlier releases respond
+ * with 404.
  *
  *     GET  /quorate/repair            the member's `RepairState`
  *     POST /quorate/repair/check      {clusterId, revision}: compare your data with the others'
  *     POST /quorate/repair/snapshot   {clusterId, to}: send a snapshot to this member
  *
- * No response contains data. The snapshot goes the way of raft's: to the peer URL that the membership lists.
+ * No response contains keys or values. The snapshot is sent separately, like a raft snapshot, to the recipient's peer
+ * URL in the member list.
  */
 import { idFromHex, idToHex } from "@quorate/base";
 import { decodeUtf8, encodeUtf8, type Message, MessageType, newMessage } from "@quorate/proto";

@@ -1,7 +1,9 @@
 /**
- * Finds the member from which a repair may copy. A copy of wrong data would give that data a majority, and the good
- * members would then be repaired in turn. So a source must either agree with a majority of the voters, or be the best
- * that is left: every other member agrees with it or reports that its own data is bad.
+ * Finds the member from which a repair may copy, called the source. Copying wrong data could give that data a majority,
+ * and further repairs would then overwrite the correct members. So a source must meet one of two conditions:
+ *
+ * - A majority of the voters has the same data as the source.
+ * - Every other member either has the same data as the source, or reports that its own data is damaged.
  */
 import { idToHex, type Task, wait } from "@quorate/base";
 import { LONGEST_HASH_MS, requestMatchingHash, requestPeerHash } from "../corruption/peer-hash.ts";
@@ -17,7 +19,7 @@ import {
   type StateReply,
 } from "./protocol.ts";
 
-/** How a peer's data compares with the data of the member that a repair might copy. That member itself "agrees". */
+/** How a peer's data compares with the data of a candidate source. The candidate itself always "agrees". */
 export type Opinion = "agrees" | "differs" | "damaged" | "unknown";
 
 export type PeerState = ListedMember & { readonly reply: StateReply };
@@ -145,8 +147,8 @@ function collectOpinions(
 }
 
 /**
- * Classifies a peer by its health alone, or returns undefined if its hash must be compared. That includes etcd and
- * earlier releases: a repair cannot copy from them, but their hashes can confirm another peer's data.
+ * Classifies a peer by its health alone. Returns undefined if the peer's hash must be compared. The hashes of etcd and
+ * earlier releases are compared too: a repair cannot copy from such peers, but they can confirm another peer's data.
  */
 function opinionWithoutHash(reply: StateReply): Opinion | undefined {
   if (reply === "silent" || (reply !== "unsupported" && reply.health === "foreign")) return "unknown";

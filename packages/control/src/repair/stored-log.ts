@@ -79,9 +79,11 @@ export function restartedLogOf({ hardState, snapshot, entries }: StoredLog): Res
 }
 
 /**
- * Returns the hard state to save after the received snapshot, or undefined if the log has the snapshot's entry and so
- * stays as it is. This is raft's rule for a snapshot from the leader: the discarded entries either are in the snapshot,
- * or conflict with it and can never be committed.
+ * Returns the hard state to save when the received snapshot replaces the log. Returns undefined if the log already has
+ * the snapshot's last entry, because the log is then kept.
+ *
+ * Raft applies the same rule to a snapshot from the leader. Replacing the log is safe: each discarded entry is either
+ * included in the snapshot, or conflicts with the snapshot and can never be committed.
  * @param sourceTerm The sender's term. The member adopts it if it is higher, as with any raft message.
  */
 export function hardStateWith(log: StoredLog, received: SnapshotMetadata, sourceTerm: number): HardState | undefined {

@@ -1,21 +1,26 @@
 /**
- * Decides what a member with --restore-from and without data does: install a restored directory, bootstrap an empty
- * cluster, or join. It cannot simply restore the newest backup. A peer may still have newer data, and members that read
- * a growing backup at different times would restore different data.
+ * Decides how a member starts if it has --restore-from and no data. The member can install a restored directory,
+ * bootstrap an empty cluster, or join a running cluster.
  *
- * So the members run a two-phase commit, which the initial member with the lowest ID coordinates while all of them
- * respond that they are empty. Each member polls the others, so it sees their states in order. See docs/adr/0011.
+ * The member cannot simply restore the newest backup, because a peer may still have newer data. The backup may also
+ * still be growing, so members that read it at different times would restore different data.
  *
- *     coordinator                          the others
- *     announces an attempt                 list the backup
- *     lists it last, announces a plan      restore the plan into a staged directory, as the coordinator does
- *     installs when all have staged it     install when a running peer lists the member id of their staged directory
+ * So the members run a two-phase commit. The initial member with the lowest ID is the coordinator. It proceeds only
+ * while all initial members report that they are empty. Each member polls its peers, and so sees each peer's states in
+ * order. See docs/adr/0011.
+ *
+ * 1. The coordinator announces an attempt, and the other members list the backup's files.
+ * 2. The coordinator lists the files last, and announces a plan that says what to restore.
+ * 3. Every member stages the plan: it restores the backup into a directory that is not in use yet.
+ * 4. When all members have staged the plan, the coordinator installs its staged directory and starts.
+ * 5. Each other member installs its staged directory once a running peer lists that directory's member ID.
  *
  * If nobody finds a backup, the members bootstrap. If the listings disagree, or a member cannot restore the plan, the
  * coordinator begins a new attempt.
  *
- * The coordinator's install is the commit. A plan dies with the process that made it, so a directory that was staged
- * long ago is used only to take part in a cluster that runs.
+ * Step 4 is the commit point. The coordinator keeps its plan only in memory, so a restart discards an uncommitted plan.
+ * A directory that was staged long ago therefore cannot start a new cluster. It can only be used in step 5, to enter a
+ * running cluster.
  */
 import { assert, idToHex, type Random, runTask, type Task, wait } from "@quorate/base";
 import { isStarted } from "@quorate/machine";
@@ -63,8 +68,8 @@ export class RestoreAgreement {
   readonly #worker: RestoreWorker;
   readonly #peers: readonly PeerAddress[];
   /**
-   * The peers that may remember a vote that this member cast before it lost its data. It must not bootstrap while any
-   * are left, or it could vote twice. A peer is removed for good once it has shown that it has no such vote.
+   * The peers that may remember a vote from before this member lost its data. The member must not bootstrap until this
+   * set is empty, or it could vote twice. A peer leaves the set for good once it has shown that it has no such vote.
    */
   readonly #unconfirmed: Set<PeerAddress>;
   /**

@@ -1,7 +1,8 @@
 /**
- * Ends a join whose cluster has disappeared, which would otherwise deadlock a restore. Volumes are rarely lost at the
- * same instant, so the first empty member may find a survivor and begin to join. It would wait forever for a quorum,
- * while the other members wait for it to report that it is empty.
+ * Ends a join if the cluster disappears, because the join would otherwise deadlock a restore. Volumes are rarely lost
+ * at the same instant, so the first empty member may find a survivor and begin to join. If the survivor then loses its
+ * volume too, the joining member waits forever for a quorum. Meanwhile, the other members cannot restore until the
+ * joining member reports that it is empty.
  */
 import { findCluster } from "../join/founding.ts";
 import { isDenied, type JoinRuntime } from "../join/ports.ts";

@@ -34,9 +34,11 @@ const MAX_CLOCK_REVISION = 2 ** 52;
 const FALLBACK_BUMP = 1_000_000_000;
 
 /**
- * Returns the first revision of the restored cluster. Adding a fixed number would repeat revisions if the same backup
- * is restored twice, since the first restored cluster may never have been backed up. So the revision is derived from
- * the clock, at a rate that no cluster's writes can reach.
+ * Returns the first revision of the restored cluster. It should exceed every revision that clients have seen.
+ *
+ * Adding a fixed number to the backup's revision is not enough. A restored cluster may be lost before it is backed up.
+ * The same backup would then be restored again, and the second cluster would reuse the first cluster's revisions. So
+ * the revision is derived from the clock, and grows faster than any cluster can write.
  */
 export function startRevisionOf({ highestRevision }: Pick<BackupPoint, "highestRevision">, wallMs: number): number {
   const byClock = Math.floor(wallMs - EPOCH_MS) * REVISIONS_PER_MS;

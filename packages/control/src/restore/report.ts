@@ -1,9 +1,11 @@
 /**
- * The peer endpoint of a member that has --restore-from and no data, and what such a member can see of a peer.
+ * Defines the peer endpoint that a member serves while it has --restore-from and no data. This file also finds out
+ * which state a peer is in.
  *
  *     GET /quorate/restore/CLUSTER/MEMBER -> RestoreReport
  *
- * The ids are those that the flags give the responder. Any other member that is still deciding responds with 503.
+ * CLUSTER and MEMBER are the IDs that the responder derives from its flags. If a member with other IDs gets the request
+ * while deciding how to start, it responds with 503.
  */
 import { idToHex } from "@quorate/base";
 import { type ClusterMember, parseMembers } from "@quorate/machine";

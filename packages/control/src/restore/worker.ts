@@ -1,8 +1,8 @@
 /**
- * Does a member's own work on the backup for agreement.ts. A listing or a restore can take long, and the member must
- * keep polling its peers meanwhile. So `list` and `stage` never wait: they return the result if it is there, and
- * otherwise start the work, so that a later poll finds it. One piece of work runs at a time, with a growing pause after
- * each failure.
+ * Lists and restores the backup on behalf of agreement.ts. Both operations can be slow, and the member must keep
+ * polling its peers meanwhile. So `list` and `stage` never wait. They return the result if it is ready. Otherwise they
+ * start the operation, and a later call returns the result. Only one operation runs at a time, and each failure is
+ * followed by a longer pause.
  */
 import { assert, idToHex } from "@quorate/base";
 import type { Runtime } from "../ports.ts";

@@ -1,7 +1,9 @@
 /**
- * Asks the other voters whether enough of them can take the clients of a member that is behind.
- * Waiting for all responses would let one dead voter delay the result until its request times out. So the survey ends
- * as soon as a majority has accepted, or too few voters are left for one. The caller never counts towards the majority.
+ * Asks the other voters whether a majority can serve the clients of a lagging member. The lagging member itself never
+ * counts towards that majority.
+ *
+ * Waiting for all responses would let one dead voter delay the result until the request times out. So the survey ends
+ * as soon as a majority is either reached or impossible.
  */
 import { latin1FromBytes } from "@quorate/base";
 import type { ClusterPort, PeerResponse } from "../ports.ts";

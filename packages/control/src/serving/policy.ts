@@ -1,35 +1,41 @@
 /**
- * Decides when a member serves clients (is open) and when it does not (is closed). A member that lacks recent writes
- * looks healthy, but returns old data or lets requests time out. It cannot simply close whenever it lags or has no
- * leader: overload would then close all followers at once, and nobody could read the data after the loss of a quorum.
+ * Decides when a member serves clients. A member that serves clients is "open", and otherwise it is "closed".
  *
- * So a member starts closed, and proves that it is current by applying a read index, which is the leader's commit index
- * at the time of the request. Later, lag closes it only if a survey of the other voters shows that a majority of all
- * voters is current. A member that keeps up sends no requests. docs/adr/0015 gives the reasons.
+ * A member that lacks recent writes looks healthy, but returns old data or lets requests time out. Yet closing has
+ * risks too. If every lagging member closed, an overload would close all followers at once. If every member without a
+ * leader closed, nobody could read the data after the loss of a quorum.
+ *
+ * So a member starts closed, and proves that it is current by applying entries up to a read index. A read index is the
+ * leader's commit index at the time of the request. If the member lags later, it surveys the other voters, and closes
+ * only if a majority of all voters is current. A member that keeps up sends no requests. docs/adr/0015 explains the
+ * design.
  *
  *     state       open  meaning
  *     starting    no    The process has just started.
- *     waiting     no    It has no leader and has never caught up, or it awaits a read index from a new leader.
- *     leaderless  yes   The start has found no leader for a while, and the member serves the data that it has.
+ *     waiting     no    The member has no leader and has never caught up, or awaits a read index from a new leader.
+ *     leaderless  yes   The starting member has found no leader for a while, and serves the data that it has.
  *     behind      no    The member is catching up, or its disk is full.
  *     serving     yes   The member has caught up, or too few others can take its clients.
  *
- * Lag is measured as time. A member "keeps up" if it applies read indexes within an eighth of a request timeout, and is
- * "far behind" at half of one. "The start" is any state until `StartProgress.isOver`.
+ * Lag is measured as time. A member "keeps up" if it applies read indexes within an eighth of the request timeout. It
+ * is "far behind" if it lags by half of the request timeout. "Startup" lasts at least until the member has applied a
+ * read index and has published its name and client URLs through the log.
  *
- *     from          to          when
- *     (the start)   serving     It has applied a read index, keeps up or leads, and has published itself.
- *     (the start)   behind      It follows a leader, and is far behind or has taken half a request timeout.
- *     (the start)   leaderless  There has been no leader for a while, and it has caught up at some time in the past.
- *     (the start)   waiting     There has been no leader for a while, and it has never caught up.
- *     leaderless    waiting     A leader appears.
- *     serving       behind      It is a follower that is far behind, and a majority is current.
- *     behind        serving     After the start: it keeps up, it leads, or two surveys find that no majority serves.
- *     any           behind      It ignores its peers because its disk is full.
+ *     from        to          when
+ *     (startup)   serving     Both steps of startup are done, and the member keeps up or is the leader.
+ *     (startup)   behind      The member is a follower. It is far behind, or has had a leader for half a request
+ *                             timeout without finishing its startup.
+ *     (startup)   leaderless  There has been no leader for a while, and the member has caught up at least once before.
+ *     (startup)   waiting     There has been no leader for a while, and the member has never caught up.
+ *     leaderless  waiting     A leader appears.
+ *     serving     behind      The member is a follower and is far behind, and a majority is current.
+ *     behind      serving     After startup, the member keeps up or becomes the leader. It also opens if two surveys
+ *                             in a row find no serving majority.
+ *     any         behind      The member ignores its peers because its disk is full.
  *
- * A member publishes itself by writing its name and client URLs to the log. Some members keep up only while they have
- * no clients, so each closing for lag doubles the time that a member must keep up before it opens, and serve before it
- * closes again.
+ * A member that keeps up only while it has no clients would flap between open and closed. So a back-off doubles each
+ * time that lag closes the member. The member must keep up for the length of the back-off before it opens again, and
+ * then stays open for at least as long.
  */
 
 import type { RaftView, ServingState } from "@quorate/api";
@@ -140,8 +146,8 @@ export class ServingPolicy {
    */
   #hasServed = false;
   /**
-   * Keeps a lagging member from flapping. It must keep up with the leader for this long before it accepts clients
-   * again, and then accepts them for at least this long. It is 0 until lag first makes the member refuse clients.
+   * The back-off that keeps a lagging member from flapping. The member must keep up for this many ticks before it opens
+   * again, and then stays open for at least as long. The value is 0 until lag first closes the member.
    */
   #backoffTicks = 0;
   /** The member is shutting down, and the state no longer changes. */
