@@ -25,8 +25,8 @@ export function decryptWith(identities: readonly string[]): Cipher {
 }
 
 /**
- * Enforces two header rules of the age specification that the library does not check. It is registered as an identity,
- * but never returns a key.
+ * Enforces two header rules of the age specification that the library does not check. The library passes the header's
+ * stanzas to each identity, so this function is registered as an identity. It never returns a key.
  */
 function checkStanzas(stanzas: readonly Stanza[]): null {
   if (stanzas.length === 0) throw new Error("the header has no recipient");

@@ -13,7 +13,7 @@ type Age = { readonly encryptTo: typeof encryptTo; readonly decryptWith: typeof 
 /** The sorted age recipients, and the cipher that encrypts to them. */
 export type Encryption = { readonly recipients: readonly string[]; readonly encrypt: Cipher };
 
-/** The path is a constant because the bundler would inline a module that `import()` names with a literal. */
+/** This module must stay a separate bundle. With a literal path in `import()`, the bundler would inline it. */
 const AGE_MODULE = "./node-age.js";
 const PRIVATE_KEY = /AGE-SECRET-KEY-/i;
 const POST_QUANTUM_RECIPIENT = /^age1(tag)?pq1/;

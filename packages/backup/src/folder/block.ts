@@ -1,7 +1,8 @@
 /**
- * Encodes the blocks of the change log. A block holds whole revisions, and marks that record the cluster's revision at
- * a time. A segment is a sequence of blocks. The caller compresses the payload. docs/internals/backup.md has the
- * layout.
+ * Encodes the blocks of the change log. Each file of the log, called a segment, is a sequence of blocks. A block holds
+ * whole revisions and marks. A mark records which revision the cluster had at a certain time.
+ *
+ * The caller compresses the payload. docs/internals/backup.md describes the layout.
  */
 import { bytesFromLatin1, concatBytes, crc32c, latin1FromBytes, viewOf } from "@quorate/base";
 import {
@@ -23,7 +24,7 @@ export type ChangeEvent =
   | { readonly type: "put"; readonly kv: KeyValue; readonly ttl: number | undefined }
   | { readonly type: "delete"; readonly key: Uint8Array };
 
-/** One revision, with its events in the order of its transaction. It was committed before `receivedMs`. */
+/** One revision and its events, in transaction order. The cluster committed the revision before `receivedMs`. */
 export type Change = {
   readonly revision: number;
   readonly receivedMs: number;

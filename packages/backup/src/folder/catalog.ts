@@ -55,8 +55,8 @@ export function catalogOf(files: Files): Catalog {
 }
 
 /**
- * Sorts the segments, and drops those that other segments replace. The remaining segments may overlap, if an upload's
- * response was lost or a second writer was running. That is harmless, because they hold the same changes.
+ * Sorts the segments, and drops the redundant ones. The remaining segments can still overlap if an upload's response
+ * was lost or a second writer was running. An overlap is harmless, because both segments hold the same changes there.
  */
 function logOf(segments: readonly Segment[]): Segment[] {
   const finished = new Map(segments.filter(({ isOpen }) => !isOpen).map((segment) => [segment.sequence, segment]));

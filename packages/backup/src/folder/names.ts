@@ -1,6 +1,7 @@
 /**
- * The files of a backup folder. A name says what its file holds, so a catalog needs no index, which could be stale in a
- * copy of the folder. Numbers are padded, so that a listing is in order.
+ * Formats and parses the names of the files in a backup folder. Each name describes the file's content, so the folder
+ * needs no index file. An index could be out of date in a copy of the folder. Numbers are padded with zeros, so that
+ * the names sort in numeric order.
  */
 import { idFromHex, idToHex } from "@quorate/base";
 import { type Lineage, lineageFromJson, lineageToJson } from "@quorate/control";
@@ -19,7 +20,7 @@ export type Identity = {
   readonly clusterId: bigint;
   /** The random ID of the cluster's data, which changes with each restore. Undefined if the cluster reported none. */
   readonly historyId?: bigint | undefined;
-  /** The members' peer URLs identify the cluster after a restore, which changes its ID. */
+  /** The members' peer URLs. They help to recognize the cluster if a restore has changed the cluster ID. */
   readonly peerUrls?: readonly string[] | undefined;
   /** The public keys to which the files are encrypted, sorted. The list is empty if the keys are not known. */
   readonly recipients?: readonly string[] | undefined;

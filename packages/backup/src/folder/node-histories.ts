@@ -34,8 +34,8 @@ export async function historyFolders(root: Store): Promise<HistoryFolder[]> {
 }
 
 /**
- * Reads the catalog of each history (series of backup files), newest first. An unreadable history is skipped if a newer
- * history can be restored, and is otherwise an error.
+ * Reads the catalog of each history, newest first. If a history is unreadable but a newer history can be restored, the
+ * unreadable history is skipped. Otherwise this function throws.
  * @param known A catalog that the caller already has. Its folder is not listed again.
  */
 export async function scanHistories(
@@ -49,7 +49,7 @@ export async function scanHistories(
         known?.dir === store.location ? { catalog: known, damage: [] } : await scanFolder({ store, decrypt });
       if (scan !== undefined) scans.push({ ...scan, number, store });
     } catch (error) {
-      // Skip a folder that a running backup has deleted as expired since the folders were listed.
+      // A running backup may have deleted an expired folder after the listing above. Skip such a folder.
       if (hasCode(error, "ENOENT") && !(await historyFolders(root)).some((one) => one.number === number)) continue;
       if (!(error instanceof BackupError && scans.some(({ catalog }) => catalog.ranges.length > 0))) throw error;
     }
@@ -66,7 +66,7 @@ export async function openAccess(location: string, { identityFile }: ReadOptions
 }
 
 /**
- * Returns a catalog for each series of backup files at the location, newest first, or an empty list without a backup.
+ * Returns the catalog of each history at the location, newest first. The list is empty if the location has no backup.
  * @throws if the location cannot be read.
  */
 export async function openBackups(location: string, options: ReadOptions = {}): Promise<Catalog[]> {

@@ -42,8 +42,8 @@ export async function* readSegment(access: Access, segment: Segment): AsyncGener
 }
 
 /**
- * Opens each segment in turn. If an open segment has been finished since the catalog was read, its file is gone, and
- * the finished segment is opened instead.
+ * Yields each segment with its blocks. A running backup may have finished a segment since the catalog was read. The
+ * unfinished file is then gone, so the finished file is read instead.
  */
 export async function* findSegments(access: Access, segments: readonly Segment[]): AsyncGenerator<FoundSegment, void> {
   let finished: Segment | undefined;

@@ -62,8 +62,8 @@ export async function fetchSnapshot(access: Access, snapshot: Snapshot, options:
 }
 
 /**
- * Reads a snapshot's auth state. For a snapshot that is encrypted or in a bucket, the state comes from the summary file
- * beside it, and is undefined if that file is missing or damaged.
+ * Reads a snapshot's auth state. If the snapshot is encrypted or in a bucket, the state comes from the snapshot's
+ * summary file. Returns undefined if that summary is missing or damaged.
  * @throws BackupError `Damaged`
  */
 export async function readSnapshotAuth(store: Store, snapshot: Snapshot): Promise<AuthState | undefined> {

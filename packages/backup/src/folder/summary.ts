@@ -1,7 +1,8 @@
 /**
- * A summary is a small file beside a snapshot that is encrypted or in a bucket. It has the snapshot's auth state, which
- * the writer can thus read without the private key or a download. It also has a checksum, with which the snapshot can
- * be verified without the key.
+ * A summary is a small file that describes a snapshot. Only snapshots that are encrypted or in a bucket have a summary.
+ *
+ * The summary holds the snapshot's auth state, so the backup can read that state without downloading or decrypting the
+ * snapshot. The summary also holds a checksum, so the snapshot can be verified without the private key.
  */
 import { encodeIdentity, type Identity, objectOf } from "./names.ts";
 

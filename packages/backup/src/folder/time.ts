@@ -1,7 +1,9 @@
 /**
- * Maps a time to a revision. etcd's revisions have no timestamps, so all times come from the backup's clock and only
- * give bounds. A change that was received before a time was committed before it. A linearizable read that was sent
- * after a time includes every change that was committed before it.
+ * Maps a time to a revision. etcd's revisions have no timestamps, so all times come from the backup's clock. These
+ * times give two bounds for the revision at a time T:
+ *
+ * - Lower bound: if the backup received a change before T, the cluster had committed that change before T.
+ * - Upper bound: if the backup sent a linearizable read after T, the result includes every change committed before T.
  */
 import { BackupError } from "../errors.ts";
 import type { Block, Mark } from "./block.ts";

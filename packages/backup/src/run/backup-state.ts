@@ -1,11 +1,12 @@
 /**
- * The states of a running backup, and what follows from them for its status and its errors.
+ * Defines the states of a running backup. The state affects the reported status and the handling of errors. A history
+ * is a series of backup files from one cluster.
  *
- *     state     the backup                                     next state
- *     deciding  reads the location and observes its cluster    waiting or opening
- *     waiting   must not save this cluster, and asks again     waiting or opening
- *     opening   takes a history's lock, or begins a history    any
- *     saving    saves its cluster to one history               deciding, when that history cannot continue
+ *     state     what the backup does                            next state
+ *     deciding  reads the location and observes the cluster     waiting or opening
+ *     waiting   refuses this cluster, and checks again later    waiting or opening
+ *     opening   takes a history's lock, or begins a history     any
+ *     saving    saves the cluster to one history                deciding, when that history cannot continue
  */
 import type { BackupStatus } from "./metrics.ts";
 

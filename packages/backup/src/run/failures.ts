@@ -1,8 +1,9 @@
 /**
- * Counts the failures of one task of a backup, and decides when it is repeated and what is logged. A task can do some
- * work and fail again at once, so resetting the back-off at each success would flood the cluster and the log. A
- * sequence of failures therefore ends only if the task has worked and `RECOVERY_MS` have passed since the last one.
- * Times are monotonic.
+ * Counts the failures of one backup task, and decides when to retry the task and what to log. Times are monotonic.
+ *
+ * A task can make a little progress and then fail again. If every success reset the back-off, such a task would flood
+ * the cluster and the log. So the back-off is reset only when the task has succeeded and has not failed for
+ * `RECOVERY_MS`.
  */
 import { messageOf } from "@quorate/base";
 import { NEVER } from "./clock.ts";
@@ -13,7 +14,9 @@ const REPORT_INTERVAL_MS = 60_000;
 const MAX_CAUSES = 5;
 /** A task that fails again within this time has not recovered, even if it did some work in between. */
 const RECOVERY_MS = 5_000;
-/** The stall timeout doubles up to one day. Without a limit it would overflow the timer, which then fires at once. */
+/**
+ * The stall timeout stops doubling at one day. A much larger delay would overflow, and the timer would fire at once.
+ */
 const MAX_STALL_MS = 86_400_000;
 
 /** Thrown when a stream stays open but delivers no data. */
@@ -87,7 +90,8 @@ export class TaskFailures {
   }
 
   /**
-   * Records a success. Returns true if it should be logged: it is the first success, or it follows a logged failure.
+   * Records a success, and returns true if the caller should log it. The first success is logged, and so is a success
+   * that follows a logged failure.
    */
   worked(): boolean {
     const shouldReport = !this.#hasWorked || this.#isReported;

@@ -1,4 +1,6 @@
-/** A digest of a set of keys that does not depend on their order, to compare a restore with the cluster. */
+/**
+ * Computes a checksum of key-value pairs, regardless of their order. It is used to compare a restore with the cluster.
+ */
 import { crc32c } from "@quorate/base";
 import { encodeKeyValue, type KeyValue } from "@quorate/proto";
 

@@ -1,9 +1,9 @@
 /**
- * Finds the granted TTLs of leases. Events have only a lease's id, and a restore must grant the lease again. A put is
- * left without a TTL only if the cluster has said that its lease has ended.
+ * Looks up the granted TTLs of leases. A restore must grant each lease again, but watch events carry only the lease's
+ * ID. A put with a lease is saved without a TTL only if the cluster reports that the lease has ended.
  *
- * A lookup for each put would repeat the cluster's write load, and a late one may find the lease gone. So a lookup
- * starts when the change arrives, and later puts with the same lease share it.
+ * Looking up the lease for every put would send the cluster as many lookups as writes. Postponing the lookup risks that
+ * the lease ends first. So the first put with a lease starts a lookup at once, and later puts share the result.
  */
 import { crc32c } from "@quorate/base";
 import type { Change, ChangeEvent } from "../folder/block.ts";
@@ -29,9 +29,11 @@ export class LeaseTtls {
   /** Maps lease IDs to their pending or finished TTL lookups. It has at most `MAX_CACHED` entries. */
   readonly #cached = new Map<bigint, Lookup>();
   /**
-   * Detects stale entries in `#cached`: a revoked lease ID can be granted again with another TTL. A watch shows a
-   * revocation only as the deletion of the lease's keys. So this map tracks one key of each cached lease, by the key's
-   * checksum. When that key is deleted or detached, the lease is dropped from the cache.
+   * Maps the checksum of a key to the key's lease, for one key of each cached lease.
+   *
+   * A revoked lease ID can be granted again with another TTL, which would make `#cached` stale. A watch shows a
+   * revocation only as the deletion of the lease's keys. So when the tracked key is deleted or detached, its lease is
+   * dropped from the cache.
    */
   readonly #leaseOfKey = new Map<number, bigint>();
   /** Maps each put event with a lease to its TTL lookup, even after the lease has been dropped from `#cached`. */

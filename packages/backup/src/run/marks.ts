@@ -1,10 +1,13 @@
 /**
- * Decides which marks go into the change log, and when. A mark says that the cluster was at a revision at a certain
- * time, which a restore by time needs.
+ * Decides which marks go into the change log, and when. A mark records which revision the cluster had at a certain
+ * time. A point-in-time restore uses the marks to find its revision.
  *
- * Writing each mark at once would be wrong: it could name a revision that is never saved, and that a restored cluster
- * later uses for another change. So a mark waits until the log has its revision. Of the marks of an idle cluster, only
- * the first, the last and one in each `IDLE_INTERVAL_MS` are written.
+ * A mark is written only once the log contains the mark's revision. Otherwise the cluster could be lost before that
+ * revision is saved. The restored cluster would reuse the revision number, and the mark would refer to the wrong
+ * change.
+ *
+ * While the cluster is idle, all marks have the same revision. The log then gets only the first mark, the last mark,
+ * and one mark every `IDLE_INTERVAL_MS`.
  */
 import { assert } from "@quorate/base";
 import type { Mark } from "../folder/block.ts";
@@ -18,8 +21,8 @@ const MAX_WAITING = 1_200;
 export const IDLE_INTERVAL_MS = 5_000;
 
 /**
- * `marks` are the readings of the cluster's revision that must be written now. `newest` is the latest reading that the
- * log has caught up with. It is left out of `marks` if it only repeats a recent reading.
+ * `marks` must be written now. `newest` is the latest mark whose revision is in the log. If `newest` only repeats the
+ * revision of a recent mark, `marks` does not include it.
  */
 export type DueMarks<M> = { readonly marks: readonly Mark[]; readonly newest: M | undefined };
 
@@ -29,8 +32,8 @@ export class MarkQueue<M extends Mark = Mark> {
   /** The last mark that `take` has returned for writing. */
   #written: Mark | undefined;
   /**
-   * The latest mark that was not written because it repeats the revision of `#written`. It is written once the revision
-   * changes, to record how long the cluster stayed idle.
+   * The latest mark that was skipped for having the same revision as `#written`. When the revision changes, this mark
+   * is written after all, to record how long the cluster stayed idle.
    */
   #skipped: Mark | undefined;
 

@@ -27,7 +27,7 @@ export type BackupStatus = {
   /** How long ago a snapshot was last known to have the cluster's users and roles. */
   readonly authAgeMs: number;
   readonly bytes: number;
-  /** The time since the backup last had to skip revisions that it could not save, even in an earlier run. */
+  /** The time since the backup last had to skip revisions. Gaps from before this process started count too. */
   readonly gapAgeMs: number;
   /** The number of revisions whose files are missing from the folder. */
   readonly missingRevisions: number;
@@ -40,8 +40,9 @@ export type BackupStatus = {
   /**
    * Why an operator must act. Nothing is deleted during a conflict.
    *
-   * `fork`: the cluster is a copy whose original kept running, and is not saved. `refused`: the cluster has lost its
-   * data or is unrelated, and is not saved. `doubt`: several clusters have current histories at the location.
+   * - `fork`: the cluster is a copy, and the original cluster kept running. The copy is not saved.
+   * - `refused`: the cluster has lost its data, or is unrelated to the backup. The cluster is not saved.
+   * - `doubt`: the location holds the backups of several clusters, and none of them replaces the others.
    */
   readonly conflict?: "fork" | "refused" | "doubt" | undefined;
   /** Undefined if no restores are tested. */

@@ -30,8 +30,8 @@ export async function observeFor(
 ): Promise<ObservedCluster> {
   const cluster = await observeCluster(client, signal);
   for (const catalog of histories) {
-    // In an encrypted backup, the checksum of a change omits the content of keys and values. Another cluster could
-    // match it by chance, so compare such a backup only if it has lost its record of the cluster's IDs.
+    // In an encrypted backup, a change's checksum omits the content of keys and values, so another cluster could match
+    // by chance. An encrypted backup is therefore compared only as a last resort, when its `backup.json` is lost.
     const isComparable = catalog.isAnonymous === true || catalog.recipients === undefined;
     const isPossible = isComparable && catalog.lastRevision <= cluster.revision;
     if (isPossible && (await hasLastChange(catalog, client, signal))) return { ...cluster, matches: catalog.history };
@@ -100,7 +100,9 @@ export function describeContest(own: string | undefined, histories: readonly Cat
   );
 }
 
-/** Formats the --take-over flag with a warning, so that no message recommends it without saying what it deletes. */
+/**
+ * Formats the --take-over flag with a warning. Every message that recommends the flag must say what the flag deletes.
+ */
 function describeTakeOver({ history }: Catalog): string {
   return `--take-over ${history}, which deletes all existing series after the retention, even if they have newer data`;
 }

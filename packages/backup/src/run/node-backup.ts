@@ -91,8 +91,9 @@ const FLUSH_INTERVAL_MS = { clear: 200, encrypted: 1_000, bucket: 4_000 };
 const STOP_MS = 10_000;
 const MAX_RETRY_MS = 5_000;
 /**
- * The longest back-off after beginning a new series of backup files. Each series starts with a snapshot, so without a
- * back-off, endpoints that alternate between two clusters would cause a snapshot every second.
+ * The longest pause after beginning a new series of backup files. If the endpoints alternate between two clusters, each
+ * switch begins a new series, and each series starts with a snapshot. Without a back-off, the backup could take a
+ * snapshot every second.
  */
 const MAX_HISTORY_PAUSE_MS = 5 * MINUTE_MS;
 /** While the endpoints lead to a cluster that must not be saved here, they are checked again at this interval. */
@@ -121,8 +122,8 @@ type Step =
     };
 
 /**
- * Starts a backup. For a bucket, it resolves at once. For a folder, it resolves once the folder is locked, or the
- * backup has to wait.
+ * Starts a backup. For a bucket, the promise resolves at once. For a folder, the promise resolves when the backup has
+ * either locked the folder or found that it must wait.
  * @throws BackupError
  */
 export async function startBackup(options: BackupOptions): Promise<RunningBackup> {
@@ -310,8 +311,9 @@ class Backup implements RunningBackup {
     try {
       await this.#carryOutLocked(step);
     } catch (error) {
-      // A folder that another process has locked is fatal, except in a "begin" step. A restored cluster's backup then
-      // waits for the original cluster's backup process, whose writes show whether the original still runs.
+      // If another process has locked a folder, the backup normally exits. A "begin" step waits instead, because the
+      // lock may belong to the backup of the cluster from which this cluster was restored. If that backup keeps
+      // writing, a later decision finds that the original cluster is still running.
       if (!hasCode(error, "Locked") || (this.#root.kind === "folder" && step.kind !== "begin")) throw error;
       this.#enter({ kind: "deciding" });
       this.#warnOnce(error.message);
@@ -320,7 +322,8 @@ class Backup implements RunningBackup {
   }
 
   /**
-   * Takes the locks, and runs the step unless the backup files have changed meanwhile so that another step is needed.
+   * Takes the locks and runs the step. The backup files can change before the locks are held, so this method decides
+   * again under the locks. If the decision has changed, the step is skipped.
    */
   async #carryOutLocked(step: Exclude<Step, { readonly kind: "wait" }>): Promise<void> {
     const own = this.#lockOf(step.folder, step.kind === "continue" ? step.catalog : undefined);
@@ -369,7 +372,10 @@ class Backup implements RunningBackup {
     await sleep(pauseMs, undefined, { signal: this.#stop.signal });
   }
 
-  /** Saves the cluster into the writer's folder, until the backup stops or that folder no longer fits the cluster. */
+  /**
+   * Saves the cluster into the writer's folder. Returns when the backup stops, when the cluster no longer matches the
+   * saved files, or when a later history replaces them.
+   */
   async #saveHistory({ number }: HistoryFolder, writer: FolderWriter): Promise<void> {
     const removeEarlier = number === 1 ? undefined : () => this.#removeHistoriesBefore(number);
     const options = { ...this.#options, removeEarlier, mayDelete: () => this.#review(writer) };

@@ -1,7 +1,7 @@
 /**
- * The only writer of one backup folder, on a disk or in a bucket. It appends to the open segment (the newest file of
- * the change log), and otherwise only adds and removes whole files. After a failed operation the folder is still valid,
- * and the operation can be repeated.
+ * Performs all writes to one backup folder, on a disk or in a bucket. The writer appends only to the open segment,
+ * which is the newest file of the change log. All other files are written or removed whole. If an operation fails, the
+ * folder is still valid, and the operation can be retried.
  */
 import { randomBytes } from "node:crypto";
 import { mkdir } from "node:fs/promises";
@@ -193,7 +193,7 @@ export class FolderWriter {
     const { bytes, sha256 } = await staged.storeAs(name, signal);
     await this.#enqueue(async () => {
       if (sha256 !== undefined) await this.#writeText(summaryName(name), encodeSummary({ sha256, auth }, this.#files));
-      // Rewrite `backup.json`, so that a lifecycle rule that deletes by age does not delete it before the snapshot.
+      // A bucket's lifecycle rule may delete files by age. Rewrite `backup.json`, so that it outlives the new snapshot.
       await this.#writeText(IDENTITY_NAME, encodeIdentity(this.#files));
       const others = this.#files.snapshots.filter((snapshot) => snapshot.name !== name);
       this.#finished = catalogOf({ ...this.#files, snapshots: [...others, { name, bytes, revision, timeMs }] });

@@ -1,7 +1,9 @@
 /**
- * Saves the cluster's changes for the lifetime of one watch stream. It appends the watch events to the log, along with
- * periodic readings of the cluster's revision. After any interruption, a new follower resumes from the saved log and
- * checks the cluster again, which may have been compacted, restored or replaced meanwhile.
+ * A follower saves the cluster's changes for the lifetime of one watch stream. It appends the watch events to the log,
+ * along with periodic readings of the cluster's revision.
+ *
+ * After any interruption, a new follower resumes from the end of the saved log. The cluster may have been compacted,
+ * restored or replaced in the meantime, so each follower checks the cluster first.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode, messageOf } from "@quorate/base";
@@ -64,8 +66,8 @@ export async function follow(deps: FollowerDeps, signal: AbortSignal): Promise<s
   const historyId = await checkHistoryId(client, folder, signal);
   const peerUrls = await peerUrlsOf(client, signal);
   if (saved === undefined) await folder.begin({ clusterId: first.clusterId, historyId, peerUrls }, first.revision);
-  // Record a gap if the cluster has compacted past the saved revision, even by only one. A watch could still start at
-  // the compacted revision, but etcd before 3.5.16 would omit that revision's deletions.
+  // Record a gap even if the compaction is only one revision past the saved revision. A watch could still start at the
+  // compacted revision, but etcd before 3.5.16 would omit that revision's deletions.
   else if (await isCompacted(client, saved, signal)) return skipGap(deps, COMPACTED, signal);
   if (peerUrls !== undefined) await folder.describeCluster({ peerUrls });
   const { cause, isGap } = await new Follower(deps, first).run(signal);
@@ -214,8 +216,8 @@ class Follower {
   }
 
   /**
-   * Checks that the cluster has the same events as the log at the last saved revision. This detects a restored cluster
-   * that has kept its ID and has already passed that revision again.
+   * Checks that the cluster and the log have the same events at the last saved revision. A restored cluster can keep
+   * its ID, and new writes can take it past the saved revision. Comparing the events still detects such a restore.
    */
   async #compare(first: Change): Promise<void> {
     const fingerprint = first.revision === this.#position ? this.#deps.folder.fingerprintOf(first) : NO_FINGERPRINT;
@@ -237,7 +239,8 @@ class Follower {
   }
 
   /**
-   * Called when the watch skips a revision. Every revision has an event, so it throws unless there was a compaction.
+   * Called when the watch skips a revision. Every revision has an event, so only a compaction can explain the skip.
+   * Throws if there was no compaction.
    */
   async #expectCompaction(): Promise<undefined> {
     if (await this.#isCompacted(this.#position)) return undefined;
@@ -272,8 +275,9 @@ class Follower {
   }
 
   /**
-   * Polls for the ID of the cluster's data (its history ID), which an upgraded cluster gets only once all members
-   * support it. The ID is recorded only if the watch was never interrupted, so it cannot be another cluster's.
+   * Polls for the cluster's history ID, which identifies its data. An upgraded cluster gets this ID only once all
+   * members support it. The ID is not recorded after an interruption of the watch, because the client may then have
+   * reached another cluster.
    */
   async #learnHistoryId(): Promise<never> {
     const { client, folder } = this.#deps;
@@ -287,8 +291,8 @@ class Follower {
   }
 
   /**
-   * Throws if expected watch events have not arrived within the stall timeout. Time is counted in calls and not by the
-   * clock, so that a pause of this process does not look like a stall.
+   * Throws if expected watch events have not arrived within the stall timeout. Each call counts as `PROBE_INTERVAL_MS`.
+   * Reading the clock instead would make a pause of this process look like a stall.
    */
   #checkStall(isOwed: boolean): void {
     if (this.#stalledMs === undefined) return;

@@ -188,8 +188,9 @@ export class HistoryBackup {
   #failed(task: Task, error: unknown): number {
     const failures = this.#tasks[task];
     const hadRights = failures.hasWorked || this.#hasSeenAuthDisabled || task === "auth";
-    // A login error is fatal only if the task that saves changes has never worked. Whether the failing task has worked
-    // says too little: the first snapshot may come hours after the start, when an outage has let the token expire.
+    // A login error is fatal only if the "changes" task has never succeeded. Another task may fail its first login even
+    // with valid credentials. For example, the first snapshot can come hours after the start, just when the token has
+    // expired during an outage.
     const cannotLogIn = !this.#tasks.changes.hasWorked && LOGIN_CODES.some((code) => hasCode(error, code));
     const lacksRights = !hadRights && (cannotLogIn || hasCode(error, "PermissionDenied"));
     if (lacksRights || error instanceof BackupError || error instanceof InvariantViolation) throw error;

@@ -8,7 +8,10 @@ import type { Listing } from "../folder/node-catalog.ts";
 import { readSegment, scanOpenSegment } from "../folder/node-segment-file.ts";
 import { FileSink } from "./node-segment-sinks.ts";
 
-/** The last revision that the change log has saved or has recorded as skipped, and the checksum of its events. */
+/**
+ * The end of the change log. `revision` is the last revision that was saved or recorded as a gap. `fingerprint` is the
+ * checksum of that revision's events.
+ */
 export type LogEnd = { readonly revision: number; readonly fingerprint: number };
 
 export type Recovered = {

@@ -19,16 +19,16 @@ export type VerifyOptions = {
 type Deps = {
   readonly client: Client;
   /**
-   * Returns the backup's catalog, or undefined while the backup lags. A test compares the newest saved revision with
-   * the cluster, which may already have compacted an older revision.
+   * Returns the backup's catalog, or undefined while the backup lags. A test reads the newest saved revision from the
+   * cluster. If the backup lags, the cluster may already have compacted that revision.
    */
   readonly current: () => Catalog | undefined;
   readonly report: (message: string) => void;
 };
 
 /**
- * The delay before the first test. It is short enough for a process that restarts daily, and long enough that a crash
- * loop runs no tests.
+ * The delay before the first test. A process that restarts daily still runs a test, but a process in a crash loop does
+ * not.
  */
 const FIRST_MS = 10 * 60_000;
 const AFTER_FAILURE_MS = 60 * 60_000;

@@ -1,9 +1,10 @@
 /**
- * Keeps two backup processes from writing the same series of files. A folder uses a lock of the operating system. A
- * bucket uses the object `writer.json`, which a second process replaces only after the holder has stopped adding files.
+ * Keeps two backup processes from writing the same series of files. A folder is locked through the operating system. In
+ * a bucket, the object `writer.json` names the lock's holder. A second process overwrites that object only after the
+ * holder has stopped adding files.
  *
- * This needs neither synchronized clocks nor conditional writes. A writer that has lost the lock notices before its
- * next write, and the files of both writers are valid.
+ * The bucket's lock needs neither synchronized clocks nor conditional writes. A writer checks the lock before each
+ * write. If two writers still overlap briefly, the files of both are valid.
  */
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
@@ -20,8 +21,8 @@ export interface WriterLock {
   /** Says whether `acquire` is waiting for another writer. */
   readonly isWaiting?: boolean;
   /**
-   * Takes the lock. For a bucket, it waits until any other writer stops, and resolves to false if `isWanted` returns
-   * false meanwhile.
+   * Takes the lock. For a bucket, this method waits until any other writer stops. If `isWanted` returns false during
+   * that wait, the method gives up and resolves to false.
    * @throws BackupError `Locked` or `NotABackup` for a folder.
    */
   acquire(signal: AbortSignal, isWanted?: () => Promise<boolean>): Promise<boolean>;

@@ -24,8 +24,8 @@ export type Probe = Mark & { readonly clusterId: bigint; readonly monotonicMs: n
 const ANY_KEY = Uint8Array.of(0);
 
 /**
- * The timeout for retrying a read, whose response may be queued behind watch data. In this time, a link of 10 kB/s
- * delivers a full HTTP/2 flow-control window of that data.
+ * The timeout for the second attempt at a read. The response may be queued behind a full HTTP/2 flow-control window of
+ * watch data. This timeout lets that much data arrive at 10 kB/s.
  */
 const RETRY_TIMEOUT_MS = 120_000;
 
@@ -66,8 +66,9 @@ export async function isCompacted(client: Client, revision: number, signal: Abor
 }
 
 /**
- * Returns a lease's granted TTL, or undefined if the lease is gone. It avoids `leases.get`, which also treats a lease
- * as gone if it has expired but still has keys.
+ * Returns a lease's granted TTL, or undefined if the lease is gone. An expired lease keeps its keys until it is
+ * revoked, so the backup still needs its TTL. `leases.get` would report such a lease as gone, and is therefore not
+ * used.
  */
 export async function grantedTtl(client: Client, lease: bigint): Promise<number | undefined> {
   const { grantedTTL } = await retryOnTimeout(client, undefined, (options) =>
@@ -103,7 +104,10 @@ function minStartRevisionOf({ header, raftIndex }: StatusResponse): number {
   return raftIndex > 0 ? Math.max(0, (header?.revision ?? 0) - raftIndex) : 0;
 }
 
-/** The backup's cluster ID and last revision, taken before the cluster's revision is requested for comparison. */
+/**
+ * The backup's cluster ID and last revision. Read them before sending the probe, or the backup could advance meanwhile
+ * and seem to be ahead of the cluster.
+ */
 export type Saved = { readonly dir: string; readonly clusterId: bigint; readonly revision: number };
 
 /**

@@ -1,11 +1,15 @@
 /**
- * Decides which files the retention removes. Removing all files above a certain age would be wrong for two reasons: a
- * restore needs the last snapshot before its target time, and an outage or a jump of the clock would make every file
- * look old.
+ * Decides which backup files have expired. Age alone cannot decide this, for two reasons. First, a restore needs the
+ * last snapshot before its target time, however old that snapshot is. Second, an outage or a clock jump would make
+ * every file look old.
  *
- * The oldest snapshot that is kept is called the base. It is the last snapshot before the retention window, or the
- * floor if that is earlier. The floor is a snapshot that is chosen from the intervals between snapshots, without the
- * current time. A file is removed only if neither the base nor any later revision needs it.
+ * The oldest snapshot to keep is called the base. The base is the older of these two snapshots:
+ *
+ * - The last snapshot before the retention window.
+ * - The snapshot that `floorOf` finds by adding up the intervals between snapshots. This choice ignores the current
+ *   time.
+ *
+ * A file is removed only if it is not needed to restore the base or a later revision.
  */
 import type { Catalog } from "../folder/catalog.ts";
 import type { Segment, Snapshot } from "../folder/names.ts";
@@ -16,9 +20,8 @@ export type RetentionPolicy = { readonly retentionMs: number; readonly snapshotI
 export type Expiry = { readonly base: Snapshot; readonly names: readonly string[] };
 
 /**
- * Returns the expired files, if any. The oldest snapshot to keep is the last snapshot before the retention window, or
- * an earlier snapshot if `floorOf` requires it. The files are ordered so that an interrupted removal leaves no hole in
- * the backup.
+ * Returns the expired files, if any. Removing them in the returned order leaves no hole in the backup, even if the
+ * removal is interrupted.
  */
 export function expiryOf(catalog: Catalog, policy: RetentionPolicy, nowMs: number): Expiry | undefined {
   const { snapshots, segments, gaps } = catalog;

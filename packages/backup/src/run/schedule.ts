@@ -6,7 +6,8 @@ import { MAX_SILENCE_MS } from "../folder/time.ts";
 
 const MAX_SEGMENT_BYTES = 64 * 1024 * 1024;
 /**
- * The disk space that must remain for the change log after a snapshot. A smaller snapshot reserves only its own size.
+ * A snapshot must leave this much disk space free for the change log. If the snapshot is smaller than this, it must
+ * leave only as much as its own size.
  */
 const LOG_RESERVE_BYTES = 256 * 1024 * 1024;
 

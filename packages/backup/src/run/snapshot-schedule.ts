@@ -1,6 +1,6 @@
 /**
- * Decides when a snapshot is due, and which time its name gets. A fixed interval is not enough, because the change log
- * can have gaps and does not contain users and roles. The first of these reasons that applies is given:
+ * Decides when a snapshot is due, and which time goes into its file name. A fixed interval is not enough, because the
+ * change log can have gaps and does not contain users and roles. The reasons for a snapshot are checked in this order:
  *
  *     missing   The end of the log cannot be restored, or the last snapshot's file is gone.
  *     interval  The interval has passed on the monotonic clock.
@@ -37,8 +37,9 @@ export class SnapshotSchedule {
   /** When the last snapshot was taken. */
   #last: Instant;
   /**
-   * The auth states that count as saved: the state in the last snapshot, and the state that the cluster reported just
-   * before it. Both are needed, because etcd members can have different auth revisions.
+   * Two auth states count as saved: the state in the last snapshot, and the state that the cluster reported just before
+   * that snapshot. etcd members can have different auth revisions, so the reported state might never equal the
+   * snapshot's state.
    */
   #savedAuth: readonly (AuthState | undefined)[];
   /** The last monotonic time at which the saved users and roles were known to match the cluster's. */
@@ -115,9 +116,12 @@ export class SnapshotSchedule {
 }
 
 /**
- * Returns the time for a snapshot's file name, which is never before the time when it was taken. Among snapshots of one
- * revision, a restore uses the one with the latest name. So a snapshot with changed users or roles must be dated after
- * `last`, even if the clock was set back.
+ * Returns the time for a snapshot's file name. This is normally the time when the snapshot was taken, and is never
+ * earlier.
+ *
+ * Auth changes do not raise the revision, so two snapshots of one revision can have different users or roles. A restore
+ * uses the snapshot with the later time. The new snapshot must therefore be dated after `last`, even if the clock was
+ * set back.
  */
 export function timeForName({ revision, auth, at }: TakenSnapshot, last: SavedSnapshot | undefined): number {
   const mustFollow = last?.revision === revision && !isSameAuth(auth, last.auth);

@@ -76,7 +76,10 @@ async function versionOfFiles(): Promise<string> {
   return JSON.stringify(await Promise.all(versions));
 }
 
-/** Chooses the proxy for each request, because redirects and the services that issue credentials have other hosts. */
+/**
+ * Chooses the proxy separately for each request. Redirects and requests for credentials go to other hosts than the
+ * bucket's, and may need a different proxy or none.
+ */
 class ProxyingHandler extends NodeHttpHandler {
   readonly #trust: Trust;
   /** Has a handler for each proxy's URL, so at most one for HTTP and one for HTTPS. */

@@ -6,7 +6,7 @@ import type * as S3 from "./node-bucket-store.ts";
 import { FolderStore } from "./node-folder-store.ts";
 import type { OpenStore, Store } from "./store.ts";
 
-/** The path is a constant because the bundler would inline a module that `import()` names with a literal. */
+/** This module must stay a separate bundle. With a literal path in `import()`, the bundler would inline it. */
 const S3_MODULE = "./node-bucket-store.js";
 /** `readText` stops reading after this size. Valid metadata files are far smaller. */
 const MAX_TEXT_BYTES = 1024 * 1024;

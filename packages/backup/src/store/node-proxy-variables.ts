@@ -1,6 +1,6 @@
 /**
- * Chooses a request's proxy from HTTP_PROXY, HTTPS_PROXY and NO_PROXY. The usual library for this matches neither
- * subdomains nor address ranges, on which the NO_PROXY of a Kubernetes cluster relies.
+ * Chooses a request's proxy from HTTP_PROXY, HTTPS_PROXY and NO_PROXY. In Kubernetes, NO_PROXY relies on matching
+ * subdomains and address ranges. The usual library supports neither, so this file does the matching itself.
  */
 import { BlockList, isIP } from "node:net";
 
