@@ -1,6 +1,6 @@
 /**
- * What the services need from their member. The server has the one implementation; tests use that or an in-memory
- * member. Callbacks are called once, synchronously or later.
+ * The interface through which the services use their member. The server package implements it, and tests may use an
+ * in-memory member instead. Each callback is called once, either synchronously or later.
  */
 
 import type { AppliedPosition, Timers } from "@quorate/base";
@@ -17,7 +17,10 @@ export type { Settled } from "@quorate/member";
 
 /** Limits how long reads may block the event loop. The unit is that of mvcc's budgets: about 0.1 microseconds. */
 export type ReadPace = {
-  /** The work that all reads may do in one turn of the event loop. Continuing long reads may use half of it. */
+  /**
+   * The work that all reads together may do in one turn of the event loop. Reads that were left over from earlier turns
+   * may use half of this budget.
+   */
   readonly turnUnits: number;
   /** The work that one read may do before it yields to other reads. */
   readonly sliceUnits: number;
@@ -62,7 +65,7 @@ export interface HistoryView {
   readonly hasStartedEmpty?: boolean;
   /** Whether the ID was generated during an upgrade, for existing data that was not restored. */
   readonly isContinued?: boolean;
-  /** True if the member has no leader, and its keys are outdated because the cluster was restored or forced anew. */
+  /** True if the member has no leader, and its data predates the cluster's last restore or --force-new-cluster. */
   readonly isSuperseded?: boolean;
   /** Set if the history began with a restore or with --force-new-cluster. */
   readonly copy?: HistoryCopy | undefined;
@@ -103,7 +106,7 @@ export type PeerResponse = { readonly status: number; readonly body: Uint8Array 
 /** Receives the error of a failed operation. */
 export type Failed = (error: unknown) => void;
 
-/** The backend as a file: its exact length, then its bytes at the reader's pace. */
+/** An export of the backend as a file. The exact length is known in advance, and the bytes are read on demand. */
 export type ImageExport = {
   readonly byteLength: number;
   /** Calls back once with the next chunk, or with undefined after the last. Only one read may be pending. */
@@ -157,7 +160,8 @@ export interface EtcdServer {
   /** Transfers leadership. Calls back when the target is the leader, or with the error. */
   moveLeader(target: bigint, confirmed: Confirmed): void;
   /**
-   * Waits until `index`, or else the current commit index, is applied here. May fail with `TimeoutWaitAppliedIndex`.
+   * Waits until this member has applied `index`, which defaults to the current commit index. The wait may fail with
+   * `TimeoutWaitAppliedIndex`.
    */
   whenApplied(timeoutMs: number, confirmed: Confirmed, index?: number): void;
   /** A learner's match index and the leader's own. Undefined unless this member is the leader. */

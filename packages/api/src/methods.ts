@@ -1,7 +1,9 @@
 /**
- * The table of all methods, with their requirements and a description of what each does. The compiler rejects a method
- * without a row, so nothing is served by accident. The leader requirement applies to all methods, and so has no field
- * here. Whether a call is safe to retry is in proto/src/method-traits.ts, which clients share.
+ * The table of all methods. Each row states what the method requires, and describes what its requests do. The compiler
+ * rejects a method without a row, so nothing is served by accident.
+ *
+ * Two properties are not in the table. A client can require a leader for any method, so that needs no field. The
+ * methods that are safe to retry are listed in proto/src/method-traits.ts, because clients need that list too.
  */
 import { idToHex } from "@quorate/base";
 import { memberBehavior, putCost, quotaCost, txnCost } from "@quorate/machine";
@@ -84,14 +86,15 @@ export type Needs<Req> = {
    */
   readonly onLearner?: (request: Req) => boolean;
   /**
-   * Lets a member serve the method although its data may be stale: either always, or only during the brief wait for a
-   * read index (the state "waiting"). Clients use the `whileWaiting` methods to choose a member, so a member that is
-   * far behind refuses them.
+   * When a member may serve the method although its data may be stale.
+   * - `always`: in every state.
+   * - `whileWaiting`: only during the brief wait for a read index (the state "waiting"). A member that is far behind
+   *   refuses these methods, because clients use them to choose a healthy member.
    */
   readonly withoutData?: "always" | "whileWaiting";
   /**
-   * Whether a member that refuses clients because it lags still serves this call. For a client stream, `request` is
-   * undefined.
+   * Whether a lagging member serves this call even while it refuses other calls. For a client-streaming method,
+   * `request` is undefined.
    */
   readonly whileBehind?: (request: Req | undefined, client: Client) => boolean;
   /** The bytes that a request adds to the database, which must fit into the quota. */
@@ -312,7 +315,7 @@ export const METHODS: {
   },
   dashboard: {
     report: { permission: "root", describe: healthCheck, onLearner: always, withoutData: "always" },
-    // The service checks that the password is of a user with the root role.
+    // The service itself checks the password, and requires the root role.
     reportByPassword: { permission: "anybody", describe: login, onLearner: always, withoutData: "always" },
     traceWrite: {
       permission: "root",

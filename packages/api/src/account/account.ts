@@ -1,12 +1,17 @@
 /**
- * An `Account` is the record of one request (not a user account): who sent it, what it does, and its result. The audit
- * log, the limits and the load counters read it. It is created before the admission checks, and filled in as the call
- * runs. A small request has no `Account` unless it is sampled, or the audit log or limits are enabled.
+ * An `Account` is the record of one request, not a user account. It holds the request's sender, action and result. The
+ * record is created before the admission checks, and is filled in as the call runs.
+ *
+ * The audit log, the limits and the load counters read these records. The load counters only sample small requests. So
+ * if the audit log and the limits are disabled, a small request outside the sample gets no record.
  */
 import type { OpOutcome, RevokedKeys } from "@quorate/machine";
 import type { Action, Details, KeyOp } from "./action.ts";
 
-/** Where a call came from. `peer` means that another member forwarded it, and `member` that this member made it. */
+/**
+ * The source of a call. `front` is "peer" if another member forwarded the call, and "member" if this member made the
+ * call itself.
+ */
 export type Origin = {
   readonly front: "grpc" | "json" | "rest" | "peer" | "member";
   /** An IP address; empty for a Unix socket, and then the port is 0. */
@@ -20,7 +25,10 @@ export class Account {
   /** Such as "KV.Put". */
   readonly method: string;
   readonly origin: Origin;
-  /** The authenticated user; with auth disabled the certificate's common name. Empty if there is neither. */
+  /**
+   * The name of the authenticated user. While auth is disabled, this is the common name of the client's certificate. It
+   * is empty if the caller has no such name.
+   */
   user = "";
   action: Action;
   /** How many requests this request represents in the load counters, or 0 if it was not sampled. */

@@ -38,8 +38,8 @@ export class AccountedCall<Req, Res> extends ForwardingCall<Req, Res> {
   }
 
   /**
-   * The transport treats a call without `onCancel` differently, so the inner call gets the callback only if the service
-   * sets it.
+   * Sets `onCancel` on the inner call only if the service provides a callback. Always setting it would exempt every
+   * call from its connection's limit on running calls (see `Call.onCancel`).
    */
   set onCancel(onCancel: (() => void) | undefined) {
     this.#onCancel = onCancel;

@@ -115,8 +115,8 @@ export function leavesOf(op: KeyOp | undefined): readonly LeafOp[] {
 }
 
 /**
- * Whether an operation can be part of a transaction that only frees space. A read of one key qualifies, because
- * Kubernetes' transactions for deleting and compacting read their key in the failure branch.
+ * Whether an operation may appear in a transaction that counts as only freeing space. A read of one key qualifies for
+ * the sake of Kubernetes. Kubernetes deletes and compacts with transactions that read the key in their failure branch.
  */
 function freesSpace({ op, range }: LeafOp): boolean {
   return op === "delete" || (range.single && (op === "get" || range.from === COMPACT_REV_KEY));

@@ -57,7 +57,10 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
     return this.inner.isFinished;
   }
 
-  /** Some services, such as Snapshot, pace themselves by this number, so it is infinite during a rate limit's delay. */
+  /**
+   * Returns Infinity while a rate limit delays the call. Some services, such as Snapshot, stop sending when too many
+   * bytes are queued, so Infinity makes them pause.
+   */
   get queuedBytes(): number {
     return this.#awaitsLimit ? Number.POSITIVE_INFINITY : this.inner.queuedBytes;
   }

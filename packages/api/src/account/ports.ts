@@ -62,7 +62,7 @@ export interface Auditor {
   whenWritten(account: Account, release: (failure: Status | undefined) => void): void;
 }
 
-/** The features that read the record (`Account`) of each request. A field is undefined if its feature is disabled. */
+/** The features that read each request's `Account`. A field is undefined if its feature is disabled. */
 export type AccountUsers = {
   readonly load?: LoadMeter | undefined;
   readonly limiter?: Limiter | undefined;

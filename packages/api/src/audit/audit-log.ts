@@ -1,6 +1,7 @@
 /**
- * The audit log of one member: decides what is recorded, dropped or refused, and numbers the records. Only the member
- * that receives a call records it, so replaying the raft log repeats nothing.
+ * The audit log of one member. It decides which requests to record, and numbers the records. When writing falls behind,
+ * it drops records or refuses requests. A call is recorded only by the member that received it, and not when its entry
+ * is applied. So replaying the raft log creates no duplicate records.
  */
 import type { Waiter } from "@quorate/host";
 import type { Lessor } from "@quorate/machine";
@@ -19,8 +20,8 @@ import { Repeats } from "./repeats.ts";
 import { hideUnknownName } from "./user-names.ts";
 
 /**
- * While the policy filters out changes, the log says so in an `Audit.Filtered` line at most this often. The line is
- * repeated because old log files are deleted.
+ * The minimum interval between `Audit.Filtered` lines. Such a line warns readers that the policy has omitted a change.
+ * One line would not be enough, because rotation eventually deletes the file that contains it.
  */
 const FILTERED_EVERY_MS = 3_600_000;
 
@@ -118,18 +119,19 @@ export class AuditLog implements Auditor {
     hideUnknownName(account, outcome, this.#isUser);
     const isEvidence = isStrict && account.isAdmitted && isChange(account);
     if (outcome !== "ok" && outcome !== "unknown") this.#recordFailure(account, outcome, status.message);
-    // In strict mode, records of changes that may have taken effect can fill the queue to twice its usual limit, so
-    // that a flood of refused requests cannot displace them.
+    // Strict mode doubles the queue's limit for changes that may have taken effect. A flood of refused requests then
+    // cannot displace the records of those changes.
     else if (this.#queue.size >= (isEvidence ? 2 * MAX_QUEUED : MAX_QUEUED)) this.#drop(1);
     else this.#write(formatAccount(account, outcome, status.message), 1);
-    // The response to a successful change or login waits for its record. While the log is blocked or full, only changes
-    // in strict mode wait, so that clients can still log in and read.
+    // The response to a successful change or login normally waits for its record. If the log is blocked or full, a
+    // change waits only in strict mode. A login then never waits, so that clients can still log in and read.
     return outcome === "ok" && account.action.kind !== "read" && (isEvidence || !this.#isBehind);
   }
 
   /**
-   * Calls `done` once the request's record is written or given up on. In strict mode a change fails without its record.
-   * A login still succeeds, because reads must continue.
+   * Calls `done` when the request's record is written, or when the log stops waiting for the write. In strict mode, a
+   * change gets an error if its record was not written. A login never gets that error, because clients must still be
+   * able to read.
    */
   whenWritten(account: Account, done: (failure: Status | undefined) => void): void {
     const release: typeof done = isChange(account) ? done : () => done(undefined);

@@ -1,10 +1,13 @@
 /**
- * The lines that wait for the sink, and the responses that wait for their lines. One batch is written at a time.
+ * Queues audit lines, and writes them to the sink (the log's file or stream) one batch at a time. The queue also holds
+ * back responses until their lines are written. It has three states:
  *
- *     ready --a batch is slow--> blocked --it is overdue, or the sink reports an error--> failing
- *       ^------------ a batch is quick, or the last one is written ------------------------'
+ * - `ready`: the sink keeps up. Responses wait for their lines.
+ * - `blocked`: a batch has been slow. Responses wait only in strict mode.
+ * - `failing`: a batch is overdue, or the sink has reported an error. No response waits. In strict mode the responses
+ *   become errors.
  *
- * Responses wait while the sink is ready. Those of a strict log also wait while it is blocked, and then fail.
+ * The queue returns to `ready` when a batch is written quickly, or when nothing is left to write.
  */
 import { type Cancel, fail, type Logger, type Timers } from "@quorate/base";
 import type { Status } from "../call/statuses.ts";
@@ -15,8 +18,8 @@ export const MAX_QUEUED: number = 8 * 1024 * 1024;
 /** Queued lines are joined at this size, since one string takes much less memory than its pieces. */
 const CHUNK = 128 * 1024;
 /**
- * A batch counts as slow after `SLOW_MS` plus `SLOW_GRACE_MS`. The grace period has its own timer, so that after a
- * stall of the event loop the sink can first report a finished write.
+ * A batch counts as slow after `SLOW_MS` plus `SLOW_GRACE_MS`. Each delay has its own timer. If the event loop stalls,
+ * the first timer can fire although the write has finished. The second timer gives the sink time to report that write.
  */
 const SLOW_MS = 200;
 const SLOW_GRACE_MS = 50;

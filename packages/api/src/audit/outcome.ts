@@ -20,7 +20,10 @@ export const AUDIT_REFUSAL: Status = {
   message: "quorate: the audit log cannot be written, so this member refuses changes (--audit-strict)",
 };
 
-/** The error for a request that succeeded but that a strict log could not record. No client retries this code. */
+/**
+ * The error in strict mode when a request has succeeded but its record could not be written. The code is Internal,
+ * because no client retries a request after that code.
+ */
 export const AUDIT_FAILURE: Status = {
   code: StatusCode.Internal,
   message: "quorate: the request was executed, but its audit record could not be written (--audit-strict)",

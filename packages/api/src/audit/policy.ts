@@ -1,6 +1,7 @@
 /**
- * Decides which requests are recorded. For each key or range of a request, the first matching rule decides. The request
- * is recorded if any of its keys is, so a transaction cannot hide a recorded key behind a dropped key.
+ * Decides which requests the audit log records. Each key or range of a request is checked separately, and the first
+ * matching rule says "record" or "drop". One "record" is enough to record the request. So a transaction cannot escape
+ * the log by also touching a key that the policy drops.
  */
 import { type KeyRange, OPEN_END } from "@quorate/mvcc";
 import type { Account } from "../account/account.ts";
@@ -33,7 +34,10 @@ export class AuditPolicy {
     this.#tallies = new Map(rules.map((rule) => [rule, { matched: 0, lastRequest: 0 }]));
   }
 
-  /** Returns whether a finished request is recorded. A rule counts it once, however many of its keys match. */
+  /**
+   * Returns whether to record a finished request. Each rule counts the request at most once, even if the rule matches
+   * several keys.
+   */
   decide(account: Account, outcome: AuditOutcome): boolean {
     this.#requests++;
     return isRecorded(this.rules, account, outcome, this.#count);

@@ -35,7 +35,7 @@ export type AuditKey = {
   readonly deleted?: number;
   /** For a range deletion, the first of the deleted keys in byte order. */
   readonly deletedKeys?: readonly string[];
-  /** The transaction branch that contains this operation. It is omitted if it equals the record's `branch`. */
+  /** The transaction branch that contains this operation. The field is omitted if the record's `branch` is the same. */
   readonly in?: string;
 };
 
@@ -58,7 +58,7 @@ export type AuditRecord = {
   readonly details?: Readonly<Record<string, unknown>>;
   /** The number of records dropped since `since`. Only the line that reports a gap has this field. */
   readonly dropped?: number;
-  /** In a line that summarizes repeated calls, the number of those calls. The first of them ended at `since`. */
+  /** The number of repeated calls that a summary line covers. `since` is the time at which the first call ended. */
   readonly repeated?: number;
   /** Describes a gap that `quorate audit` has found. No member writes this field. */
   readonly gap?: string;
@@ -109,7 +109,10 @@ function formatLeaf(op: LeafOp, outcome: OpOutcome | undefined, maxDeletedKeys: 
   return outcome.firstKeys ? fields + formatDeletedKeys(outcome.firstKeys.slice(0, maxDeletedKeys)) : fields;
 }
 
-/** The list ends before the first key that would need truncating, so it is exact and complete up to its last key. */
+/**
+ * Formats the list of deleted keys. The list stops before the first key that is too long to write in full. Readers can
+ * therefore rely on every listed key being exact, and on the list having no gaps.
+ */
 function formatDeletedKeys(keys: readonly string[]): string {
   const long = keys.findIndex((key) => key.length > MAX_KEY_BYTES);
   return `,"deletedKeys":[${(long < 0 ? keys : keys.slice(0, long)).map(keyToJson).join(",")}]`;

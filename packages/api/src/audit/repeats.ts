@@ -1,8 +1,10 @@
 /**
- * Summarizes repeated calls that had no effect, such as denials, so that they cannot fill the log and rotate other
- * records away. Calls form a group if they have the same user, IP address, protocol, method and outcome. The first few
- * calls of a group get their own records, and the rest get one summary per period. A group is forgotten after a period
- * in which it needed no summary.
+ * Summarizes repeated calls that had no effect, such as denied calls. A flood of these calls could otherwise fill the
+ * log, and rotation would then delete more important records.
+ *
+ * Calls form a group if they have the same user, IP address, protocol, method and outcome. The first few calls of a
+ * group get their own records. Later calls share one summary line per period. A group is forgotten when a period ends
+ * without a summary for that group.
  */
 import type { Cancel, Timers } from "@quorate/base";
 import type { Account } from "../account/account.ts";
@@ -15,7 +17,7 @@ const PERIOD_MS = 10_000;
 export const MAX_SINGLES = 10;
 /** Once the individual records of a period total this many characters, all further calls are summarized. */
 const MAX_SINGLES_SIZE = 512 * 1024;
-/** The most groups of similar calls that are tracked. Further callers share one group per method and outcome. */
+/** The maximum number of groups. Beyond this limit, calls from new callers are grouped by method and outcome only. */
 export const MAX_GROUPS = 1_024;
 /** A summary lists distinct keys until they have this many characters. */
 const MAX_KEYS_SIZE = 2_048;
@@ -23,7 +25,11 @@ const MAX_KEYS_SIZE = 2_048;
 export type RepeatsDeps = {
   readonly timers: Pick<Timers, "after">;
   readonly now: () => string;
-  /** Writes a summary line. `fields` is its JSON fields with the closing brace, and `calls` is how many it covers. */
+  /**
+   * Writes a summary line.
+   * @param fields the line's JSON fields, including the closing brace.
+   * @param calls the number of calls that the summary covers.
+   */
   readonly write: (fields: string, calls: number) => void;
 };
 

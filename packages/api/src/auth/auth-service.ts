@@ -166,8 +166,8 @@ export class AuthService {
   }
 
   #authenticate(request: AuthenticateRequest, call: Call<AuthenticateRequest, AuthenticateResponse>): void {
-    // A connection limits its running calls, but does not count calls that have `onCancel`. Set it, so that a login
-    // that waits for bcrypt does not hold back the connection's other calls.
+    // A login may wait a long time for bcrypt, and must not hold back the connection's other calls. Setting `onCancel`
+    // exempts the login from the connection's limit on running calls.
     call.onCancel = () => {};
     this.#upToDate(call, () => {
       if (call.isFinished) return;

@@ -1,7 +1,10 @@
 /**
- * Grants a permission so that it replaces what the role had for the same range. When etcd applies a grant, it updates
- * only the first permission with that start key, and otherwise adds one, so the old access may remain. All members must
- * apply alike, so the proposer corrects this: it revokes the range in the entry before the grant.
+ * Grants a permission so that it replaces the role's old permission for the same range.
+ *
+ * etcd does not always replace the old permission. It looks only at the first permission with the same start key. If
+ * that permission has a different range end, etcd adds the grant as a new permission, and the old access remains.
+ * Quorate must apply a grant in the same way, or members would diverge. So the proposing member first proposes a
+ * revocation of the range, and then the grant.
  */
 import { equalBytes, fail } from "@quorate/base";
 import type { Caller } from "@quorate/host";
@@ -39,9 +42,9 @@ export function grantPermission(server: EtcdServer, grant: Grant, done: Done, at
 }
 
 /**
- * Whether the range must be revoked before the grant. The order of permissions with the same start key is ignored,
- * because etcd's sort is not stable and so members may differ in it. A grant of an invalid range will fail, so it must
- * revoke nothing.
+ * Whether the range must be revoked before the grant. The result does not depend on the order of permissions with the
+ * same start key. That order can differ between members, because etcd's sort is not stable. An invalid range is never
+ * revoked, because the grant that follows would fail.
  */
 function needsRevocation(held: readonly Permission[], perm: Permission): boolean {
   const sameKey = held.filter(({ key }) => equalBytes(key, perm.key));
@@ -49,8 +52,8 @@ function needsRevocation(held: readonly Permission[], perm: Permission): boolean
 }
 
 /**
- * Whether the role has a second permission for the same range that allows more than the applied grant. Returns false if
- * the granted permission is gone, because a later change has then replaced it.
+ * Whether an applied grant is overridden by a second permission for the same range. The second permission overrides the
+ * grant if it allows more. Returns false if a later change has already replaced the granted permission.
  */
 function isMasked(held: readonly Permission[], perm: Permission): boolean {
   const isHeld = held.some((other) => isSameRange(other, perm) && other.permType === perm.permType);

@@ -1,6 +1,7 @@
 /**
- * Calls that wait for bcrypt. A call is dropped when its client cancels it. The queue is bounded, and equal logins
- * share one check, because a fleet of clients that reconnects usually has one user.
+ * A bounded queue of calls that wait for bcrypt. A call leaves the queue if its client cancels. Logins with the same
+ * name and password share one check. That helps when many clients reconnect at once, because they usually log in as the
+ * same user.
  */
 import { type Cancel, latin1FromBytes, StatusCode } from "@quorate/base";
 import type { Call } from "../call/call.ts";

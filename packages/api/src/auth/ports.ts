@@ -5,8 +5,8 @@ import type { Cancel } from "@quorate/base";
 import type { Requester } from "@quorate/machine";
 
 /**
- * Both methods queue their work. They return a function that cancels it, after which `done` is not called. The caller
- * bounds the queue.
+ * Hashes and verifies passwords. Both methods queue their work, and return a function that cancels the work. `done` is
+ * not called after a cancellation. The caller must limit how much work it queues.
  */
 export type Passwords = {
   readonly hash: (password: string, done: (hash: Uint8Array | Error) => void) => Cancel;

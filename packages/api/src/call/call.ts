@@ -1,7 +1,12 @@
 /**
- * A call as services see it, independent of its transport: gRPC, the simulated network, or a test. It ends once: by
- * `respond`, the last slice, `end` or `fail`, or because its client is gone. Later output is dropped. Responses are
- * protobuf messages, encoded by the method's codec (`respond`, `write`) or by the service.
+ * The interface through which services handle a call. It hides the transport, which may be gRPC, the simulated network
+ * or a test.
+ *
+ * A call ends when the service calls `respond`, `end` or `fail`, or writes the last slice of a response. A call also
+ * ends when its client leaves. Any later output is dropped.
+ *
+ * Responses are protobuf messages. `respond` and `write` encode them with the method's codec. The other methods take
+ * bytes that the service has already encoded.
  */
 import type { StatusCode } from "@quorate/base";
 import type { Caller } from "@quorate/host";
@@ -14,7 +19,10 @@ export type Credentials = {
   readonly token: string | undefined;
   /** The common name of the client's certificate, if client certificate authentication is enabled. */
   readonly commonName: string | undefined;
-  /** Replaces `commonName` if the call came through a gateway. As in etcd, such a name does not authenticate. */
+  /**
+   * The certificate's common name if the call came through a gateway. `commonName` is then undefined. As in etcd, this
+   * name does not authenticate the caller.
+   */
   readonly gatewayName?: string | undefined;
 };
 
@@ -64,8 +72,8 @@ export interface Call<Req, Res> {
    */
   settle?(): void;
   /**
-   * A member that falls behind closes its client connections. This exempts the call's connection for the next `ms`, so
-   * that the client can keep renewing its leases.
+   * Keeps the call's connection open for the next `ms` milliseconds, so that the client can keep renewing its leases.
+   * Without this, a member that falls behind would close the connection.
    */
   retainConnection?(ms: number): void;
   /** Called when the queued output has been sent, and more may be written. */

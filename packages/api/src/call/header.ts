@@ -1,6 +1,7 @@
 /**
- * The ResponseHeader: member, cluster, term and revision. It is built as an object for rare responses, and as bytes for
- * frequent ones, since only the revision changes between them.
+ * Builds the ResponseHeader, which holds the member ID, cluster ID, term and revision. Infrequent responses use a
+ * header object. Frequent responses write the header directly as bytes, which is cheap because usually only the
+ * revision changes.
  */
 import { newResponseHeader, type ResponseHeader, sizeId, sizeNumber, Writer } from "@quorate/proto";
 import type { EtcdServer } from "../etcd-server.ts";

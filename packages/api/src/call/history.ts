@@ -8,9 +8,9 @@ import type { EtcdServer } from "../etcd-server.ts";
 type Source = Pick<EtcdServer, "history">;
 
 /**
- * Returns true if the query must be refused because this member is still waiting for its history ID, which changes with
- * each restore. A client that already knows an ID would take a response without one to mean that the member was
- * downgraded, and would miss a restore.
+ * Returns true if the query must be refused because this member is still waiting for its history ID. Clients detect a
+ * restore by a change of that ID. If a client knows an ID and the response has none, the client assumes that the member
+ * was downgraded. The client would then miss a restore.
  */
 export function mustAwaitHistory({ history }: Source, query: HistoryQuery | undefined): boolean {
   return query !== undefined && query.knownId !== 0n && history?.isPending === true;

@@ -1,6 +1,6 @@
 /**
- * A call whose messages are passed whole, as bytes, by any transport: the simulated network, a test, or an embedding
- * program. It owns the call's state, and writes responses to a sink.
+ * An implementation of `Call` for transports that pass each message as one byte array. The simulated network, tests and
+ * embedding programs use it. It keeps the call's state, and writes responses to a `CallSink`.
  */
 
 import { StatusCode } from "@quorate/base";
@@ -108,10 +108,7 @@ export class MessageCall implements Call<unknown, unknown> {
     this.end();
   }
 
-  /**
-   * A gRPC call postpones a large range read while the client has many unread responses. This call has no such queue,
-   * so it never waits.
-   */
+  /** Never defers a read. Only a gRPC call does that, when its client has many unread responses. */
   defersRead(): boolean {
     return false;
   }

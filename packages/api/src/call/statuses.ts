@@ -1,6 +1,6 @@
 /**
- * The table from error codes to gRPC statuses. Clients match messages byte for byte, and etcd's client goes by the
- * message alone, so messages are never composed elsewhere.
+ * Maps error codes to gRPC statuses. Clients compare error messages byte for byte, and etcd's client identifies an
+ * error by its message alone. So other code must take these messages from here, and never build them itself.
  */
 import { StatusCode } from "@quorate/base";
 import { MACHINE_ERROR_TEXTS, memberBehavior } from "@quorate/machine";
@@ -66,8 +66,8 @@ const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   LeaseTTLTooLarge: OutOfRange,
   MemberExist: FailedPrecondition,
   PeerURLExist: FailedPrecondition,
-  // etcd defines a status for this error but sends Unknown, because its conversion to gRPC does not recognize errors
-  // that were already converted for clients.
+  // etcd defines a status code for this error, but actually sends Unknown. It converts the error twice, and the second
+  // conversion does not recognize the result of the first.
   MemberNotEnoughStarted: Unknown,
   MemberBadURLs: InvalidArgument,
   MemberNotFound: NotFound,
@@ -160,8 +160,9 @@ export function failCall(call: Pick<Call<never, unknown>, "fail">, code: Service
 }
 
 /**
- * Like `failCall`, but uses the status code of the etcd version that this member claims. After a learner's refusal,
- * etcd's client tries the next endpoint only if it gets the code that its own version expects.
+ * Like `failCall`, but uses the status code of the etcd version that this member claims. The code matters when a
+ * learner refuses a call. Each version of etcd's client expects a particular code, and tries the next endpoint only
+ * after that code.
  */
 export function failCallAs(claimed: string, call: Pick<Call<never, unknown>, "fail">, code: ServiceErrorCode): void {
   if (code !== "NotSupportedForLearner" && code !== "ClusterVersionUnavailable") return failCall(call, code);

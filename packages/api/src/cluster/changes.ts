@@ -1,6 +1,6 @@
 /**
- * Membership changes on the proposing member: the strict reconfiguration checks, and the proposal. Whether a change is
- * valid is decided when it is applied, identically on every member.
+ * Proposes membership changes, after running etcd's strict reconfiguration checks. These checks run only on the
+ * proposing member. The final validation happens when the change is applied, and gives the same result on every member.
  */
 import {
   type ClusterMember,
@@ -27,8 +27,10 @@ const READY_SHARE = 0.9;
 type Added = (refusal: Status | undefined) => void;
 
 /**
- * Adds a voter, a learner or a read replica. The change is proposed in etcd's format where possible. Quorate's own
- * format is needed for a replica, and for a learner that etcd's rules reject while the cluster has replicas.
+ * Adds a voter, a learner or a read replica. The change is proposed in etcd's format, except in two cases that need
+ * Quorate's own format:
+ * - The new member is a replica.
+ * - The new member is a learner, the cluster has replicas, and etcd's rules would reject the change.
  */
 export function addMember(server: EtcdServer, member: ClusterMember, done: Added): void {
   if (member.isReplica === true) return addInReplicaFormat(server, member, done);
@@ -69,7 +71,10 @@ export function updateMember(server: EtcdServer, member: ClusterMember, confirme
   server.changeMembership(describe(ConfChangeType.ConfChangeUpdateNode, member, false), confirmed);
 }
 
-/** Promotes a learner that has caught up. Only the leader knows its progress; others return `NotLeader`. */
+/**
+ * Promotes a learner that has caught up. Only the leader knows the learner's progress, so any other member fails with
+ * `NotLeader`.
+ */
 export function promoteMember(server: EtcdServer, id: bigint, confirmed: Confirmed): void {
   server.whenApplied(APPLY_WAIT_MS, (failure) => {
     const refusal = failure ?? refusePromote(server, id);

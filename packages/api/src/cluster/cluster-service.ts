@@ -27,7 +27,10 @@ import { forwardPromotion } from "./forward.ts";
 
 export type ClusterDeps = {
   readonly sha1: Sha1;
-  /** Seconds since 1970, which make a new member's ID differ from that of an earlier one with the same URLs. */
+  /**
+   * Returns the seconds since 1970. The time is hashed into a new member's ID, so that reusing an earlier member's URLs
+   * still gives a new ID.
+   */
   readonly unixSeconds: () => number;
   /** Receives the result of a promotion that this member checked as leader, for metrics. */
   readonly onPromotion?: Confirmed;

@@ -1,4 +1,7 @@
-/** Asks the other members whether they support read replicas, before proposing a membership change that needs it. */
+/**
+ * Asks the other members whether they support read replicas. This check runs before a membership change in Quorate's
+ * own format is proposed.
+ */
 import { idToHex, latin1FromBytes, StatusCode } from "@quorate/base";
 import { type ClusterMember, REPLICA_FORMAT } from "@quorate/machine";
 import type { Status } from "../call/statuses.ts";

@@ -1,6 +1,7 @@
 /**
- * etcd's Election service: the key under the name that was created first is the leader, and its value is what the
- * leader has proclaimed. Candidates queue as for a lock (lock-queue.ts).
+ * etcd's Election service. Each candidate has a key under the election's name, and the candidate with the oldest key is
+ * the leader. That key holds the value that the leader has proclaimed. Candidates queue in the same way as the waiters
+ * of a lock (lock-queue.ts).
  */
 import {
   type CampaignRequest,

@@ -1,6 +1,6 @@
 /**
- * One Observe stream: reports the current leader, each value that it proclaims, in order, and then the next leader. A
- * leader that came and went between two others may be skipped.
+ * Serves one Observe stream. The stream reports the current leader, and then each value that this leader proclaims, in
+ * order. When the leader's key is deleted, the stream moves on to the next leader. A short-lived leader may be skipped.
  *
  *     read the oldest key --found--> send it, watch it --deleted--> read again
  *                         --none--> watch the prefix --a put--> send it, watch that key

@@ -20,7 +20,8 @@ export type StreamGates<Req> = RequestGates<Req, PendingRequest>;
 
 export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements StreamCall<Req, Res> {
   /**
-   * The record of a recently admitted request. The stream's responses count towards the load and limits of its user.
+   * The record of a recently admitted request. The load counters and the limits charge the stream's responses to the
+   * user in this record.
    */
   account: Account | undefined = undefined;
   onMessage: ((request: Req) => void) | undefined = undefined;
@@ -82,8 +83,8 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
 
   #deliver(request: Req, { client, account }: PendingRequest): void {
     this.inner.client = client;
-    // Responses count towards the user in `this.account`. Keep a known user when a request without a user arrives, such
-    // as a watch's cancellation.
+    // Responses are charged to the user in `this.account`. Some requests, such as a watch's cancellation, have no user.
+    // Such a request must not replace a record that has a user.
     if (account !== undefined && (account.user !== "" || !this.account?.user)) this.account = account;
     this.onMessage?.(request);
   }

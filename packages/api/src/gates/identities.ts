@@ -29,8 +29,8 @@ class KnownUser implements Caller {
 }
 
 /**
- * The holder of a simple token. A call may wait for a long time, so `authRevision` follows the auth store's revision,
- * but only while the login is still valid.
+ * A user who logged in with a simple token. The auth revision may change while a call waits, and an old revision would
+ * make the call fail. So `authRevision` returns the current revision for as long as the login is valid.
  */
 class LoggedInUser implements Caller {
   readonly user: string;

@@ -1,7 +1,7 @@
 /**
- * Lets the admission checks predict whether a service will deny access to a request's keys, and with which status. The
- * services and the state machine still check for themselves, because permissions can change before a request is read or
- * applied.
+ * Describes how each service checks access to a request's keys. The admission checks use these descriptions to deny a
+ * request early, with the status that the service would return. The services and the state machine still run their own
+ * checks, because permissions can change before the request is executed.
  */
 import {
   checkMayPut,
@@ -28,7 +28,7 @@ export type KeyAccess<Req> = {
   readonly check: (state: Judging, caller: Requester, op: KeyOp, request: Req) => void;
   /** Throws if the request is invalid. A request that is both invalid and denied gets this error, not the denial. */
   readonly validate?: (request: Req, limits: ServiceLimits) => void;
-  /** Whether a member serves the request without a quorum, and so must also deny it without one. */
+  /** Whether the member serves this request without a quorum. If so, a denial must not need a quorum either. */
   readonly isLocal?: (request: Req) => boolean;
   /** The service reports a denial with the code Unknown, as etcd's locks and elections do. */
   readonly losesCode?: boolean;

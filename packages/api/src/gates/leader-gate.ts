@@ -1,7 +1,7 @@
 /**
- * The gate for calls that require a leader (`hasleader: true`). While an election can still be expected they wait for
- * it, and open streams stay open. Only after that do they fail with "no leader", which makes clients such as
- * kube-apiserver drop their watches and caches.
+ * Holds the calls that require a leader (`hasleader: true`) during an election. New calls wait, and open streams stay
+ * open. They fail with "no leader" only when the election is overdue. Failing earlier would be costly, because that
+ * error makes clients such as kube-apiserver drop their watches and caches.
  */
 import type { Cancel } from "@quorate/base";
 import type { GatedCall } from "../call/call.ts";
@@ -10,9 +10,9 @@ import type { EtcdServer } from "../etcd-server.ts";
 import { MAX_POLLS_WITHOUT_LEADER, OpenStreams } from "./open-streams.ts";
 
 /**
- * How many election timeouts calls wait for the first leader after a start. etcd accepts no connections until then, so
- * its clients wait or use other members. Quorate's clients may already be connected, so their calls must eventually
- * fail to make them try another member.
+ * After the member starts, calls wait for the first leader for at most this many election timeouts. etcd needs no such
+ * limit, because it accepts no connections until it has a leader. Quorate may already have connected clients. Their
+ * calls must eventually fail, so that the clients try another member.
  */
 const MAX_POLLS_AFTER_START = 60;
 /** When this many calls are waiting, further calls fail immediately. */
@@ -63,7 +63,7 @@ export class LeaderGate {
   /** Calls `serve` once there is a leader, or fails the call. A stream also fails later if the leader stays lost. */
   admit(call: Omit<GatedCall, "client">, isStream: boolean, serve: () => void): void {
     const settle = (failure: ServiceErrorCode | undefined): void => {
-      // Fail a cancelled call too: until then it counts towards its connection's limit on running calls.
+      // Even a cancelled call must be failed. That releases its slot in the connection's limit on running calls.
       if (failure !== undefined || call.isFinished) return failCall(call, failure ?? "Timeout");
       if (isStream) this.#streams.add(call);
       serve();

@@ -1,4 +1,7 @@
-/** Which transactions are refused while memory is low: those that may put a key, except Kubernetes' compaction. */
+/**
+ * Decides which transactions are refused while memory is low. A transaction is refused if it may put a key. The key
+ * that Kubernetes writes before each compaction is exempt, because compaction frees memory.
+ */
 import { bytesFromLatin1, compareBytes } from "@quorate/base";
 import type { RequestOp, TxnRequest } from "@quorate/proto";
 import { COMPACT_REV_KEY } from "../account/action.ts";

@@ -1,7 +1,12 @@
 /**
- * The registry of all served methods. Every call passes the same checks, called gates: whether the member is current,
- * the learner restrictions, the client's API version, and the leader requirement. Each request of the call then passes
- * the gates of request-gates.ts. Services register here and transports look methods up here, so no call bypasses them.
+ * The registry of all served methods. Services register their methods here, and transports look the methods up here. So
+ * every call passes the same checks, which are called gates:
+ * - The member's data must be current.
+ * - If the member is a learner, the method must be allowed on learners.
+ * - The client's API version must be valid.
+ * - There must be a leader, if the client requires one.
+ *
+ * Each request of the call then passes the further gates in request-gates.ts.
  */
 import { assert } from "@quorate/base";
 import type { Method } from "@quorate/proto";

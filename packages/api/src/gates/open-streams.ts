@@ -1,4 +1,7 @@
-/** Tracks streams that may stay open indefinitely. The member ends them when it stops, or lacks a leader for long. */
+/**
+ * Tracks streams that may stay open indefinitely. The member ends these streams when it stops, or when it has had no
+ * leader for too long.
+ */
 import type { Call } from "../call/call.ts";
 import { failCall, type ServiceErrorCode } from "../call/statuses.ts";
 

@@ -28,8 +28,9 @@ export class PermissionGate<Req> {
   }
 
   /**
-   * Checks a request that `permits` has rejected again, usually after a read index, in case this member had not applied
-   * a new grant yet. `done` receives the denial, or undefined if the request is permitted after all.
+   * Repeats the permission check after `permits` has rejected a request. This member may not have applied a new grant
+   * yet, so the check usually waits for a read index first. `done` receives the denial, or undefined if the request is
+   * permitted after all.
    */
   confirm(request: Req, caller: Requester, op: KeyOp | undefined, done: (denial: Status | undefined) => void): void {
     const isLocal = this.#needs.keys?.isLocal?.(request) === true;
@@ -37,8 +38,9 @@ export class PermissionGate<Req> {
       const denial = this.#denial(request, caller, op);
       done(denial === undefined || failure === undefined || isLocal ? denial : statusOf(failure));
     };
-    // A read index cannot help a caller without a valid login, so that denial is final. Writes and linearizable reads
-    // of keys still need the read index, because auth may just have been disabled.
+    // A new grant cannot help a caller who has no valid login, so such a caller is denied without a read index. Writes
+    // and linearizable reads of keys are the exception. They wait for the read index, in case auth has just been
+    // disabled.
     const fault = this.#roleFault(caller) ?? (isLocal ? this.#keyFault(request, caller, op) : undefined);
     const isFinal = fault !== undefined && fault !== "PermissionDenied";
     if (isFinal || (isLocal && this.#server.raft.lead === 0n)) decide();

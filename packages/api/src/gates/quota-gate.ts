@@ -1,6 +1,7 @@
 /**
- * The quota check for requests that grow the database. It runs before any other validation, and a request that does not
- * fit is refused only after the cluster-wide NOSPACE alarm has gone through the log.
+ * Checks the backend quota for requests that grow the database. The check runs before the request is validated. If a
+ * request does not fit, the member first raises the cluster-wide NOSPACE alarm through the log, and then refuses the
+ * request.
  */
 import { fitsQuota } from "@quorate/machine";
 import { AlarmAction, AlarmType, newAlarmRequest } from "@quorate/proto";

@@ -1,16 +1,18 @@
 /**
- * The gates that every request passes, alone or on a stream. This is their order:
+ * The admission checks (gates) that every request passes, including each request of a stream. They run in this order:
  *
- *     1. general rates     the rules that name no user or prefix; for a login only the limit on failed logins
- *     2. identity          the token or the certificate
- *     3. permission        the role and the keys; a denial is confirmed with a read index
- *     4. specific rates    the other rules
- *     5. prefix quotas     last of the limits, so that the check is not older than the proposal
- *     6. the member        a strict audit log, memory, and the size of the database
+ * 1. General rates: the rate rules that name no user or prefix. A login passes only the limit on failed logins.
+ * 2. Identity: the token or the certificate identifies the caller.
+ * 3. Permission: the caller needs the right role, and access to the keys. A denial is confirmed with a read index.
+ * 4. Specific rates: all other rate rules. They include rules with `per: user`, which need the caller's identity.
+ * 5. Prefix quotas: they are the last limit, so that no delay comes between this check and the proposal.
+ * 6. The member's state: a strict audit log must be writable, and there must be enough memory and database space.
  *
- * So a caller who is denied never reaches the rules for a user or prefix: it can neither use them up nor learn of them.
- * A rule with `per: user` needs the identity, and so belongs to step 4. If it names nobody, it also slows denied calls,
- * at a separate rate. After each wait, steps 2 and 3 are repeated, because the caller may have lost its permission.
+ * A denied caller never reaches the rules that name a user or prefix. So that caller can neither use up their rates nor
+ * discover that they exist. A `per: user` rule that names no user or prefix does slow denied calls, but counts them
+ * separately from permitted calls.
+ *
+ * Whenever a limit has delayed a request, steps 2 and 3 run again, because the caller may have lost its permission.
  */
 import { StatusCode } from "@quorate/base";
 import { Account } from "../account/account.ts";
@@ -38,7 +40,10 @@ export type GatedMethod<Req, C> = {
   readonly serve: (request: Req, call: C) => void;
 };
 
-/** The last limit stage that a request has passed, or the refusal that ended its wait for a limit. */
+/**
+ * How far a request has come through the limits. It is the last stage that the request has passed, or an error status
+ * if a limit refused the request after a delay.
+ */
 type Progress = PassedStage | Status;
 type PassedStage = Exclude<LimitStage, "denied">;
 
@@ -100,9 +105,9 @@ export class RequestGates<Req, C extends GatedCall> {
   }
 
   /**
-   * Returns the keys whose permissions must be checked before the service runs. A watch's keys are checked nowhere
-   * else. Other services check their own keys, so those are checked here only if a limit may apply, to keep a denied
-   * request from using up that limit.
+   * Returns the keys whose permissions must be checked before the service runs. A watch's keys are always returned,
+   * because the Watch service does not check them. The other services check their own keys. Their keys are returned
+   * only if a limit may apply, so that a denied request cannot use up that limit.
    */
   #keysToCheck(request: Req, { account }: C): KeyOp | undefined {
     if (this.#needs.keys === undefined) return undefined;
@@ -157,8 +162,8 @@ export class RequestGates<Req, C extends GatedCall> {
 }
 
 /**
- * Resumes a call after a limit's delay. Setting `onCancel` also takes the call out of its connection's bounded count of
- * running calls, so that it does not hold back calls that are exempt from limits.
+ * Resumes a call after a limit has delayed it. Setting `onCancel` also removes the call from its connection's count of
+ * running calls. Otherwise delayed calls could block the connection, even for calls that no limit applies to.
  */
 function wait(call: GatedCall, delay: Delay, resume: (refusal: Status | undefined) => void): void {
   delay.onResume = (refusal) => {

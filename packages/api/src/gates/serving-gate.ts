@@ -1,7 +1,7 @@
 /**
- * Holds or refuses calls while the member's data is not known to be current. Most gRPC clients never get here, because
- * such a member does not accept their connections. Other calls wait if the member may serve soon, and are refused
- * otherwise.
+ * Holds or refuses calls while the member's data may be stale. A call waits if the member may be able to serve soon.
+ * Otherwise the call is refused. Most gRPC clients never reach this gate, because a stale member does not accept their
+ * connections.
  */
 import { StatusCode } from "@quorate/base";
 import type { GatedCall } from "../call/call.ts";
@@ -10,7 +10,10 @@ import type { EtcdServer, ServingState } from "../etcd-server.ts";
 import type { Needs } from "../methods.ts";
 import { type LeaderGate, MAX_HELD_CALLS, RELEASES_PER_TURN } from "./leader-gate.ts";
 
-/** etcd's client retries a write only after an error with this text, which tells it that the write was never sent. */
+/**
+ * This error text tells etcd's client that a write was never sent. Without the text, the client would not retry the
+ * write.
+ */
 const NOT_SENT = "there is no connection available";
 
 type Exemption = Needs<never>["withoutData"];
@@ -44,7 +47,7 @@ export class ServingGate {
     return this.#server.history?.isSuperseded === true;
   }
 
-  /** Whether the member will not serve soon, so that a call is better off at another one. */
+  /** Whether the member will be unable to serve for a while, so that clients should try another member. */
   get #cannotServeSoon(): boolean {
     return this.#isStopped || this.#isSuperseded || this.#state === "behind";
   }

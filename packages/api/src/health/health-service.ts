@@ -44,7 +44,10 @@ export class HealthService {
     return this.#status;
   }
 
-  /** Sets the status. It is NOT_SERVING during a defragmentation, if so configured, and always after `shutDown`. */
+  /**
+   * Sets the status. The Maintenance service can be configured to call this around a defragmentation. After `shutDown`,
+   * the status stays NOT_SERVING.
+   */
   setServing(isServing: boolean): void {
     const status = isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
     if (this.#isShutDown || status === this.#status) return;
@@ -66,7 +69,10 @@ export class HealthService {
     for (const call of this.#watches) call.write({ status });
   }
 
-  /** Sends the status now and at each change. An unknown service may appear, so its watch stays open. */
+  /**
+   * Sends the status now and after each change. A watch of an unknown service stays open too, because the health
+   * protocol allows a service to be registered later.
+   */
   #watch({ service }: HealthCheckRequest, call: WatchCall): void {
     const isKnown = service === WHOLE_SERVER;
     call.onCancel = () => this.#watches.delete(call);

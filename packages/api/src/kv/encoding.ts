@@ -9,7 +9,8 @@ import { HeaderEncoder, type HeaderSource } from "../call/header.ts";
 import { PartsWriter } from "./parts-writer.ts";
 
 /**
- * The size of a buffer that short responses share, since they are sent together. A long response gets its own array.
+ * The size of the buffer from which short responses are allocated. They can share a buffer because they are sent at
+ * about the same time. A long response gets its own array.
  */
 const SLAB_BYTES = 64 * 1024;
 
@@ -47,8 +48,8 @@ export class KvEncoder {
   }
 
   /**
-   * Encodes a long response as a list of buffers, reusing the rows that were encoded during the read (`packed`) without
-   * copying them. Returns undefined if there are no such rows.
+   * Encodes a long response as a list of buffers. A long read has already encoded its rows (`packed`), and the list
+   * includes those buffers without copying them. Returns undefined if the outcome has no packed rows.
    */
   parts(outcome: RangeOutcome | TxnOutcome): ResponseParts | undefined {
     const packed = packedBytes(outcome);
@@ -211,7 +212,10 @@ function writeTxnFields(w: Writer, { succeeded, outcomes }: TxnOutcome): void {
   }
 }
 
-/** The length of an operation's response. Its header has only a revision, and a nested transaction's is empty. */
+/**
+ * Returns the length of one operation's response within a transaction. The header of such a response holds only a
+ * revision. For a nested transaction, the header is empty.
+ */
 function sizeOp(outcome: OpOutcome): number {
   switch (outcome.kind) {
     case "range":

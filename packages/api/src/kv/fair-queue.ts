@@ -1,4 +1,7 @@
-/** A queue in which clients take turns, and within a client its connections. Each connection keeps its order. */
+/**
+ * A round-robin queue with two levels. Clients take turns, and the connections of each client also take turns. The
+ * items of one connection stay in order.
+ */
 import { RingQueue } from "@quorate/base";
 
 export type Sender = {
@@ -37,7 +40,8 @@ export class FairQueue<T extends Sender> {
   }
 
   /**
-   * Removes and returns the next item. If `mayTake` rejects the item, it stays queued but its client loses the turn.
+   * Removes and returns the next item. If `mayTake` returns false, the item stays queued and the turn passes to the
+   * next client.
    */
   shift(mayTake?: (item: T) => boolean): T | undefined {
     const [connections] = this.#clients.values();

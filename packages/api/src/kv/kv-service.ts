@@ -1,8 +1,9 @@
 /**
- * etcd's KV service: validates a request, proposes it or reads locally, and responds. Checks run in etcd's order, which
- * decides which of two errors a client gets.
- * Requests hold views of their input. A proposal is encoded before `propose` returns; a waiting read keeps its
- * request's chunk alive, which is never overwritten.
+ * etcd's KV service. It validates a request, proposes a write or reads locally, and responds. The checks run in etcd's
+ * order, so a request with two faults gets the same error as from etcd.
+ *
+ * The keys and values of a request point into the receive buffer, and need no copy. A write is encoded before `propose`
+ * returns. A waiting read keeps the buffer in memory, and the transport never overwrites that buffer.
  */
 
 import { fail } from "@quorate/base";
@@ -101,7 +102,7 @@ export class KvService {
   }
 
   #readRange(request: RangeRequest, call: RangeCall): void {
-    // Fail a cancelled call too: until then it counts towards its connection's limit on running calls.
+    // Even a cancelled call must be failed. That releases its slot in the connection's limit on running calls.
     if (call.isFinished) return failCall(call, "Timeout");
     if (!mayRange(this.#server, request, call)) return;
     if (request.rangeEnd === undefined && this.#reads.hasBudget) return this.#readKey(request, call);
@@ -131,7 +132,10 @@ export class KvService {
     if (!call.defersRead(row?.length ?? 0, () => this.#readRange(request, call))) call.respond(outcome);
   }
 
-  /** @param again repeats the read later, if too many unread responses are queued for the client to send this one. */
+  /**
+   * Sends the response of a read. If the client has too many unread responses, the response is discarded instead.
+   * @param again is called later to repeat the read, if the response was discarded.
+   */
   #respond<Req, Outcome extends RangeOutcome | TxnOutcome>(
     call: Call<Req, Outcome>,
     outcome: Outcome,

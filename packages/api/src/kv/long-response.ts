@@ -1,6 +1,7 @@
 /**
- * Responses that are too long for one turn of the event loop: rows are encoded as they are read, and the parts are sent
- * as fast as the client reads. Sent parts are released, so such a response is in memory only once, and shrinks.
+ * Builds and sends responses that are too long for one turn of the event loop. Rows are encoded into buffers, called
+ * parts, as they are read. The parts are sent at the client's pace, and each part is released once it is sent. So
+ * memory holds at most one copy of the response.
  */
 import { EMPTY_BYTES, StatusCode } from "@quorate/base";
 import type { PackedRows, RowBuffer } from "@quorate/machine";
@@ -8,7 +9,7 @@ import { Writer } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
 import { beginRow, encodeRows, type ResponseParts } from "./encoding.ts";
 
-/** Collected rows are encoded into one buffer, a part of the response, once they reach either of these limits. */
+/** When the collected rows reach either of these limits, they are encoded into one part. */
 const PART_BYTES = 128 * 1024;
 const PART_ROWS = 1_000;
 /** The longest message that etcd sends. */

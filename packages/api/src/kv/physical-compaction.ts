@@ -1,4 +1,7 @@
-/** Waits until a compaction's deletions are committed. Only then is it durable, and the size in use current. */
+/**
+ * Waits until the backend has committed a compaction's deletions. Before that commit the deletions are not durable, and
+ * the backend's size in use does not reflect them.
+ */
 import type { EtcdServer } from "../etcd-server.ts";
 
 const POLL_MS = 10;

@@ -1,7 +1,7 @@
 /**
- * The fast path for transactions whose bytes go into the log unchanged. Such a transaction is plain (see
- * machine/kv/plain-txn.ts), writes at least one key, and writes no key twice. The only check of `checkTxn` that it can
- * fail is the limit on operations.
+ * The fast path for transactions whose bytes go into the log unchanged. Such a transaction has the simple form that
+ * machine/kv/plain-txn.ts defines. It also writes at least one key, and writes no key twice. These conditions cover all
+ * checks of `checkTxn`, except for the limit on the number of operations.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 import {

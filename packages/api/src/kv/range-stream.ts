@@ -1,6 +1,7 @@
 /**
- * RangeStream: a range in pieces, all at the revision of the first. A call holds one piece at a time: the next is read
- * when the client has received the previous one. KvReads schedules the work.
+ * Serves RangeStream, which returns a range as a series of responses, called pieces. All pieces are read at the same
+ * revision. A call holds one piece at a time, and reads the next piece when the client can take more. `KvReads`
+ * schedules the reads.
  */
 import { bytesFromLatin1, concatBytes } from "@quorate/base";
 import { checkRange, newPlainRows, type RangeOutcome, readingRange, type Work } from "@quorate/machine";
@@ -15,7 +16,10 @@ import { type KvReads, mayRange } from "./reads.ts";
 
 /** The number of keys in the first response of a stream. */
 const FIRST_KEYS = 10;
-/** The byte limit of one response. A limit on keys is not enough, because it is estimated from earlier rows' sizes. */
+/**
+ * The maximum size of one piece. Each piece also has a key limit, but that limit is estimated from the sizes of earlier
+ * rows, and later rows may be much larger.
+ */
 const MAX_PIECE_BYTES = 16 * 1024 * 1024;
 const NUL: Uint8Array = bytesFromLatin1("\0");
 

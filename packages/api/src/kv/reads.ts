@@ -1,7 +1,11 @@
 /**
- * Schedules reads. A small read completes in the turn in which it arrives. Longer ones continue in slices, round-robin,
- * so that none blocks the event loop or waits for a longer one. All reads share a turn's budget: many small reads are
- * as much work as a large one. Clients take turns, in the queue and in the rotation, so one cannot starve the others.
+ * Schedules reads so that they do not block the event loop. All reads share one budget of work per turn of the event
+ * loop, because many small reads cost as much as one large read.
+ *
+ * A small read normally finishes in the turn in which it arrives. A longer read waits in a queue, and then joins the
+ * rotation, which is the set of running reads. The reads in the rotation each run for a short slice, round-robin, so no
+ * read has to wait for a longer read to finish. Both the queue and the rotation alternate between clients, so no client
+ * can starve the others.
  *
  *     read --fits into the turn--> respond
  *          --longer--> queue --a slot is free--> rotation: a slice each --done--> respond
@@ -17,9 +21,9 @@ import { FairQueue, type Sender } from "./fair-queue.ts";
 
 const DEFAULT_PACE: ReadPace = { turnUnits: 40_000, sliceUnits: 5_000 };
 /**
- * In each turn of the event loop, long reads get as much time as the member has spent on other work since they last
- * ran, within these bounds. A small request, which needs several turns, is then delayed little, and a busy member still
- * advances its long reads.
+ * The bounds on the time that long reads get in one turn of the event loop. Within these bounds, long reads get as much
+ * time as other work has taken since their last slice. On a quiet member this keeps turns short, which helps small
+ * requests because they need several turns. On a busy member, long reads still make progress.
  */
 const SLICES_MS = { least: 0.15, most: 2 } as const;
 /** The work that a long read may do each time it is resumed. A unit is about 0.1 microseconds. */
@@ -27,8 +31,8 @@ const LATER_SLICE_UNITS = 1_000;
 /** The number of concurrent long reads. */
 const MAX_ROTATION = 64;
 /**
- * Of the `MAX_ROTATION` concurrent long reads, this many are reserved for clients with no running read, and as many
- * again for connections with no running read.
+ * The rotation has two reserves of this many slots each. One reserve is for clients that have no running read. The
+ * other is for connections that have no running read.
  */
 const RESERVED_SLOTS = 8;
 

@@ -1,4 +1,7 @@
-/** The peer endpoint for batches of renewals: its path, its bound, and how a result is written in its response. */
+/**
+ * Defines the peer endpoint that renews leases in batches: its path, the maximum batch size, and the encoding of each
+ * result.
+ */
 import type { LeaseResult } from "./keeper.ts";
 
 export const LEASE_BATCH_PATH = "/quorate/leases";

@@ -11,7 +11,10 @@ import { RenewalBatcher } from "./renewal-batcher.ts";
 
 /** The delay before a retry. */
 const RETRY_MS = 50;
-/** The errors of a member that lost its leadership during a request, or has not yet applied its term's first entry. */
+/**
+ * These errors mean that the member lost its leadership during the request, or is a new leader that has not yet applied
+ * the first entry of its term.
+ */
 const LEADER_CHANGED: ReadonlySet<ServiceErrorCode> = new Set(["NotPrimary", "TimeoutDueToLeaderFail"]);
 
 /** The waiting call, which may be cancelled before the response. */

@@ -1,6 +1,6 @@
 /**
- * The pending requests of one keep-alive stream. They are renewed concurrently, and this queue keeps their responses in
- * order. It bounds them by pausing the stream, and never by failing a request.
+ * Keeps the responses of one keep-alive stream in request order, although the renewals run concurrently. When too many
+ * requests are pending, the queue pauses the stream. It never fails a request.
  */
 import type { Call } from "../call/call.ts";
 
@@ -22,7 +22,10 @@ export class KeepAliveQueue {
     this.#call = call;
   }
 
-  /** Adds a request. The returned function takes its response, which is sent after those of all earlier requests. */
+  /**
+   * Reserves a place for a request's response, and returns a function that fills the place. The response is sent after
+   * all earlier responses.
+   */
   add(): (respond: Respond) => void {
     const slot: Slot = { respond: undefined };
     if (this.#slots.push(slot) >= MAX_READ_AHEAD) this.pause();

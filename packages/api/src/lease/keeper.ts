@@ -1,9 +1,12 @@
 /**
- * Serves lease renewals and TimeToLive on the leader, for its own clients and for requests that other members forward.
- * These requests bypass the log, so a deposed leader could answer them wrongly. The keeper therefore responds only when
- * a quorum has confirmed its leadership after the request arrived. Even a very recent confirmation is not enough: when
- * this member's port refuses connections, the others elect a new leader within a tick, and the new leader may revoke
- * the lease.
+ * Serves lease renewals and TimeToLive on the leader. The requests come from the leader's own clients, or are forwarded
+ * by other members.
+ *
+ * These requests bypass the log, so a deposed leader could answer them wrongly. The keeper therefore responds only
+ * after a quorum has confirmed that this member is still the leader.
+ *
+ * The confirmation must be newer than the request, because leadership can change very quickly. If this member's port
+ * refuses connections, the other members elect a new leader within one tick. That leader may then revoke the lease.
  */
 import { type LeaseTimeToLiveResponse, newLeaseCheckpointRequest, newLeaseTimeToLiveResponse } from "@quorate/proto";
 import type { ServiceErrorCode } from "../call/statuses.ts";
@@ -24,7 +27,10 @@ export type LeaseResult<T> =
 type Done<T> = (result: LeaseResult<T>) => void;
 type BatchDone = (results: readonly LeaseResult<number>[]) => void;
 
-/** A batch of renewals. A follower also sends its ID, and its term as read after it received the renewals. */
+/**
+ * A batch of renewals. A follower that forwards a batch adds its own member ID and term. The follower must read the
+ * term after it has received the renewals.
+ */
 type Batch = { readonly ids: readonly bigint[]; readonly sender?: bigint; readonly term?: number };
 
 export class LeaseKeeper {
@@ -120,9 +126,9 @@ export class LeaseKeeper {
   }
 
   /**
-   * Whether the batch itself confirms the leadership. Like a heartbeat response, a batch with the leader's term proves
-   * that its sender had not voted for a new leader when the renewals arrived. If the sender and the leader form a
-   * quorum, no round of heartbeats is needed.
+   * Whether the batch itself confirms that this member is the leader. A batch that carries the leader's term is as good
+   * as a heartbeat response. It proves that the sender had not voted for a new leader when the sender received the
+   * renewals. If the sender and the leader form a quorum, no round of heartbeats is needed.
    */
   #isConfirmedBySender({ sender, term }: Batch): boolean {
     const { raft, machine, memberId } = this.#server;

@@ -32,14 +32,17 @@ import type { LeaseKeeper, LeaseResult } from "./keeper.ts";
 
 /** Generated IDs are positive 63-bit numbers. */
 const POSITIVE_ID = (1n << 63n) - 1n;
-/** Above 2^23 entries V8 may fail to grow the lessor's Map, which would stop every member at the same entry. */
+/** Above 2^23 leases, V8 may fail to grow the lessor's Map. Every member would then crash on the same log entry. */
 const MAX_LEASES = 8_000_000;
 /**
- * A member that falls behind disconnects its clients, except for connections that are needed to renew leases. These
- * times say how long a lease request exempts its connection. The member refuses other calls on such a connection, which
- * only harms a client that never renews, such as kube-apiserver. So a grant exempts it only until the first renewal is
- * expected. A renewal exempts it for the lease's TTL, up to `max`, because a longer lease leaves enough time to
- * reconnect.
+ * How long a lease request keeps its connection open if the member falls behind. Such a member closes all other client
+ * connections. On a retained connection it serves renewals, but refuses other calls.
+ *
+ * A grant retains the connection only briefly (`afterRequest`), until the first renewal is expected. Some clients, such
+ * as kube-apiserver, never renew their leases, and are better off moving to another member.
+ *
+ * A successful renewal retains the connection for the lease's TTL, up to `max`. A client with a longer lease has enough
+ * time to reconnect.
  */
 const RETAIN_MS = { afterRequest: 5_000, max: 60_000 };
 const MS = 1_000;
@@ -105,7 +108,7 @@ export class LeaseService {
       ? faultOf(() => checkMayUseLease({ auth, leases }, call.client.caller, id))
       : undefined;
     if (fault !== undefined) {
-      // The requests before a denied one get their responses, and those after it are never read.
+      // Stop reading requests. The stream fails once all earlier requests have received their responses.
       queue.pause();
       return inOrder(() => failCall(call, fault));
     }

@@ -9,9 +9,9 @@ import { MAX_LEASE_BATCH } from "./batch-protocol.ts";
 /** While a member has this many pending renewals, it reads only one at a time from each stream. */
 export const MAX_PENDING_RENEWALS = 8_192;
 /**
- * A batch normally waits for the previous batch, but that may be lost, and short leases would expire before it timed
- * out. So the wait is limited to this time multiplied by the number of batches in flight. It grows because every
- * further batch costs a slow leader another connection.
+ * Limits how long a batch waits for the previous batch. The previous batch may be lost, and short leases would expire
+ * before its request timed out. The limit is this time multiplied by the number of batches in flight. The
+ * multiplication protects a slow leader, because each batch in flight takes another connection.
  */
 const BATCH_WAIT_MS = 100;
 

@@ -1,9 +1,10 @@
 /**
- * The calls and bytes that one client, or all clients of a rule, may use, and the calls that wait for them in order.
- * It has a timer only while calls wait.
+ * A token bucket for calls and bytes, with a queue of the calls that wait for tokens. A bucket belongs to one client,
+ * or is shared by all clients of a rule. Its timer runs only while calls wait.
  *
- * The size of a response is unknown until it is sent. So a read pays an advance, the size of recent responses, which
- * is settled later. Otherwise all waiting reads would be released together as soon as the debt is repaid.
+ * The size of a read's response is unknown when the read starts. If reads paid only afterwards, all waiting reads would
+ * start together as soon as the bucket had tokens. So each read prepays an estimate, called an advance, which is based
+ * on recent responses. The difference is settled when the response is sent.
  */
 import type { Cancel, Timers } from "@quorate/base";
 import type { Cost, ReadShape } from "./demand.ts";
@@ -14,13 +15,13 @@ const RELEASES_PER_TURN = 250;
 /** Timers overflow at about 25 days. */
 const MAX_TIMER_MS = 60_000;
 /**
- * Until a response size is known, each range read prepays the bucket's byte capacity divided by this number, so that
- * only about this many range reads start together.
+ * About this many range reads may start together before any response size is known. Each of them prepays an equal share
+ * of the bucket's byte capacity.
  */
 const FIRST_RANGE_READS = 4;
 /**
- * A read prepays an estimate of its response size. A larger response raises the estimate to its own size, and each
- * smaller response lowers the estimate by up to this factor.
+ * How fast the estimated response size falls. After each response, the estimate is multiplied by this factor. If the
+ * response was larger than the result, the response's size becomes the new estimate.
  */
 const ADVANCE_DECAY = 0.75;
 

@@ -40,8 +40,8 @@ export function hasDeletion(op: KeyOp): boolean {
 }
 
 /**
- * The most that several writes can add together. A key counts once, with its largest value, however many of them put
- * it. The result is valid only until the store changes.
+ * An upper bound on the combined growth of several writes. If several writes put the same key, only the largest value
+ * counts. The result is valid only until the store changes.
  */
 export class JointGrowth {
   readonly #scope: Scope;
@@ -56,7 +56,10 @@ export class JointGrowth {
     this.#total = this.#merge(op, this.#byKey);
   }
 
-  /** Returns what the total would be with `op`, without adding `op`. `growth` is the most that `op` adds on its own. */
+  /**
+   * Returns the total growth including `op`, but does not change the stored total.
+   * @param growth an upper bound on the growth of `op` alone.
+   */
   with(op: KeyOp, growth: Growth): Growth {
     return leastOf(this.#merge(op, new Map()), sumOf(this.#total, growth));
   }

@@ -1,6 +1,6 @@
 /**
- * Divides the bytes of a response among the rules' prefixes, for a read or watch that is wider than a prefix. It makes
- * one pass over the encoded rows, however many rules there are, and copies no key.
+ * Counts how many bytes of a response fall under each rule's prefixes. The rate limits need this count when a read or
+ * watch also covers keys outside a prefix. One pass over the encoded rows serves all rules, and no key is copied.
  */
 import type { OpOutcome } from "@quorate/machine";
 import { contains, type KeyRange, OPEN_END } from "@quorate/mvcc";
@@ -21,7 +21,7 @@ export function boundsOf(prefixes: readonly KeyRange[]): string[] {
 
 export class KeyTally {
   readonly #bounds: readonly string[];
-  /** The bytes of the rows in each segment (the keys between two adjacent bounds), by the segment's first key. */
+  /** Maps the start of each segment to the total size of the segment's rows. */
   readonly #sums = new Map<string, { bytes: number }>();
   /** The segment of the previous row, cached because the next row is usually in the same segment. */
   #last = { from: OPEN_END, to: OPEN_END, sum: { bytes: 0 } };

@@ -1,4 +1,7 @@
-/** One member's rates and quotas, and what each rule has done. gates/request-gates.ts consults them in stages. */
+/**
+ * Combines one member's rate limits and prefix quotas, and keeps statistics for each rule. gates/request-gates.ts calls
+ * `admit` once for each stage of a request's admission.
+ */
 import type { KeyRange, RangeUsage } from "@quorate/mvcc";
 import type { Account } from "../account/account.ts";
 import { ADMITTED, type Admission, type Limiter, type LimitStage } from "../account/ports.ts";
@@ -10,9 +13,15 @@ import type { LimitOutcome, LimitRule } from "./rules.ts";
 
 export type RuleStats = {
   readonly rule: LimitRule;
-  /** The number of calls that matched the rule, limited or not. It survives a reload if the rule keeps its name. */
+  /**
+   * The number of calls that matched the rule, whether or not they were limited. The count survives a reload if the
+   * rule keeps its name.
+   */
   readonly matched: number;
-  /** How often the rule limited a call, or would have if enforced. The counts restart when `isEnforced` changes. */
+  /**
+   * How often the rule has limited a call. A report-only rule counts the calls that it would have limited. The counts
+   * restart when `isEnforced` changes.
+   */
   readonly counts: Readonly<Record<LimitOutcome, number>>;
   /** Undefined if the rule has no rate. */
   readonly queuedCalls: number | undefined;
@@ -76,8 +85,8 @@ export class Limits implements Limiter {
   }
 
   sent(account: Account, bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number {
-    // Watch events always count against the rates. `account` describes a recent request of the stream, and that request
-    // may be exempt from limits, as a progress request is.
+    // Watch events count against the rates even if `account` is exempt. On a stream, `account` only describes a recent
+    // request, which may happen to be an exempt progress request.
     return account.action.isExempt && watched === undefined ? 0 : this.#rates.sent(account, bytes, watched, message);
   }
 

@@ -1,7 +1,8 @@
 /**
- * Holds the writes that seem to exceed a quota until they can be checked exactly. A write waits once, for two things.
- * This member's earlier writes must finish, because they may add less than they reserved. And a read index must be
- * applied, because keys may have been deleted through other members.
+ * Holds the writes that seem to exceed a quota, until an exact check is possible. A write is held at most once, and
+ * waits for two things:
+ * - This member's earlier writes must finish, because they may use less quota than they reserved.
+ * - This member must catch up to a read index, because clients may have deleted keys through other members.
  */
 import type { Cancel } from "@quorate/base";
 import type { Account } from "../account/account.ts";
@@ -11,7 +12,10 @@ import type { EtcdServer } from "../etcd-server.ts";
 import { demandOf } from "./demand.ts";
 import { MAX_DELAYED_BYTES, MAX_DELAYED_CALLS } from "./rates.ts";
 
-/** One rule may fill this share of the queue, so that one team's flood leaves capacity for the others. */
+/**
+ * The share of the queue that one rule's writes may fill. A flood of writes to one prefix then leaves capacity for the
+ * other rules.
+ */
 const RULE_SHARE = 0.2;
 
 export type QuotaWaiter = { readonly account: Account; readonly delay: Delay };
@@ -56,7 +60,8 @@ export class QuotaWaits {
     const { timers, limits } = this.#server;
     const bytes = demandOf(account).heldBytes;
     const delay: Delay = { kind: "delayed", cancel: () => this.#remove(serial), onResume: undefined };
-    // Wait for at most half of the request timeout, which is less than the five seconds after which etcdctl gives up.
+    // Wait for at most half of the request timeout. By default the response then arrives before etcdctl gives up, which
+    // it does after five seconds.
     const cancelTimer = timers.after(limits.requestTimeoutMs / 2, () => this.#advance(serial, "nothing"));
     this.#waiters.set(serial, { account, delay, rule, bytes, cancelTimer, awaits: "read index" });
     this.#sizeByRule.set(rule, { calls: size.calls + 1, bytes: size.bytes + bytes });

@@ -1,8 +1,9 @@
 /**
- * Refuses writes that would take a prefix beyond its quota. The check runs before the proposal and never on apply,
- * where members with different rules would diverge. This member's writes in flight count as stored, but writes in
- * flight on other members are unknown here. A write that fails the first check waits (quota-waits.ts), and is then
- * checked again more exactly.
+ * Refuses writes that would take a prefix beyond its quota. The check runs before the write is proposed. It cannot run
+ * when the write is applied, because members with different rules would then diverge.
+ *
+ * The check counts this member's writes in flight as if they were already stored. It cannot see the writes in flight on
+ * other members. A write that fails the check waits (quota-waits.ts), and then gets a second, more exact check.
  */
 import type { Cancel } from "@quorate/base";
 import type { RangeUsage, Store } from "@quorate/mvcc";
@@ -31,8 +32,8 @@ type Reservation = Growth & { readonly ledger: Ledger };
 type InFlight = { readonly serial: number; readonly reservations: readonly Reservation[] };
 type Excess = { readonly rule: LimitRule; readonly maximum: string };
 /**
- * For each quota, caches the most that the writes in flight can add together when each key is counted once. It is valid
- * only while one group of waiting writes is checked.
+ * Caches the combined growth of the writes in flight, for each quota. The cache is valid only while one group of
+ * waiting writes is checked.
  */
 type Joints = Map<Ledger, JointGrowth>;
 
@@ -176,8 +177,8 @@ export class Quotas {
       const { rule, ledger } = entry;
       const growth = this.#growthOf(op, entry);
       let maximum = excessOf(entry, growth, growth);
-      // Only an enforced rule counts the writes in flight. Their size is an estimate, and a report-only rule cannot
-      // delay this write until the exact size is known.
+      // The growth of the writes in flight is only an estimate. An enforced rule can use the estimate, because it
+      // delays this write and checks again. A report-only rule cannot delay the write, so it ignores the estimate.
       if (rule.isEnforced) maximum ??= this.#excessInFlight(op, entry, growth, joints);
       if (maximum !== undefined && rule.isEnforced) return { rule, maximum };
       if (maximum !== undefined && joints === undefined) this.#onLimited(rule, "over_quota", account);
@@ -197,8 +198,8 @@ export class Quotas {
   }
 
   /**
-   * Returns how much a write adds to a quota's prefix. The space that its deletions free is subtracted only if the
-   * write does not fit otherwise, because measuring that takes a scan.
+   * Returns how much a write adds to a quota's prefix. A transaction's deletions may free space, but measuring that
+   * space takes a scan. So deletions are counted only if the write would not fit without them.
    */
   #growthOf(op: KeyOp, entry: QuotaRule): Growth {
     const { store } = this.#server.machine.parts;
@@ -210,8 +211,9 @@ export class Quotas {
   }
 
   /**
-   * Returns the maximum, if any, that the write exceeds together with the writes in flight. Their total growth has two
-   * upper bounds: the sum of their reservations, and `JointGrowth`, which counts each key once. The smaller is used.
+   * Checks whether this write and the writes in flight fit the quota together. Returns the exceeded maximum if they do
+   * not. The check uses the smaller of two upper bounds on their growth. One bound is the sum of their reservations.
+   * The other is `JointGrowth`, which counts each key only once.
    */
   #excessInFlight(op: KeyOp, entry: QuotaRule, growth: Growth, joints: Joints | undefined): string | undefined {
     const { ledger } = entry;

@@ -1,6 +1,6 @@
 /**
- * Finds the token buckets that a request is charged to. Failed logins and denied calls have buckets of their own, so
- * that they never use up the rate that a rule gives to a user's permitted work.
+ * Finds the token buckets that a request is charged to. Failed logins and denied calls have separate buckets, so they
+ * never take tokens from a user's permitted calls.
  */
 import { MAX_WAITING_CALLS } from "../auth/password-queue.ts";
 import type { Bucket, Clock } from "./bucket.ts";
@@ -10,12 +10,20 @@ import { RuleBuckets } from "./rule-buckets.ts";
 import { type LimitRule, matches, newRate, type Rate } from "./rules.ts";
 import { appended } from "./short-lists.ts";
 
-/** However low a rule's rate is, an address may have this many logins that are in progress or have recently failed. */
+/**
+ * The minimum burst of logins per address, even under a very low rate. Only logins in progress and recently failed
+ * logins count against the burst.
+ */
 export const MIN_LOGIN_BURST = 10;
 
 /**
- * The groups of rate rules. `general` rules apply before authentication, and `specific` rules after it. `permitted` is
- * both together, and `bytes` is those among them that limit bytes. `denied` and `login` limit denied calls and logins.
+ * The groups of rate rules:
+ * - `general` rules apply before authentication.
+ * - `specific` rules apply after authentication.
+ * - `permitted` contains all general and specific rules.
+ * - `bytes` contains the `permitted` rules that limit bytes.
+ * - `denied` rules limit denied calls.
+ * - `login` rules limit logins.
  */
 export type RateGroup = "general" | "specific" | "permitted" | "bytes" | "denied" | "login";
 

@@ -1,7 +1,9 @@
 /**
- * Delays the calls that exceed a rate. A call pays tokens to the bucket of every rule that it matches. It waits in one
- * queue at a time, starting with the slowest, and pays the other buckets only afterwards. So a client that is delayed
- * by its own rule neither blocks nor drains a bucket that it shares with other clients.
+ * Delays the calls that exceed a rate. A call pays tokens to one bucket for each matching rule.
+ *
+ * A delayed call waits at one bucket at a time, starting at the bucket with the longest delay. It pays the other
+ * buckets only after that wait. So while a client waits for its own bucket, it takes neither tokens nor queue space
+ * from a shared bucket.
  */
 import type { KeyRange } from "@quorate/mvcc";
 import type { Account } from "../account/account.ts";
@@ -45,7 +47,10 @@ export class Rates {
   /** All delayed calls, in order of arrival. */
   readonly #waiters = new Set<Waiter>();
   #waitingBytes = 0;
-  /** An unlimited bucket for waiting calls that match no rule after a reload. It releases them over several turns. */
+  /**
+   * A reload of the rules can leave waiting calls that no longer match any rule. Those calls move to this unlimited
+   * bucket, which releases them over several turns of the event loop.
+   */
   readonly #released: Bucket;
   readonly #advances = new WeakMap<Account, Advance[]>();
 
@@ -93,7 +98,8 @@ export class Rates {
   }
 
   /**
-   * Charges a response's bytes to the matching token buckets. Returns the ms until no balance of theirs is negative.
+   * Charges a response's bytes to the matching token buckets. Returns the milliseconds until all those buckets are out
+   * of debt.
    */
   sent(account: Account, bytes: number, watched: KeyRange | undefined, message?: Uint8Array): number {
     const rules = this.#table.groups.bytes;
@@ -115,7 +121,7 @@ export class Rates {
         bucket.pay(0, own - (advances?.find((advance) => advance.bucket === bucket)?.bytes ?? 0));
         if (own > 0 || bytes === 0) waitMs = Math.max(waitMs, bucket.debtMs);
       }
-      // A report-only rule delays nothing, so its balance could fall without bound. Charge it only if not negative.
+      // A report-only rule delays nothing, so its debt could grow without bound. Skip the charge if it is in debt.
       else if (bucket.debtMs === 0) bucket.pay(0, own);
       else if (watched !== undefined && own > 0) this.#onLimited(rule, "delayed", account);
     }
@@ -123,8 +129,8 @@ export class Rates {
   }
 
   /**
-   * Returns prepaid tokens to their buckets: the estimated bytes of a read that had no response or an empty one, and
-   * the token of a login that did not fail.
+   * Refunds the tokens that a finished call has prepaid. A read gets its estimated bytes back if it sent no data. A
+   * login gets its token back unless the credentials were rejected.
    */
   ended(account: Account, status: Status): void {
     const advances = this.#takeAdvances(account);
@@ -174,8 +180,8 @@ export class Rates {
   }
 
   /**
-   * Delays or refuses a call. A call that a rule for a user or prefix holds back has already been charged to the
-   * general rules, which name neither. Those tokens are refunded, and taken again when the call continues.
+   * Delays or refuses a call. If the call has reached the `specific` rules, it has already paid the `general` rules.
+   * Those tokens are refunded now, and are taken again when the call continues.
    */
   #holdBack(account: Account, demand: Demand, arrivedIn: RateGroup, blocker: Due): Admission {
     if (arrivedIn === "specific") this.#refundGeneral(account, demand);

@@ -1,4 +1,7 @@
-/** The buckets of one rule: a shared one, or one for each user or address in a bounded table. */
+/**
+ * Holds the token buckets of one rule. Either all callers share one bucket, or each user or address has its own bucket
+ * in a table of bounded size.
+ */
 import { Bucket, type Clock } from "./bucket.ts";
 import type { Demand } from "./demand.ts";
 import type { Rate } from "./rules.ts";

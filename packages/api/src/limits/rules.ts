@@ -73,7 +73,8 @@ export function overlaps(a: KeyRange, b: KeyRange): boolean {
 }
 
 /**
- * Quorate's client recognizes the start of this message, and of `overQuota`'s, to know that a request had no effect.
+ * Returns the error for a full queue. Quorate's client matches the start of the message, and concludes that the request
+ * had no effect. The same applies to the message of `overQuota`.
  */
 export function queueFull({ name }: LimitRule): Status {
   const message = `quorate: rate limit exceeded: the queue of rule "${name}" is full`;

@@ -1,7 +1,10 @@
-/** Builds the lists that the limits need for each request, which mostly have one item. */
+/**
+ * Builds short lists cheaply. The limits create several lists for each request, and most of these lists have one item.
+ */
 
 /**
- * Appends an item and returns the list. An empty list is replaced, since V8 allocates 17 elements on the first push.
+ * Appends an item and returns the list. If the list is empty, returns a new array of one item instead, because the
+ * first `push` would make V8 allocate space for 17 items.
  */
 export function appended<T>(list: T[] | undefined, item: T): T[] {
   if (list === undefined || list.length === 0) return [item];

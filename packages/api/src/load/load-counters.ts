@@ -1,7 +1,7 @@
 /**
- * Counts the requests that this member receives, by user, address, prefix and key, over a sliding minute. It is always
- * on, so its memory is fixed and it does no work while idle: the minute is divided into periods, and the oldest period
- * is cleared only when a request comes.
+ * Counts the requests that this member has received in the last minute, by user, address, prefix and key. The counters
+ * are always enabled, so they must use bounded memory and do no work while the member is idle. The minute is divided
+ * into periods. An expired period is cleared when a new request needs its slot, so expiry needs no timer.
  */
 import type { KeyRange } from "@quorate/mvcc";
 import type { LoadName, LoadTable, MemberLoad } from "@quorate/proto";
@@ -96,7 +96,8 @@ export class LoadCounters implements LoadMeter {
   }
 
   /**
-   * @param limit how many top users, addresses, prefixes and keys are listed per measure, and how many slow requests.
+   * Returns the load of the last minute.
+   * @param limit the length of each ranking, such as the top users by calls. It also limits the list of slow requests.
    */
   report(limit: number): Omit<MemberLoad, "watchers" | "limits" | "auditPolicy"> {
     const nowMs = this.#clock.now();

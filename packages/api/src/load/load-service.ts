@@ -1,4 +1,7 @@
-/** The Load service, which only Quorate has: this member's counters, and on request those of the other members. */
+/**
+ * The Load service, which only Quorate has. It reports this member's load counters. If the request asks for the whole
+ * cluster, the service also collects the counters of the other members.
+ */
 import type { ClusterMember } from "@quorate/machine";
 import {
   type LoadMember,
@@ -19,8 +22,8 @@ import { LoadCounters } from "./load-counters.ts";
 const DEFAULT_LIMIT = 20;
 const MAX_LIMIT = 100;
 /**
- * The error for another member's load if the caller logged in by certificate. Only a token can be forwarded, because
- * anybody who reaches the peer port could claim a certificate's name.
+ * This error replaces another member's load if the caller logged in with a certificate. Only a token can be forwarded.
+ * The other member could not trust a certificate's name, because anybody who reaches the peer port could send any name.
  */
 const NO_TOKEN = "a login by certificate cannot be passed on to it";
 

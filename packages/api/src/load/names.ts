@@ -1,6 +1,7 @@
 /**
- * The names under which load is counted. A name has a bounded length, and never retains the long string that it was cut
- * from. Keys are latin1 strings, so characters above latin1 serve as markers for ranges and truncated keys.
+ * Derives the names under which load is counted. A long name is truncated and copied, so that the original string can
+ * be freed. Two special characters mark a name as a range or as truncated. They cannot occur in a key, because keys are
+ * latin1 strings and both characters are outside latin1.
  */
 import { bytesFromLatin1 } from "@quorate/base";
 import type { KeyRange } from "@quorate/mvcc";
@@ -20,9 +21,11 @@ export function keyName({ from, single }: KeyRange): string {
 }
 
 /**
- * Returns the prefix under which a key is counted: its first two path segments, or only the first if the second is an
- * ID. Kubernetes' services and API groups get a third segment. A key without a slash is split at colons, and a key
- * without either has the empty prefix.
+ * Returns the prefix under which a key is counted. The prefix is normally the key's first two path segments. There are
+ * these exceptions:
+ * - If the second segment is an ID, the prefix is only the first segment.
+ * - For Kubernetes' services and API groups, the prefix has three segments.
+ * - A key without slashes is split at colons. If it has no colons either, the prefix is empty.
  */
 export function prefixName({ from }: KeyRange): string {
   const key = cut(from);

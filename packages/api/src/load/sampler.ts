@@ -1,7 +1,10 @@
 /**
- * Chooses which of many small events are counted. At ordinary rates all are counted, and at higher rates a fixed number
- * per second. The gaps are random, so that a periodic pattern is not missed. A skipped event costs one decrement. A
- * timer runs only while events are skipped, and restores full counting within two `adjustMs` after the load drops.
+ * Chooses which of many small events are counted. At ordinary rates, every event is counted. At higher rates, the
+ * sampler picks a fixed number of events per second, and a skipped event costs only one decrement. The gaps between
+ * samples are random, because a fixed gap could always miss an event that recurs periodically.
+ *
+ * While events are being skipped, a timer adjusts the gap. When the load drops, full counting resumes within two
+ * intervals of that timer.
  */
 import { type Cancel, Prng, type Timers } from "@quorate/base";
 
@@ -13,7 +16,10 @@ export type SampleRate = { readonly samplesPerMs: number; readonly adjustMs: num
 const USUAL_RATE: SampleRate = { samplesPerMs: 1, adjustMs: 100 };
 /** The gap between samples is adjusted after this many samples, so a shorter burst is counted in full. */
 const ADJUST_SAMPLES = 256;
-/** One adjustment multiplies the gap between samples by at most this: a burst says little about the rate. */
+/**
+ * The largest factor by which one adjustment widens the gap between samples. The growth is limited because a short
+ * burst says little about the sustained rate.
+ */
 const MAX_GROWTH = 4;
 const MAX_GAP = 10_000;
 

@@ -11,8 +11,9 @@ export type Share = {
   readonly read: number;
   readonly written: number;
   /**
-   * This operation's weight when `spread` divides the request's scanned rows among its operations. For a range read
-   * that did not count its own scanned rows, it is the key count plus one. Otherwise it is 0.
+   * The weight that `spread` uses to estimate how many rows this operation scanned. Only a range read without its own
+   * count of scanned rows needs the estimate. Its weight is its number of keys plus one. All other operations have the
+   * weight 0.
    */
   readonly size: number;
 };

@@ -1,10 +1,14 @@
 /**
- * The names with the highest counts, in fixed memory: Space-Saving (Metwally, Agrawal and El Abbadi, 2005) for five
- * counts at once, evicting in batches. When the table is full, it keeps the top names by each count and drops the rest,
- * so many cheap names never displace an expensive one.
+ * Tracks the names with the highest counts in fixed memory. The algorithm is Space-Saving (Metwally, Agrawal and El
+ * Abbadi, 2005), adapted to keep five counts per name and to evict in batches. When the table is full, it keeps the top
+ * `KEPT` names for each count and evicts the rest. So many cheap names never displace an expensive name.
  *
- * A name that enters may have been dropped before. Its error is the highest count that a dropped name could have, the
- * floor. Invariants, for each count: counted <= true <= counted + error, and error <= floor <= total / KEPT.
+ * An evicted name may return, and its earlier count is then lost. To bound that loss, the table keeps a floor, which is
+ * the highest count that any evicted name could have had. Each new row stores the current floor as its error bound.
+ *
+ * Two invariants hold for each of the five counts:
+ * - stored count <= true count <= stored count + error
+ * - error <= floor <= (the sum over all names) / KEPT
  */
 import { addCounts, type Counts, MEASURES, newCounts } from "./counts.ts";
 
@@ -99,9 +103,9 @@ export class TopTable {
   }
 
   /**
-   * Adds this table's rows to `merged`. A table's floor is the highest count that a name missing from it can have. A
-   * name's error starts as the sum of the floors of all tables. Each table that has the name then replaces its own
-   * floor in that sum with the row's error.
+   * Adds this table's rows to `merged`. A name's merged error is a sum over all tables. A table that has the name
+   * contributes the row's error. A table that lacks the name contributes its floor. So the error starts as `floors`,
+   * the sum of all floors, and this method swaps this table's floor for the row's error.
    */
   #mergeInto(merged: Map<string, Estimate>, floors: Counts): void {
     for (const [name, at] of this.#offsets) {

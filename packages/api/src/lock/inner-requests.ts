@@ -1,6 +1,6 @@
 /**
- * Requests that a service proposes in its caller's name. They pass the same validation and quota as a client's own, and
- * their permissions are checked when they are applied.
+ * Proposes the requests that the Lock and Election services make on behalf of a caller. These requests pass the same
+ * validation and quota check as a client's requests. The caller's permissions are checked when a request is applied.
  */
 import { fail } from "@quorate/base";
 import type { Caller } from "@quorate/host";
@@ -57,7 +57,8 @@ export class InnerRequests {
   }
 
   /**
-   * Proposes a transaction whose success branch puts a lock's or election's key. Sets `account.hasPutKey` if it ran.
+   * Proposes a transaction whose success branch puts the key of a lock or election. Sets `account.hasPutKey` if that
+   * branch ran.
    */
   put(caller: Caller, txn: TxnRequest, account: Account | undefined, done: (answer: Answer<"txn">) => void): void {
     this.propose(caller, { kind: "txn", value: txn }, (answer) => {

@@ -1,7 +1,7 @@
 /**
- * The queue of a lock or an election. Each waiter has a key under the name's prefix, attached to its lease, and the key
- * that was created first is the owner. The key of a waiter that gives up is deleted, because it would block all later
- * ones. The number of waiters is bounded.
+ * The queue of a lock or an election. Each waiter has a key under the name's prefix, and the key is attached to the
+ * waiter's lease. The waiter with the oldest key owns the lock or leads the election. When a waiter gives up, its key
+ * is deleted, because the key would block all later waiters. The number of waiters is bounded.
  *
  *     enter --no lease--> grant one --> create the key, or find it --> wait --> first
  *                                                                      \--cancelled or failed--> leave

@@ -1,4 +1,7 @@
-/** etcd's Lock service: the key under the name that was created first holds the lock (lock-queue.ts). */
+/**
+ * etcd's Lock service. Each waiter has a key under the lock's name, and the waiter with the oldest key holds the lock
+ * (lock-queue.ts).
+ */
 import { EMPTY_BYTES } from "@quorate/base";
 import {
   type LockRequest,

@@ -1,7 +1,7 @@
 /**
- * Waits until no key under a prefix is older than the waiter's. It watches only that key and its predecessor, so a
- * deletion wakes one waiter. A watch event is only a signal: the order is read from the store each time, so snapshots
- * and compactions do not matter.
+ * Waits until the waiter's key is the oldest key under a prefix. Each waiter watches only its own key and the next
+ * older key, so releasing a lock wakes only one waiter. After each watch event, the waiter reads the order of the keys
+ * from the store again. So it does not matter if a snapshot or a compaction hides some events.
  *
  *     look --an older key exists--> watch it and the waiter's key --either is deleted--> look
  *          --none--> confirm with a read index --> first

@@ -1,4 +1,7 @@
-/** The lease of a waiter's key: the caller's own, or one that the server grants and nobody keeps alive. */
+/**
+ * Provides the lease for a waiter's key. If the caller has passed no lease, the server grants a lease that is never
+ * renewed.
+ */
 import type { Caller } from "@quorate/host";
 import type { ServiceErrorCode } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";

@@ -37,7 +37,10 @@ export function validateEnable(target: Version, state: DowngradeState): Downgrad
   return { kind: "set", request: { enabled: true, ver: formatVersion(target) } };
 }
 
-/** @param isForgiving whether a cancellation without a downgrade succeeds. */
+/**
+ * Validates a request to cancel a downgrade.
+ * @param isForgiving whether the request succeeds even if no downgrade is in progress.
+ */
 export function validateCancel(
   state: DowngradeState,
   isForgiving: boolean,

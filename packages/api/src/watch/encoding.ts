@@ -1,6 +1,7 @@
 /**
- * Encodes watch responses. Events are encoded elsewhere, once for all watchers. This file writes the fields that
- * precede the events, in which only the watch ID differs between the watchers of one change.
+ * Encodes the fields of a watch response that precede its events. The events themselves are encoded elsewhere, once for
+ * all watchers. The watchers of one change also share the encoded header, so only the watch ID is written for each
+ * watcher.
  */
 import type { WatchReply } from "@quorate/mvcc";
 import { encodeWatchResponse, type HistoryQuery, newWatchResponse, Writer } from "@quorate/proto";

@@ -1,7 +1,10 @@
 /**
- * Moves responses from watch streams to their calls, and lets lagging watchers catch up. The host only has to call
- * `flush` after applying entries. Idle streams cost nothing. The output per turn is bounded, so that sending events to
- * a thousand watches delays a put only briefly. Changes that are committed meanwhile are merged and sent afterwards.
+ * Moves responses from watch streams to their calls, and lets lagging watchers catch up. The member only has to call
+ * `flush` after applying entries. Idle streams cost nothing.
+ *
+ * The pump sends a limited number of bytes in each turn of the event loop. So sending events to a thousand watches
+ * delays a put only briefly. If more changes are committed while responses are still queued, the pump merges their
+ * events and sends them afterwards.
  */
 import type { Cancel } from "@quorate/base";
 import type { WatchStream } from "@quorate/mvcc";
@@ -9,7 +12,10 @@ import type { Account } from "../account/account.ts";
 import { stopOnDamage } from "../call/checks.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 
-/** How often lagging watchers are retried if `wake` is not called (etcd: 100 ms if unsynced, 10 ms for victims). */
+/**
+ * How often the pump retries lagging watchers if nothing calls `wake`. etcd retries unsynced watchers every 100 ms, and
+ * blocked watchers (victims) every 10 ms.
+ */
 const CATCH_UP_MS = 100;
 /**
  * The bytes that all streams together may send in one turn of the event loop. The response that crosses the limit is

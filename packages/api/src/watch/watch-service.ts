@@ -205,8 +205,8 @@ class ServedStream implements PumpedStream {
   #sendHeartbeat(): void {
     if (this.#isBlocked || this.#call.isFinished) return;
     this.#isBlocked = !this.#call.writeBytes(encodeHeartbeat());
-    // Also send a progress notification. A client that uses heartbeats cannot request one itself, but needs a recent
-    // revision to resume its watches after a compaction.
+    // Also send a progress notification. The client needs a recent revision, so that it can resume its watches after a
+    // compaction. Clients that use heartbeats cannot send progress requests themselves.
     this.#stream.requestProgress();
     this.drain();
   }
