@@ -18,8 +18,8 @@ const SEED_BYTES = 16;
 /** The largest share of its memory that a leader spends on entries for a lagging follower. */
 const LOG_MEMORY_SHARE = 0.25;
 /**
- * The bytes of recent log entries that stay in memory for the dashboard. With more, entries would survive into V8's old
- * generation and need full collections.
+ * How many bytes of recent log entries stay in memory for the dashboard. With a higher limit, entries would live long
+ * enough to reach V8's old generation, and only a full collection could free them.
  */
 const RESIDENT_LOG_BYTES = 64 * 1024;
 /** If the process is suspended, at most this many heartbeat intervals of that time count against lease TTLs. */
@@ -64,9 +64,13 @@ export function peerTlsOf(config: Config, logger: StructuredLogger): PeerTls | u
 }
 
 /**
- * Returns the domain that peers' certificates must name, if any. DNS is not authenticated, and anybody can get a public
- * certificate for a host of their own. So a member that finds its peers in DNS and has no CA file requires the domain
- * in their certificates. As in etcd, this does not apply after a restart, when the members are known.
+ * Returns the domain that peers' certificates must name, or undefined if there is no such requirement.
+ *
+ * The requirement protects a member that discovers its peers through DNS and has no CA file. A forged DNS record could
+ * point to an attacker's host, and that host could have a valid public certificate. But the attacker cannot get a
+ * certificate for the discovery domain.
+ *
+ * As in etcd, the requirement applies only to the first start. After a restart the members are already known.
  */
 function discoveryDomainOf(config: Config): string | undefined {
   const { discovery, peerTls } = config;

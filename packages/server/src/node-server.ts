@@ -1,6 +1,7 @@
 /**
- * Starts a server from its configuration (identity, stored data, member, services, ports, in dependency order) and
- * shuts it down again. This file only wires the parts together.
+ * Starts a server from its configuration, and shuts it down again. A start determines the member's identity, opens the
+ * stored data, creates the member and its services, and finally opens the ports. This file only wires those parts
+ * together.
  */
 
 import type { AuditLog } from "@quorate/api";
@@ -64,7 +65,8 @@ export async function openServer(
     await checkPortsFree([...options.listenPeerUrls, ...clientUrls(options)]);
     const plan = await planStart(options, dir, { ...deps, client: peerClient, logger, peerTls });
     lock = plan.lock;
-    // Drop any repair that is still pending. That happens only if the operator has chosen to use the data as it is.
+    // Cancel any pending repair. A repair is still pending here only if the operator has chosen to use the data as it
+    // is.
     await deps.journal.cancel();
     await ensureAutoCertificates(options, logger);
     const effective = { ...options, forceNewCluster: plan.forced !== undefined };

@@ -1,6 +1,7 @@
 /**
- * Starts a member, and keeps it running through repairs. A repair happens between two servers in one process, so the
- * second one starts as after any restart, and nothing derived from the bad data stays in memory.
+ * Starts a member, and keeps it running through repairs. For a repair, the process closes the server, replaces the
+ * data, and opens a new server. The new server starts as it would after a restart, so nothing derived from the bad data
+ * stays in memory.
  *
  *     open -> serve -> damage -> hand over, close -> repair -> open -> ...
  */

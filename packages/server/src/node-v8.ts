@@ -1,9 +1,9 @@
 /** Which V8 runs this process, and the thresholds of its compilers (docs/adr/0002-what-helps-v8.md). */
 import { setFlagsFromString } from "node:v8";
 
-/** Node 26 has this major version of V8, the newest in which our flags were tried. */
+/** The newest major version of V8 on which our flags were tested. It ships with Node 26. */
 const NEWEST_V8 = 14;
-/** Node 22 has this major version of V8, the first that has the compiler thresholds that we set. */
+/** The first major version of V8 that supports the flags in `optimizeSooner`. It ships with Node 22. */
 const TIERING_V8 = 12;
 
 /** Returns V8's major version, or undefined on a runtime where changing V8's flags is not known to be safe. */

@@ -1,6 +1,7 @@
 /**
- * Where the audit log's thread writes: a regular file, which is rotated, or a stream such as a pipe. A stream is never
- * written in blocking mode, because a thread that is stuck in a write would keep the process from exiting.
+ * The targets to which the audit log's thread writes. A target is either a regular file with rotation, or a stream such
+ * as a pipe. Streams are written in non-blocking mode, because a thread that is stuck in a write would keep the process
+ * from exiting.
  */
 import {
   closeSync,
@@ -145,8 +146,8 @@ function openStream(path: string): number {
 }
 
 /**
- * Returns a descriptor for standard output that does not block, if possible. On Linux a pipe or terminal is reopened in
- * non-blocking mode. If it is a socket, the main thread has already set that mode.
+ * Returns a non-blocking descriptor for standard output, if possible. On Linux, a pipe or terminal is reopened in
+ * non-blocking mode. If standard output is a socket, the main thread has already made the socket non-blocking.
  */
 function openStdout(): number {
   const stats = fstatSync(STDOUT);

@@ -1,6 +1,7 @@
 /**
- * The audit log's thread. It writes one batch at a time, and after an error continues where it stopped, so no line is
- * torn or repeated. It avoids Node's thread pool, which password hashing and snapshots may keep fully busy.
+ * The thread that writes the audit log, one batch at a time. After an error the thread resumes at the first unwritten
+ * byte, so no line is torn or repeated. The log has its own thread because password hashing and snapshots can keep
+ * Node's thread pool fully busy.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";

@@ -1,5 +1,6 @@
 /**
- * Connects the audit log to a newly opened member, so that it can look up users and record the member's own changes.
+ * Connects the audit log to a newly opened member. The log can then look up user names, and record the changes that the
+ * member makes on its own.
  */
 import type { AuditLog } from "@quorate/api";
 import { idToHex } from "@quorate/base";
@@ -22,13 +23,16 @@ function hasUser({ machine }: MemberServer, name: string): boolean {
   }
 }
 
-/** The restore commands have no audit log, so the first start on a restored directory records their work. */
+/**
+ * Records a restore when the member first starts on the restored directory. The restore commands cannot record it,
+ * because they have no audit log.
+ */
 function recordRestore(member: MemberServer, audit: AuditLog): void {
   const { history } = member.history.label;
   if (history.kind !== "new" || history.origin !== "restore") return;
   const { since: restoredAt, revision: toRevision = 0, savedMs } = history;
-  // Record the restore only once. In a cluster with etcd members, `history.kind` stays "new" on later starts too, so a
-  // later start is recognized by a revision above the restored revision.
+  // Record the restore only on the first start. Checking `history.kind` is not enough, because it stays "new" while the
+  // cluster has etcd members. If the revision has grown since the restore, this is a later start.
   if (member.machine.parts.store.currentRev > toRevision) return;
   const saved = savedMs === undefined ? {} : { savedAt: new Date(savedMs).toISOString() };
   audit.recordOwn("Member.Restore", { toRevision, restoredAt, ...saved });

@@ -1,6 +1,7 @@
 /**
- * Hashes passwords with bcrypt, as etcd does, in Node's thread pool: each takes a tenth of a second. Only a few run at
- * a time, in the order of arrival, so logins leave threads for disk work and a core for the event loop.
+ * Hashes passwords with bcrypt, as etcd does. One hash takes about a tenth of a second, so the work runs in Node's
+ * thread pool. Jobs start in order of arrival, and only a few run at a time. That leaves threads free for disk I/O, and
+ * a core free for the event loop.
  */
 import { availableParallelism } from "node:os";
 import type { Passwords } from "@quorate/api";

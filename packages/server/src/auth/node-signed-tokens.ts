@@ -9,7 +9,7 @@ import type { Requester } from "@quorate/machine";
 import type { JwtTokens } from "../config/auth.ts";
 import { isSignatureOf, signatureOf } from "./node-jws.ts";
 
-/** The size of the cache of verified tokens: a client sends the same one with every call. */
+/** How many verified tokens are cached. The cache pays off because a client sends the same token with every call. */
 const MAX_KNOWN = 1_024;
 const MS = 1_000;
 const THREE_PARTS = /^([\w-]+)\.([\w-]+)\.([\w-]+)$/;

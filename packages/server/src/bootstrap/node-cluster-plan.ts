@@ -1,6 +1,6 @@
 /**
- * Determines a new member's initial cluster when peer URLs may contain host names. A name is resolved only if URLs that
- * should match differ as text.
+ * Determines a new member's initial cluster. This involves comparing lists of peer URLs, which may contain host names.
+ * The URLs are first compared as text, and host names are resolved only if that comparison fails.
  */
 
 import { textsOf } from "@quorate/flags";

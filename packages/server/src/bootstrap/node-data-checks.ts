@@ -20,8 +20,9 @@ import { type EtcdBackend, findEtcdBackend } from "../etcd-backend/node-etcd-dat
 /** A new member needs one WAL segment. */
 const NEW_MEMBER_BYTES = SEGMENT_SIZE_BYTES;
 /**
- * An existing member needs only enough space to start, so that data can be deleted. Without space for LMDB's lock file,
- * the process would die of a bus error with no message.
+ * The free space that an existing member needs to start. The amount is small, so that an operator can start the member
+ * on a nearly full disk and delete data. It cannot be zero: without space for LMDB's lock file, the process would die
+ * of a bus error and print no message.
  */
 const OLD_MEMBER_BYTES = 1024 * 1024;
 
@@ -61,7 +62,10 @@ export function foreignFilesIn({ root }: DataDir): string[] {
   return readdirSync(root).filter((name) => !["member", OWN_CERTIFICATES, LOCK_NAME].includes(name));
 }
 
-/** Returns a warning unless only the owner can access the directory. A volume's root is often open to all. */
+/**
+ * Returns a warning if anybody but the owner can access the directory. That is common if the directory is the root of a
+ * volume.
+ */
 export function permissionProblem({ root }: DataDir): string | undefined {
   const mode = statSync(root).mode & 0o777;
   if ((mode & 0o077) === 0 || !platformOf(process.platform).hasFileModes) return undefined;

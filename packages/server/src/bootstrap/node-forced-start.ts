@@ -1,7 +1,8 @@
 /**
- * Runs the `control` package's checks for --force-new-cluster on a data directory, without changing the data. This file
- * owns `member/forced-index`, which exists if the latest start had the flag. That marker reveals a flag that was left
- * in place by mistake.
+ * Runs the `control` package's safety checks for --force-new-cluster. The checks do not change the data.
+ *
+ * This module also maintains the marker file `member/forced-index`, which exists only if the latest start had the flag.
+ * The marker lets the next start notice that an operator forgot to remove the flag.
  */
 import { readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
@@ -73,8 +74,9 @@ export async function verifyForcedStart(
 }
 
 /**
- * Warns that --force-new-cluster is ignored because the member has no data, as in etcd.
- * @throws StartError `BadCluster` if the member would bootstrap an empty cluster while a peer forces its own.
+ * Warns that --force-new-cluster is ignored. As in etcd, the flag has no effect on a member without data.
+ * @throws StartError `BadCluster` if this member would bootstrap an empty cluster while a peer is also starting with
+ * --force-new-cluster.
  */
 export async function verifyIgnoredFlag(
   options: Config,
@@ -88,7 +90,10 @@ export async function verifyIgnoredFlag(
   logger.warn("ignoring --force-new-cluster: this member has started without data; remove the flag before a restart");
 }
 
-/** This timer keeps the process alive, because nothing else may be open yet. */
+/**
+ * Starts a timer that keeps the process alive. This early in the start there may be no open socket, and Node would
+ * otherwise exit.
+ */
 function after(ms: number, wake: () => void): void {
   setTimeout(wake, ms);
 }

@@ -1,7 +1,9 @@
 /**
- * Reads and writes `member/history.json`, which identifies the history of a data directory: the life of its cluster
- * since the last bootstrap, restore or forced start. A separate WAL directory may be on another volume, so it gets a
- * copy of the file once the history has an ID.
+ * Reads and writes `member/history.json`, which says which history the data belongs to. A history is the life of a
+ * cluster since its last bootstrap, restore or --force-new-cluster.
+ *
+ * A separate WAL directory gets a copy of the file once the history has an ID. The WAL may be on another volume, and
+ * the copy lets a start check that both directories belong together.
  */
 import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";

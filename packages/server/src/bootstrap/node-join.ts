@@ -7,8 +7,8 @@ import type { PeerClient } from "../peers/node-peer-client.ts";
 /** How long one member may take to answer. */
 const ASK_TIMEOUT_MS = 10_000;
 /**
- * The timeout for asking a peer whether a downgrade is in progress. It is short because a peer without a quorum cannot
- * answer, and the quorum may depend on this member starting.
+ * The timeout for asking a peer whether a downgrade is in progress. The peer needs a quorum to answer, and there may be
+ * no quorum until this member has started. So the timeout is short.
  */
 const DOWNGRADE_TIMEOUT_MS = 3_000;
 

@@ -35,8 +35,9 @@ export async function verifyFirstStart(peers: KnownPeers, isFounder: boolean): P
 }
 
 /**
- * Checks a restarting member's data against its peers. A different history ID, which means that one side was restored
- * or bootstrapped anew, is reported first, because such peers know nothing about this member's log.
+ * Checks a restarting member's history ID and log against its peers. If both checks fail, the history error is
+ * reported. A different history ID means that one side was restored or bootstrapped again, so the peers know nothing
+ * about this member's log.
  * @throws StartError `OtherHistory`, or `Forgetful` if the log is older than the peers remember it.
  */
 export async function verifyRestart(

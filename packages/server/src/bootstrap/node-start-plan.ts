@@ -1,6 +1,7 @@
 /**
- * Determines a member's identity at start-up: from its data directory, the flags, or the running members. An existing
- * directory is locked before it is read; a new one is created only once the plan has succeeded.
+ * Determines a member's identity at start-up. The identity comes from the data directory, the flags or the running
+ * members. An existing data directory is locked before it is read. A new directory is normally created only after
+ * planning has succeeded.
  */
 
 import { existsSync, mkdirSync } from "node:fs";
@@ -50,8 +51,8 @@ export type StartPlan = {
   /** The version to advertise; undefined if it depends on the cluster version in our backend. */
   readonly version: string | undefined;
   /**
-   * Present if --force-new-cluster takes effect. It is the temporary listener that announces this to the peers, and it
-   * is also closed when the directory lock is released.
+   * The temporary listener that tells the peers about this member's --force-new-cluster. It is present only if the flag
+   * takes effect. Releasing the directory lock also closes the listener.
    */
   readonly forced?: ForceClaim;
 };
@@ -166,8 +167,8 @@ async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<St
     const first = { id: plan.id, clusterId: plan.clusterId, bootstrap: undefined };
     return { first, peers: plan.members, version: claimed };
   }
-  // If a WAL exists, --initial-cluster matters only if the first start stopped right after creating that WAL. So errors
-  // in the flags are then ignored.
+  // A member with a WAL ignores errors in --initial-cluster, because it rarely needs that flag. It needs the flag only
+  // if its first start stopped between creating the WAL and bootstrapping.
   const plan = hasLog ? tryPlan(options) : await planFirstStart(options, sha1, warnUnknownHost(deps.logger));
   if (plan === undefined) return { first: undefined, peers: [], version };
   if (!hasLog) await verifyFirstStart({ client, id: plan.id, others: plan.members }, true);

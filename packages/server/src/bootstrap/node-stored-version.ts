@@ -1,7 +1,9 @@
 /**
- * Decides which etcd version a member with data advertises ("claims"). If a restored member skips a minor version, its
- * claim is recorded in `member/restored-version` for later starts. The first start that skips no version removes the
- * file.
+ * Decides which etcd version a member with data advertises, or "claims".
+ *
+ * A restored member may skip minor versions, which means that it claims a version more than one minor version above
+ * that of its data. The claim is then saved in `member/restored-version`, so that later starts may repeat it. The file
+ * is removed once a start no longer skips a version.
  */
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import {

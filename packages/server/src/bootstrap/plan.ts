@@ -1,6 +1,6 @@
 /**
- * Works out the members of the cluster that a member bootstraps or joins, from the flags and from what running members
- * report. It does no I/O, and nothing is written before it has succeeded.
+ * Works out the members of the cluster that this member bootstraps or joins. The inputs are the flags, and the member
+ * list of a running cluster. This module does no I/O. Callers write no data until they have a plan.
  */
 
 import { StartError } from "@quorate/base";
@@ -57,8 +57,8 @@ export function planNewCluster(flags: ClusterFlags, sha1: Sha1): ClusterPlan {
 }
 
 /**
- * Plans joining a running cluster: ids come from its members, and names from the flags. The advertised URLs are not
- * checked, because they were given when the member was added.
+ * Plans how to join a running cluster. The member IDs come from that cluster, and the names come from the flags. This
+ * member's advertised URLs are not checked, because the cluster already received its URLs through MemberAdd.
  * @throws StartError `JoinFailed`, `BadCluster`.
  */
 export function planJoin(

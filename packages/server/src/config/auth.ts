@@ -37,8 +37,8 @@ export type AuthTokenKind = { readonly kind: "simple" } | JwtTokens;
 export type AuthConfig = {
   readonly token: AuthTokenKind;
   /**
-   * Whether a client certificate's common name identifies the user. Only --client-cert-auth enables this, although
-   * --trusted-ca-file also makes certificates mandatory.
+   * Whether a client certificate's common name identifies the user. This requires --client-cert-auth. With only
+   * --trusted-ca-file, clients must present certificates, but the common names are not used.
    */
   readonly takesCommonNames: boolean;
   readonly bcryptCost: number;

@@ -55,7 +55,8 @@ export function buildConfig(input: BuildInput): Parsed<Omit<Config, "limits">> |
   if ("problem" in gates) return gates;
   const autoCompaction = autoCompactionOf(input);
   if ("problem" in autoCompaction) return autoCompaction;
-  // The default directory keeps any spaces or quotes around the name, because such a directory may already hold data.
+  // Build the default directory from the untrimmed name, including any surrounding spaces or quotes. An earlier start
+  // may already have stored data under that name.
   const dataDir = fields.dataDir || `${fields.name}.etcd`;
   const tls = tlsOf(input, dataDir);
   if ("problem" in tls) return tls;
@@ -123,8 +124,9 @@ function gatesOf({
     notices.push({ level: "warn", line, fields: {} });
   }
   const isExplicit = all.has("InitialCorruptCheck") || all.has("AllAlpha");
-  // With --corrupt-check-time, operators expect an alarm that names the corrupt member, as in etcd. That member must be
-  // running for this, so the initial check, which could stop its start, is then off by default.
+  // An operator who sets --corrupt-check-time expects an alarm that names the corrupt member, as in etcd. The alarm is
+  // raised only if that member is running, but the initial check could keep it from starting. So the flag turns the
+  // initial check off by default.
   const byDefault = values.number("corrupt-check-time") > 0 ? "off" : "quick";
   const extent = isExplicit ? "full" : byDefault;
   const initialCorruptCheck = gates.value.InitialCorruptCheck ? extent : "off";
@@ -132,8 +134,8 @@ function gatesOf({
 }
 
 /**
- * An operator who enables etcd's corruption checks expects an alarm on a mismatch, as in etcd. Divergence is then
- * repaired only if --auto-repair is set explicitly.
+ * Decides which faults are repaired automatically. An operator who enables etcd's corruption checks expects an alarm
+ * when members diverge, as in etcd. In that case divergence is repaired only if --auto-repair is set explicitly.
  */
 function repairModeOf(values: BuildInput["values"], asked: GateSettings): RepairMode {
   if (!values.isOn("auto-repair")) return "off";
@@ -155,7 +157,8 @@ function autoCompactionOf({ values, notices }: BuildInput): Parsed<AutoCompactio
   if ("problem" in duration) {
     return { problem: `error parsing CompactionRetention: time: invalid duration ${quote(text)}` };
   }
-  // Turn compaction off. In revision mode, etcd keeps one revision per nanosecond of a duration, to the same effect.
+  // Turn compaction off. In revision mode, etcd reads a duration's nanoseconds as the number of revisions to keep. That
+  // number is so large that etcd never compacts either.
   if (mode === "revision" || duration.value < 0) {
     const line = `--auto-compaction-retention ${quote(text)} is not valid in ${mode} mode; auto-compaction is off`;
     notices.push({ level: "warn", line, fields: {} });
@@ -170,8 +173,8 @@ type ClusterSettings = Pick<
 >;
 
 /**
- * etcd's UpdateDefaultClusterFromName: a member that listens on 0.0.0.0 advertises its own address, and a named member
- * is listed under its name.
+ * Fills in the default URLs, like etcd's UpdateDefaultClusterFromName. A member that listens on 0.0.0.0 advertises the
+ * machine's address. The default --initial-cluster uses the member's --name.
  */
 function clusterSettings(input: BuildInput): Parsed<ClusterSettings> {
   const { values } = input;

@@ -25,12 +25,16 @@ export type JoinConfig = RemoteCluster & {
   /** Whether the member joins as a read replica. */
   readonly isReplica?: boolean;
   /**
-   * If another member's unfinished --join left a learner behind, that learner is removed after being down this long.
+   * Another member's unfinished --join may have left a learner in the cluster. This member removes that learner once
+   * the learner has been down for this long.
    */
   readonly learnerTimeoutMs: number;
   /** Whether the member bootstraps `initialCluster` instead of joining, if none of the listed members has data. */
   readonly mayBootstrap: boolean;
-  /** The value of --rejoin-token. A removed member joins again if the value has changed since it last had a leader. */
+  /**
+   * The value of --rejoin-token. A removed member joins again if the token has changed since the member last had a
+   * leader.
+   */
   readonly rejoinToken?: string;
 };
 
@@ -42,7 +46,7 @@ export type RestoreConfig = {
   readonly identityFile: string | undefined;
   /** If the location has no backup, the members wait instead of starting an empty cluster. */
   readonly isRequired?: boolean;
-  /** If two clusters have written to the same backup location, selects whose backups are restored. */
+  /** Selects which cluster's backups to restore, if two clusters have written to the same location. */
   readonly history?: string;
 };
 

@@ -1,6 +1,6 @@
 /**
- * Handles flag values that etcd accepts but that are meaningless or unsupported in Quorate. Each is replaced, with a
- * warning, by the closest supported value that is no less safe.
+ * Handles flag values that etcd accepts, but that are meaningless or unsupported in Quorate. Such a value causes a
+ * warning, and is replaced by the closest supported value. The replacement is never less safe than the original.
  */
 
 import { type FlagValue, type FlagValues, quote } from "@quorate/flags";
@@ -36,7 +36,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   "cipher-suites": (values, name) => {
     const insecure = values.texts(name).filter((suite) => INSECURE_SUITE.test(suite));
     const value = values.texts(name).filter((suite) => !insecure.includes(suite));
-    // Never remove all suites: an empty list means the defaults, which the operator did not name.
+    // Never remove all suites. An empty list would enable the default suites, which the operator has not chosen.
     if (insecure.length === 0 || value.length === 0) return undefined;
     return { value, why: `names insecure suites, which are not offered: ${insecure.join(", ")}` };
   },

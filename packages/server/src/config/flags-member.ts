@@ -1,7 +1,7 @@
 /**
- * The flags that are fields of `Config`: flag-fields.ts derives a field's name and type from its row. The compiler
- * infers those types only from literals, so a row cannot refer to a constant. Outside the group Quorate, names, types
- * and defaults are etcd's.
+ * The flags that map directly to fields of `Config`. flag-fields.ts derives each field's name and type from the flag's
+ * row. A row must contain literals and no named constants, because the compiler infers the field's type from the
+ * literals. All flags outside the "Quorate" group have etcd's names, types and defaults.
  */
 
 export const MEMBER = [

@@ -1,6 +1,6 @@
 /**
- * The flags that are read together into one section of `Config`, such as `log` or `peerTls`, and those that etcd has
- * removed. An unsupported flag carries the reason.
+ * The flags that have no `Config` field of their own. Most of them are combined into a section of `Config`, such as
+ * `log` or `peerTls`. The rest are flags that etcd has removed. If a flag is unsupported, its row gives the reason.
  */
 import { isOnByDefault, OLD_GATE_FLAGS } from "./feature-gates.ts";
 import type { FlagRow } from "./flag-spec.ts";

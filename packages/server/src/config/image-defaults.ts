@@ -1,7 +1,9 @@
 /**
- * Applies the defaults that a container image sets in QUORATE_DEFAULT_* variables. An image cannot use flags or ETCD_*
- * variables for its defaults. Its flag would conflict with a user's variable, its variable would conflict with a user's
- * flag, and both are ignored with a configuration file.
+ * Applies the defaults that a container image sets in QUORATE_DEFAULT_* variables.
+ *
+ * The image cannot use ordinary flags or ETCD_* variables for its defaults. It is an error to give a setting both as a
+ * flag and as a variable, so either form could conflict with the user's setting. Also, both forms are ignored when
+ * there is a configuration file.
  */
 import { type Environment, environmentName, type FlagValues, quote } from "@quorate/flags";
 import { flagNamed } from "./flags.ts";

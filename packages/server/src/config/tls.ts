@@ -1,4 +1,7 @@
-/** A member's TLS settings for clients and for peers: where certificates come from, and what is missing or ignored. */
+/**
+ * Builds a member's TLS settings for clients and for peers. It decides where the certificates come from, and reports
+ * flags that are missing or have no effect.
+ */
 
 import {
   type FlagValues,
@@ -81,7 +84,10 @@ function clientSide(input: BuildInput, rules: TlsRules, dataDir: string): Parsed
     : { value: own };
 }
 
-/** Returns the peer TLS settings. Given files are loaded even without an https listener, for dialing https peers. */
+/**
+ * Returns the peer TLS settings. The certificate files are loaded even if this member has no https listener, because
+ * the member may need them to dial https peers.
+ */
 function peerSide(input: BuildInput, rules: TlsRules, dataDir: string): Parsed<TlsConfig | undefined> {
   const { values, readFile, findTlsFault } = input;
   const own = selfSignedSide(input, PEER_SIDE, rules, dataDir);
@@ -141,7 +147,10 @@ function missingPair(values: FlagValues, client: readonly MemberUrl[]): string |
   return "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url";
 }
 
-/** Checks --cipher-suites against HTTP/2, which clients use and which forbids most TLS 1.2 suites. */
+/**
+ * Checks that --cipher-suites includes a suite that HTTP/2 allows. gRPC clients need HTTP/2, which forbids most TLS 1.2
+ * suites.
+ */
 function suitesProblem({ values, notices }: BuildInput, client: readonly MemberUrl[]): string | undefined {
   const useless = suitesWithoutHttp2(values);
   if (useless.length === 0 || !client.some(({ secure }) => secure)) return undefined;

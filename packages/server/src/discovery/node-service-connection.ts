@@ -1,6 +1,7 @@
 /**
- * The client for a discovery service and for --join. This file is bundled separately, so that members that use neither
- * do not load the client. The bundle has its own copy of every class, so check its errors by code, not by `instanceof`.
+ * The client that discovery and --join use. This file is bundled separately, so that a member loads the client only
+ * when needed. The separate bundle has its own copy of every class. So `instanceof` does not work on this client's
+ * errors, and callers must check the error code instead.
  */
 import type { ConnectionOptions } from "node:tls";
 import { ClientCore, grpcDial, realHost } from "@quorate/client";
@@ -9,7 +10,10 @@ import type { RemoteCluster } from "./discovery.ts";
 /** gRPC servers refuse more frequent keepalive pings. */
 const MIN_KEEPALIVE_MS = 10_000;
 
-/** The client fails fast, so that an unreachable service shows in the log instead of being waited for in silence. */
+/**
+ * Creates a client whose calls fail at once if the service is unreachable. The caller can then log the failure, instead
+ * of waiting silently.
+ */
 export function connectTo(service: RemoteCluster, tls: ConnectionOptions): ClientCore {
   const { endpoints, user, password, dialTimeoutMs, requestTimeoutMs, keepaliveTimeMs, keepaliveTimeoutMs } = service;
   const keepalive = { intervalMs: Math.max(keepaliveTimeMs, MIN_KEEPALIVE_MS), timeoutMs: keepaliveTimeoutMs };

@@ -1,6 +1,6 @@
 /**
- * The public types of an embedded member. They are shipped in the package `quorate` with everything that they refer to,
- * so they must not refer to internals.
+ * The public types of an embedded member. The `quorate` package ships these types, and every type that they refer to.
+ * So they must not refer to internal types.
  */
 /// <reference lib="esnext.disposable" preserve="true" />
 import { CodedError } from "@quorate/base";

@@ -11,7 +11,8 @@ const ALL = new Uint8Array(1);
 /** How many leases are revoked concurrently. It is far below a member's limit on pending proposals. */
 const LEASES_AT_ONCE = 1_000;
 /**
- * Errors caused by an election or an auth change. They are safe to retry, because the request cannot still take effect.
+ * The errors that an election or an auth change can cause. A retry is safe, because the failed request can no longer
+ * take effect.
  */
 const TRANSIENT: readonly FailureCode[] = ["NoLeader", "LeaderChanged", "ProposalDropped", "AuthOldRevision"];
 const RETRY_MS = 20;

@@ -46,7 +46,10 @@ export type EmbeddedCluster = {
   [Symbol.asyncDispose](): Promise<void>;
 };
 
-/** Keeps members from campaigning early by themselves, which would split the vote with the campaign of `elect`. */
+/**
+ * Disables the shortened first election timeout. `elect` makes one member campaign, and a second early candidate could
+ * split the vote.
+ */
 const FLAGS = { "initial-election-tick-advance": false };
 const LEADER_TIMEOUT_MS = 30_000;
 

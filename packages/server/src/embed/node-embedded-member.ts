@@ -84,7 +84,10 @@ export class HostedMember implements EmbeddedMember {
   readonly #config: Config;
   readonly #logger: StructuredLogger;
   readonly #isTemporary: boolean;
-  /** Whether the data is temporary and no member outside this process depends on it, so that writes need no sync. */
+  /**
+   * Whether writes may skip fsync. They may if the data is temporary and the cluster has no members outside this
+   * process.
+   */
   readonly #isDisposable: boolean;
   readonly #removeData: () => void;
   readonly #wrapDialer: ServerDeps["wrapDialer"];

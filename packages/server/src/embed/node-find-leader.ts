@@ -8,7 +8,10 @@ const POLL_MS = 5;
 /** Resolves to a member that a quorum has confirmed as its leader since the call. */
 export async function findLeader(members: readonly HostedMember[], timeoutMs: number): Promise<HostedMember> {
   const deadlineMs = performance.now() + timeoutMs;
-  /** For each apparent leader, the term in which a read index confirmed it, or undefined while that read is pending. */
+  /**
+   * Maps each member that claims to be the leader to the term in which a read index confirmed the claim. The value is
+   * undefined while the read index is pending.
+   */
   const confirmed = new Map<HostedMember, number | undefined>();
   do {
     if (members.every(({ isClosed }) => isClosed)) throw new EmbedError("Ended", "the cluster is closed");

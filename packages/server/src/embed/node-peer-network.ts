@@ -1,6 +1,7 @@
 /**
- * Partitions the members of an embedded cluster. Every connection between two members was opened by the dialer of one
- * of them, so cutting it there stops all peer traffic. Connections that are not cut are left untouched.
+ * Simulates network partitions in an embedded cluster. Every peer connection is opened by some member's dialer, so
+ * wrapping the dialers gives control over all peer traffic. A partition does not affect the connections between members
+ * on the same side.
  */
 import type { Socket } from "node:net";
 import { parseMemberUrl } from "@quorate/base";
@@ -39,7 +40,9 @@ export class PeerNetwork {
     }
   }
 
-  /** Ends all partitions. Their connections have lost bytes, so they are closed, and the members dial again. */
+  /**
+   * Ends all partitions. The connections that were cut have lost bytes, so they are closed. The members then reconnect.
+   */
   heal(): void {
     for (const link of this.#links.values()) {
       if (link.isCut) for (const socket of link.sockets) socket.destroy();
@@ -64,8 +67,8 @@ function track({ isCut, sockets }: Link, socket: Socket): void {
 }
 
 /**
- * Stops both directions and leaves the connection open, so each end notices only by its own timeouts. `pause` and
- * `cork` would not last: node:http undoes them.
+ * Drops all traffic in both directions, but leaves the connection open. Each end therefore notices the partition only
+ * through its own timeouts. `pause` and `cork` would not work here, because node:http undoes them.
  */
 function silence(socket: Socket): void {
   socket.push = () => false;

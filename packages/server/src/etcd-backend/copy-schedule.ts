@@ -1,15 +1,19 @@
 /**
- * Decides when `--etcd-copy=continuous` rewrites `member/snap/db`, the copy of the backend in etcd's format: soon after
- * the member becomes idle, rarely while it is busy, and with a bound on the bytes written.
+ * Decides when `--etcd-copy=continuous` rewrites `member/snap/db`, the copy of the backend in etcd's format. The file
+ * is rewritten soon after the member becomes idle, but rarely while the member is busy. The schedule also limits how
+ * many bytes the copies write.
  */
 
 /** A backend of up to this size is cheap to copy, so it is copied soon after every commit. */
 export const SMALL_COPY_BYTES: number = 1024 * 1024;
-/** After a small copy, the next copy waits this many times the copy's duration, within the two bounds below. */
+/** The pause after a small copy is the copy's duration multiplied by this factor, within the two bounds below. */
 const SMALL_PAUSE_FACTOR = 30;
 const MIN_SMALL_PAUSE_MS = 500;
 const MAX_SMALL_PAUSE_MS = 2_000;
-/** After a large copy, a busy member waits this many times the copy's duration, and at least `MIN_BUSY_PAUSE_MS`. */
+/**
+ * On a busy member, the pause after a large copy is the copy's duration multiplied by this factor. The pause is at
+ * least `MIN_BUSY_PAUSE_MS`.
+ */
 const BUSY_PAUSE_FACTOR = 100;
 const MIN_BUSY_PAUSE_MS = 60_000;
 /** A member that has committed nothing for this long is idle. */
@@ -50,8 +54,9 @@ export class CopySchedule {
   }
 
   /**
-   * Whether to start a new copy now, given its size and applied index. A small copy starts immediately after a
-   * membership change, because etcd started on the old copy would disagree with its peers about the quorum.
+   * Returns whether to start a new copy now, given the copy's size and applied index. After a membership change, a
+   * small backend is copied immediately. If etcd were started on the old copy, it would disagree with its peers about
+   * the quorum.
    */
   begin(bytes: number, index: number, nowMs: number): boolean {
     const hasNewMembership = index >= this.#membershipIndex;

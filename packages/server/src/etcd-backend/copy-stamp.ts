@@ -1,7 +1,7 @@
 /**
- * The stamp after the last page of a bbolt file that we write as `member/snap/db`: when it was written, and a checksum,
- * which bbolt lacks. bbolt ignores the stamp and overwrites it with its first commit. Files of etcd and of earlier
- * releases have none.
+ * Quorate appends a stamp to the bbolt file that it writes as `member/snap/db`. The stamp holds the time of writing,
+ * and a checksum, because bbolt has no checksum for its data. bbolt ignores the stamp, and overwrites it on the first
+ * commit. A file that etcd or an earlier release wrote has no stamp. The layout is:
  *
  *     "quorate-copy" | format: u32 | Unix time in ms: u64 | CRC-32C of the file up to here: u32 | zeros
  */

@@ -1,7 +1,9 @@
 /**
- * Copies Quorate's backend to etcd's backend file, `member/snap/db`, when the member stops. etcd can then take over the
- * directory, and etcd's tools can read it. While the member runs the file is removed, because a stale copy would be
- * mistaken for the current data. In the mode "continuous" it is instead kept close to what the member has committed.
+ * Copies Quorate's backend to etcd's backend file, `member/snap/db`. With that file, etcd can take over the data
+ * directory, and etcd's tools can read the data. There are two modes:
+ * - "stop": the file is written when the member stops. It is removed when the member starts, so that nobody mistakes a
+ *   stale copy for current data.
+ * - "continuous": the file is rewritten repeatedly while the member runs.
  */
 import { messageOf } from "@quorate/base";
 import type { ConfState } from "@quorate/proto";
@@ -10,7 +12,10 @@ import type { StructuredLogger } from "@quorate/telemetry";
 import { CopySchedule, SMALL_COPY_BYTES } from "./copy-schedule.ts";
 import { removeEtcdBackend, writeEtcdBackend } from "./node-etcd-data.ts";
 
-/** No copy is made of a larger backend: it would occupy the disk for seconds, and double the space needed. */
+/**
+ * The largest backend that is copied. Copying a larger backend would keep the disk busy for seconds, and would double
+ * an already large use of disk space.
+ */
 const MAX_BYTES = 256 * 1024 * 1024;
 
 type EtcdCopyMode = "stop" | "continuous";
@@ -97,8 +102,8 @@ export class EtcdCopy {
   }
 
   /**
-   * The applied index that etcd's backend file should have, or "none" if the backend is too large or the disk too full.
-   * A file that cannot be kept current is removed, so that nobody relies on it.
+   * The applied index that etcd's backend file should have. It is "none" if the backend is too large to copy, or if the
+   * disk is too full. The file is then removed, so that nobody relies on an outdated copy.
    */
   get #wanted(): CopyState {
     const { stats, committed } = this.#deps.backend();
@@ -135,8 +140,8 @@ export class EtcdCopy {
 
   async #write(bytes: number): Promise<void> {
     const backend = this.#deps.backend();
-    // A member without writes may still be busy with reads, so it copies at low priority. A member with writes must
-    // finish quickly, because LMDB cannot reuse pages while the copy's read transaction is open.
+    // If there are no writes, copy at low priority, because the member may still be busy with reads. If there are
+    // writes, finish quickly, because LMDB cannot reuse pages while the copy's read transaction is open.
     const isBackground = this.#phase === "running" && this.#schedule.isIdle(performance.now());
     // A small copy is made in slices on the event loop, because starting a thread would take longer.
     const image = await (bytes > SMALL_COPY_BYTES

@@ -1,6 +1,7 @@
 /**
- * Reads, imports and writes etcd's backend, the bbolt file `member/snap/db`. The WAL needs no conversion. A start
- * imports the file if Quorate has no backend yet, or if etcd has since run on the copy that Quorate left there.
+ * Reads, imports and writes etcd's backend, the bbolt file `member/snap/db`. The WAL needs no conversion. A starting
+ * member imports the file in two cases: Quorate has no backend yet, or etcd has modified the file since Quorate last
+ * ran.
  */
 
 import { existsSync, readFileSync, statSync } from "node:fs";
@@ -82,9 +83,11 @@ export function findEtcdBackend(dir: DataDir, onIgnored: (error: unknown) => voi
 }
 
 /**
- * Whether bbolt has committed to the file since Quorate wrote or imported it. bbolt's checksum covers the transaction
- * ID, so damage cannot cause a false positive. A false negative loses nothing: whatever etcd applied is in the WAL, and
- * a backend that is older than the start of the WAL is replaced anyway.
+ * Whether bbolt has committed a transaction to the file since Quorate wrote or imported the file.
+ *
+ * Damage cannot make the result wrongly true, because bbolt's checksum covers the transaction ID. A wrongly false
+ * result loses no data, because Quorate then replays etcd's entries from the WAL. If the WAL no longer reaches back far
+ * enough, Quorate's backend is replaced anyway.
  */
 function isModifiedByEtcd(path: string, ours: string): boolean {
   const { isModified, txid } = withImage(path, (image) => image);
@@ -188,8 +191,9 @@ function checkMatchesWal(etcd: EtcdBackend, log: Log): void {
 }
 
 /**
- * Returns why a backend cannot belong to this WAL, if there is a reason. etcd accepts another member's file, or one
- * that is ahead, and then skips entries that it believes it has applied.
+ * Returns the reason why the backend does not match the WAL, or undefined if it matches. etcd itself accepts a backend
+ * that comes from another member or is ahead of the WAL. It then skips entries, in the false belief that it has applied
+ * them.
  */
 function backendWalMismatch({ applied, members }: EtcdBackend, restored: Log): string | undefined {
   const mismatch = positionMismatch(applied, restored);

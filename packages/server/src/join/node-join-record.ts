@@ -1,7 +1,9 @@
 /**
- * `member/joining.json` marks a join as unfinished. It exists from before the WAL is created until the member is a
- * voter or a ready replica. It distinguishes a learner of --join from a learner that an operator added. It also lists
- * the peers, which an empty backend does not know.
+ * Reads and writes `member/joining.json`, which marks a join as unfinished. The file is written before the WAL is
+ * created. It is removed once the member is a voter, or a read replica that is ready.
+ *
+ * The file tells a restarted learner that it came from --join, and was not added by an operator. The file also lists
+ * the peers, because the backend may not have a member list yet.
  */
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { replaceFile } from "@quorate/files";

@@ -1,6 +1,7 @@
 /**
- * Carries out --rejoin-token. `member/rejoin.json` has the token with which the member last had a leader. A removed
- * member that runs with another token moves its data aside, so that its next start joins. See docs/adr/0019.
+ * Implements --rejoin-token (docs/adr/0019). Once the member has a leader, it saves the current token in
+ * `member/rejoin.json`. An operator lets a removed member return by restarting it with a different token. The member
+ * then moves its data aside, and joins the cluster on its next start.
  */
 import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { messageOf, StartError } from "@quorate/base";
@@ -29,8 +30,8 @@ export class Rejoin {
   }
 
   /**
-   * Stores the current --rejoin-token, so that it cannot cause a rejoin. Having a leader proves that this member is
-   * still in the cluster, so the token was not set in response to any later removal.
+   * Saves the current --rejoin-token, so that this value can no longer trigger a rejoin. A member that has a leader is
+   * still in the cluster. If the member is removed later, the operator must ask for a rejoin with a new token.
    */
   sawLeader(): void {
     this.#recording ??= replaceFile(this.#record.path, this.#record.text, 0o600).catch((error: unknown) =>

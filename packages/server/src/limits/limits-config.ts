@@ -128,8 +128,8 @@ function forbid(fields: Fields, keys: readonly Key[], why: string): void {
 }
 
 /**
- * Drops blank amounts with a warning, since a template leaves a key blank if its variable is unset. A blank condition
- * remains an error, because ignoring it would widen the rule.
+ * Drops the amounts that have no value, and warns about them. A template produces such blanks when a variable is unset.
+ * A blank condition is still an error, because without the condition the rule would match more requests.
  */
 function withoutBlanks(written: Fields, notes: RuleNote[]): Fields {
   const fields = { ...written };

@@ -1,6 +1,6 @@
 /**
- * Parses the numbers and sizes of a limits file, also as templates print them: Helm writes a million as 1e+06. A form
- * with two meanings is refused, such as 1,000 or 10Mb. Each function returns undefined for a text that it refuses.
+ * Parses the numbers and sizes in a limits file. Exponents are accepted, because Helm writes a million as 1e+06.
+ * Ambiguous forms such as 1,000 or 10Mb are rejected. Each function returns undefined for rejected text.
  */
 
 const QUANTITY = /^\+?((?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?)\s*([a-z]*)$/i;

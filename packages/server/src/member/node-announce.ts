@@ -24,8 +24,8 @@ export function announceStart(
     "initial-advertise-peer-urls": textsOf(config.initialAdvertisePeerUrls),
     "advertise-client-urls": clientUrls,
   });
-  // A new member is ready only once it has the history ID, by which clients detect a restore. A restarted member does
-  // not wait for the ID, because getting it needs a quorum, and such a member may serve without a quorum.
+  // A new member is ready only once it has the history ID, which clients use to detect a restore. A restarted member
+  // does not wait for the ID. Getting the ID needs a quorum, but a restarted member may serve without a quorum.
   const awaitsHistory = !member.raft.isPublished;
   const timer = setInterval(() => {
     if (member.serving.isCatchingUp || !member.raft.isPublished || (awaitsHistory && member.history.isPending)) return;

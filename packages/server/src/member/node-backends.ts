@@ -43,7 +43,7 @@ export class NodeBackends implements Backends<LmdbBackend, PeerImage> {
   readonly sizeBytes = (): number => this.maintenance.backend.stats.sizeBytes;
   readonly sizeInUseBytes = (): number => this.maintenance.backend.stats.sizeInUseBytes;
 
-  /** If the error reports backend damage, adds the backend's path and recovery advice, unless it has them already. */
+  /** Adds the backend's path and recovery advice to an error that reports backend damage. They are added only once. */
   locate(error: unknown): unknown {
     return locateDamage(this.maintenance.backend.file, error);
   }
@@ -71,7 +71,7 @@ export class NodeBackends implements Backends<LmdbBackend, PeerImage> {
 
   async #takeImage(use: (image: Image<PeerImage>) => void): Promise<void> {
     const { backend } = this.maintenance;
-    // Open the saved key index (the checkpoint) before pinning the backend, so that it cannot be newer than the data.
+    // The saved key index (the checkpoint) must not be newer than the data. So open it before pinning the backend.
     const checkpoint = await openCheckpoint(backend.file);
     const { snapshot: rows, image: pinned } = await backend.pinSnapshot().catch(async (error: unknown) => {
       await checkpoint?.close();

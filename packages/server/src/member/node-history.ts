@@ -1,6 +1,6 @@
 /**
- * The I/O for a member's history ID, which changes when the cluster is restored or forced anew: storing the ID in a
- * file, and refusing peers that have a different ID.
+ * Stores a member's history ID in a file, and refuses requests from peers that have a different ID. The history ID
+ * changes with each restore or --force-new-cluster.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { messageOf } from "@quorate/base";

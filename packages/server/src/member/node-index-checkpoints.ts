@@ -1,7 +1,9 @@
 /**
- * Writes index checkpoints: saved copies of the key index, which spare a start from reading every row. In the
- * background it also verifies the backend, and checks all rows against the index. The format and the policy are in
- * mvcc. A checkpoint that cannot be written only makes a start or a join slower.
+ * Writes index checkpoints, which are saved copies of the key index. With a checkpoint, a starting member does not have
+ * to read every row. If a checkpoint cannot be written, the only harm is a slower start or join. The mvcc package
+ * defines the file format, and decides when a checkpoint is due.
+ *
+ * This module also verifies the backend in the background, and checks all rows against the index.
  */
 import { once } from "node:events";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
@@ -15,11 +17,11 @@ import type { StructuredLogger } from "@quorate/telemetry";
 
 const POLL_MS = 1_000;
 /**
- * The key index is not saved while a start would have less than this to replay: about 10,000 small rows, which take
- * tens of milliseconds.
+ * A checkpoint is written only if it would save the next start at least this much replay work. The amount corresponds
+ * to about 10,000 small rows, which take tens of milliseconds to replay.
  */
 const MIN_REPLAY_BYTES = 12 * 1024 * 1024;
-/** The background scan of rows pauses this many times as long as it has just worked. */
+/** After each slice of work, the background scan of rows pauses for the slice's duration multiplied by this factor. */
 const REST_FACTOR = 9;
 const RETRY_MS = 60_000;
 /** A checkpoint is synced after this many bytes, because unsynced data delays the WAL's syncs on the same disk. */
@@ -47,7 +49,7 @@ export type IndexCheckpointsDeps = {
     fail(error: unknown): void;
     noteFailure(error: unknown): void;
   };
-  /** Compares this member's data with that of the others, and repairs it if it differs. */
+  /** Compares this member's data with its peers' data, and repairs this member if they differ. */
   readonly compare: () => void;
   /** Whether the disk can take this many more bytes. */
   readonly hasSpace: (bytes: number) => boolean;
@@ -95,7 +97,10 @@ export class IndexCheckpoints {
     if (isSuspect) await removeQuietly(checkpointPath(host.backend.file));
   }
 
-  /** Stops without a last checkpoint. Resolves when no file is open, which may need the backend to be closed. */
+  /**
+   * Stops without writing a last checkpoint. Resolves once all checkpoint files are closed. That may not happen until
+   * the caller closes the backend.
+   */
   async abandon(): Promise<void> {
     this.#isAbandoned = true;
     this.#stopping.abort();
@@ -203,9 +208,9 @@ export class IndexCheckpoints {
   }
 
   /**
-   * Handles a failed check of the rows against the key index. If the index was loaded from a checkpoint file and no
-   * check has passed since, that file may be at fault. The file is then removed, so that the next start either succeeds
-   * or reports the real damage.
+   * Handles an error from checking the rows against the key index. If the index came from a checkpoint and has never
+   * passed a full check, the fault may be in the checkpoint instead of the rows. In that case the checkpoint is removed
+   * and the member stops. The next start rebuilds the index, and reports any real damage.
    */
   async #scanFailed(cause: unknown): Promise<void> {
     const { host, logger } = this.#deps;
@@ -241,7 +246,10 @@ export class IndexCheckpoints {
   }
 }
 
-/** Removes a checkpoint file and ignores errors. The next attempt to save a checkpoint reports a lasting problem. */
+/**
+ * Removes a checkpoint file and ignores errors. If the problem persists, the next attempt to save a checkpoint will
+ * report it.
+ */
 export function removeQuietly(path: string): Promise<void> {
   return rm(path, { force: true }).catch(() => undefined);
 }

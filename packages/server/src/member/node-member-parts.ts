@@ -1,4 +1,4 @@
-/** What a running member is made from: its options and callbacks, and the host, transport and backends. */
+/** Defines a running member's options and callbacks, and creates its host, transport and backends. */
 import type { ServiceLimits, SignedTokens } from "@quorate/api";
 import type { StartError } from "@quorate/base";
 import type { ControlPorts, RepairStatus } from "@quorate/control";

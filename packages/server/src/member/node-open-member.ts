@@ -1,6 +1,6 @@
 /**
- * Opens or creates a member's WAL, backend and key index, and checks that they match: the WAL must reach the backend's
- * applied index, and the backend must reach the start of the WAL.
+ * Opens or creates a member's WAL, backend and key index, and checks that they match. The backend's applied index must
+ * not be after the WAL's last entry, or before the snapshot at which the WAL starts.
  */
 import { existsSync } from "node:fs";
 import { messageOf, REPLACE_MEMBER, StartError } from "@quorate/base";
@@ -109,7 +109,8 @@ export async function openMember(options: OpenOptions): Promise<OpenedMember> {
   const { first, dir, logger, keepSegments, keepSnapshots, logObserver: observer, isDisposable } = options;
   const { id, clusterId } = first ?? { id: 0n, clusterId: 0n };
   const metadata = encodeWalMetadata(newWalMetadata({ nodeId: id, clusterId }));
-  // Open the backend in parallel with the WAL, to shorten a restart. It is not written until the WAL has been read.
+  // Open the backend in parallel with the WAL, to shorten a restart. Nothing writes to the backend until the WAL has
+  // been read.
   const opening = openExisting(options);
   let storage: DurableStorage;
   try {
@@ -133,7 +134,10 @@ export async function openMember(options: OpenOptions): Promise<OpenedMember> {
 type ExistingBackend = {
   readonly file: string;
   readonly state: OpenedState;
-  /** etcd's backend file, if it must be imported because etcd or one of its tools has written to it since. */
+  /**
+   * etcd's backend file, if it must be imported. That is the case if etcd or one of its tools has modified the file
+   * since Quorate last ran.
+   */
   readonly etcd: EtcdBackend | undefined;
 };
 
@@ -143,7 +147,8 @@ function openExisting(options: OpenOptions): Promise<ExistingBackend | undefined
   if (file === undefined) return Promise.resolve(undefined);
   const etcd = findEtcdBackend(options.dir, (error) => warnIgnored(options, error));
   const opening = openState(file, options).then((state) => ({ file, state, etcd }));
-  // The caller awaits this promise only after opening the WAL, whose errors come first. Avoid an unhandled rejection.
+  // The caller opens the WAL before it awaits this promise, so that WAL errors take precedence. Until then, a rejection
+  // must not count as unhandled.
   opening.catch(() => undefined);
   return opening;
 }
@@ -270,8 +275,8 @@ async function startOf(
 }
 
 /**
- * Returns the initial members, if the WAL has the member and cluster IDs that the flags give. The WAL need not be new:
- * an earlier start may have created it and then stopped before bootstrapping.
+ * Returns the initial members from the flags, or undefined if the WAL belongs to a different member or cluster. The WAL
+ * need not be new, because an earlier start may have created the WAL and stopped before bootstrapping.
  */
 function bootstrapOf(storage: DurableStorage, first: FirstStart | undefined): readonly Peer[] | undefined {
   const owner = ownerOf(storage);

@@ -56,7 +56,8 @@ function fromReceived(source: Source, path: string): Promise<Machine | undefined
 }
 
 /**
- * Loads a saved key index and passes it to `use`. Returns undefined if the file is missing, or unusable and removed.
+ * Loads a saved key index and passes it to `use`. Returns undefined if the file is missing or unusable. An unusable
+ * file is removed.
  */
 async function useCheckpoint<T>(
   { backend, options: { logger } }: Source,

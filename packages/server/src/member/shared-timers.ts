@@ -1,8 +1,9 @@
 /**
- * Runs a member's slow I/O timers from its raft tick, because waking the process costs more than the timers' work.
- * Unlike `TickTimers`, they measure time instead of counting ticks: an overloaded member ticks less often, but its
- * peers still expect stream heartbeats on time. A timer fires at the last tick before it is due, so it may be up to one
- * tick early.
+ * Runs a member's long I/O timers on its raft tick. Separate timers would each wake the process, and a wake-up costs
+ * more than the timer's work. A timer fires on the last tick before its due time, so it may be up to one tick early.
+ *
+ * Unlike `TickTimers`, these timers read the clock instead of counting ticks. An overloaded member ticks less often,
+ * but its peers still expect stream heartbeats on time.
  */
 import type { Cancel, Timers } from "@quorate/base";
 

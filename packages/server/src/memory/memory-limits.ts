@@ -14,8 +14,8 @@ export function cgroupLimitBytes(read: ReadText): number {
 }
 
 /**
- * Returns the limit files of a cgroup and all its ancestors. That includes the root, which matters in a container whose
- * own cgroup is mounted as the root, where the full path does not exist.
+ * Returns the limit files of a cgroup and all its ancestors, including the root. The root matters in containers. A
+ * container's own cgroup is often mounted as the root, and the cgroup's full path then does not exist.
  */
 function limitFilesOf(line: string): string[] {
   const [, controllers, path] = /^\d+:([^:]*):(.*)$/.exec(line) ?? [];
@@ -28,8 +28,9 @@ function limitFilesOf(line: string): string[] {
 }
 
 /**
- * The limit of V8's old generation, at which the process dies. The limit that V8 reports includes the young generation,
- * which can be most of a small heap.
+ * Returns the size limit of V8's old generation. The process dies when it reaches this limit. The heap limit that V8
+ * reports is too high, because it includes the young generation. In a small heap, the young generation can be the
+ * larger part.
  * @param nodeOptions NODE_OPTIONS, followed by Node's command line.
  */
 export function oldSpaceLimitBytes(heapLimitBytes: number, nodeOptions: string): number {

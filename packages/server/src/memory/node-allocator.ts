@@ -12,8 +12,9 @@ const M_MMAP_THRESHOLD = -3;
 const M_ARENA_MAX = -8;
 const KIB = 1024;
 /**
- * The thresholds above which glibc returns memory to the system. Under peak load they are the highest values that glibc
- * itself would choose, because getting fresh pages costs more than the work that is done on them.
+ * The thresholds above which glibc returns freed memory to the system. Under peak load, the process should keep its
+ * memory, because getting fresh pages costs more than the work done on them. So the peak thresholds are the highest
+ * values that glibc would choose by itself.
  */
 const THRESHOLDS: Readonly<Record<Pace, { readonly trim: number; readonly mmap: number }>> = {
   peak: { trim: 64 * KIB * KIB, mmap: 32 * KIB * KIB },

@@ -9,7 +9,10 @@ import { knownV8 } from "../node-v8.ts";
 
 /** Allocating this much external memory makes V8 start an incremental collection. The pages are never touched. */
 const PRESSURE_BYTES = 256 * 1024 * 1024;
-/** How long --optimize-for-size stays set. The garbage collection starts within this time, and needs it only then. */
+/**
+ * How long --optimize-for-size stays set. V8 needs the flag only when the collection starts, which happens within this
+ * time.
+ */
 const SHRINK_MS = 1_000;
 
 export type Heap = { readonly setPace: (pace: Pace) => void; readonly collect: (shrinks: boolean) => void };
@@ -19,7 +22,8 @@ export function openHeap(): Heap | undefined {
   let pace: Pace = "peak";
   return {
     setPace(next) {
-      // Set the flag only on a change, and so never during start-up: setting a flag invalidates Node's code cache.
+      // Setting a flag invalidates Node's code cache, which start-up relies on. So set the flag only when the pace
+      // changes. The pace never changes during start-up.
       if (next !== pace) setFlagsFromString(`--semi-space-growth-factor=${next === "peak" ? 2 : 1}`);
       pace = next;
     },

@@ -20,7 +20,10 @@ const HEAP_PER_INDEX_BYTE = 0.04;
  */
 const TOMBSTONE_COPIES = 3;
 const TOMBSTONE_OVERHEAD_BYTES = 36;
-/** A watch event takes about 600 bytes, and the events of one revision may take 40% of the memory: 600 / 0.4. */
+/**
+ * The memory limit divided by this number is the most watch events that one revision may have. An event takes about 600
+ * bytes, and the events may use 40% of the memory, which gives 600 / 0.4.
+ */
 const LIMIT_BYTES_PER_EVENT = 1_500;
 const MIN_REVISION_EVENTS = 1_000;
 /** How often the memory limit is read again, because a container can be resized while it runs. */
@@ -49,7 +52,8 @@ export class NodeMemory implements MemoryPort {
     const indexBytes = allocatedBytes - freeBytes;
     const isFullyCompacted = store.compactRev === store.currentRev && !store.compacting;
     const pinnedBytes = isFullyCompacted && size > 0 ? indexBytes * (1 - living / size) : 0;
-    // A deletion is atomic and is replayed at a restart, so there must always be memory to delete every key at once.
+    // Reserve enough memory to delete every key at once. A deletion is atomic, so it cannot be split. If it ran out of
+    // memory, a restart would replay it and crash again.
     const reservedBytes = TOMBSTONE_COPIES * (livingKeyBytes + living * TOMBSTONE_OVERHEAD_BYTES);
     const heap = getHeapStatistics();
     const heapDataBytes = lessor.size * LEASE_BYTES + indexBytes * HEAP_PER_INDEX_BYTE;

@@ -9,7 +9,10 @@ const MAX_CALLS = 100;
 const SLOW_MS = 50;
 
 export type CallTraceDeps = {
-  /** Must be the same clock as that of the observer passed to `over`, whose start times are subtracted from it. */
+  /**
+   * This must be the clock that the observer passed to `over` uses. A call's duration is this time minus the start time
+   * from that observer.
+   */
   readonly nowMs: () => number;
   readonly wallMs: () => number;
   readonly methods: () => readonly MethodName[];

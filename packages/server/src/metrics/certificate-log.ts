@@ -1,4 +1,4 @@
-/** Warns in the log of certificates that expire soon or are not valid: when that begins, and then once a day. */
+/** Logs a warning for each certificate that expires soon or is not valid. The warning is repeated once a day. */
 import { type CertificateState, certificateState } from "@quorate/base";
 import type { CertificateSample, StructuredLogger } from "@quorate/telemetry";
 

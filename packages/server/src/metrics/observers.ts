@@ -18,7 +18,10 @@ import {
 
 const MS = 1_000;
 
-/** Returns the meter of disk latency by which a slow leader decides to step down, or undefined during start-up. */
+/**
+ * Returns the meter that tracks disk latency, or undefined during start-up. A leader uses the meter to decide whether
+ * it is too slow and should step down.
+ */
 type Meter = () => LeaderPolicy["meter"] | undefined;
 
 export function logObserver({ disk }: Metrics, slow: SlowLog, meter: Meter): LogObserver {

@@ -12,7 +12,10 @@ export class ConcurrencyLimit {
     this.#maxWaiting = maxWaiting;
   }
 
-  /** Resolves with undefined, and does not run the task, if too many wait or its turn does not come within `waitMs`. */
+  /**
+   * Runs `task` when a slot for `key` is free. If too many tasks are waiting, or no slot is free within `waitMs`, the
+   * task does not run and the result is undefined.
+   */
   async run<T>(key: string, waitMs: number, task: () => Promise<T>): Promise<T | undefined> {
     const lane = this.#lanes.get(key) ?? { running: 0, waiting: new Set() };
     this.#lanes.set(key, lane);

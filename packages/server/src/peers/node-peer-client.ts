@@ -22,21 +22,22 @@ import { RequestStream } from "./node-request-stream.ts";
 /** The largest response that is read, such as a member list or a lease with its keys. */
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 /**
- * Each running request takes a file descriptor on both members, and clients control how many lease renewals a follower
- * forwards. So the requests for one path of one peer may use only this fraction of the descriptors that are reserved
- * for peers. Further requests wait.
+ * Limits the concurrent requests to one path of one peer. The limit is this fraction of the file descriptors that are
+ * reserved for peers, and further requests wait. Each running request takes a descriptor on both members. Without the
+ * limit, clients could exhaust the descriptors by making a follower forward many lease renewals.
  */
 const SHARE_OF_PEERS = 1 / 8;
 const MAX_RUNNING = 256;
 const MAX_WAITING = 16_384;
 /**
- * Once a peer has accepted this many batches of lease renewals within `STREAM_PERIOD_MS`, further batches use one
- * long-lived request, which is then worth its TLS handshake.
+ * After a peer has accepted this many batches of lease renewals within `STREAM_PERIOD_MS`, further batches use a
+ * stream, which is one long-lived request. A stream needs its own TLS handshake, so it only pays off for frequent
+ * batches.
  */
 const BATCHES_BEFORE_STREAM = 20;
 /**
- * A stream of lease renewals is closed at this interval. The peer therefore checks the request's headers regularly, and
- * a stream that fails is retried only once per interval.
+ * The longest time for which a stream of lease renewals is used. The peer checks headers only when a stream opens, so
+ * replacing the stream repeats that check. A failed stream is not reopened until the next period.
  */
 const STREAM_PERIOD_MS = 30_000;
 
@@ -71,8 +72,8 @@ export class PeerClient {
   readonly dialer: Dialer;
   readonly distances: PeerDistances;
   /**
-   * Returns the header with this member's history ID, by which peers detect data from before a restore. Every request
-   * carries it. It is unset until the data directory has been read.
+   * Returns the header that carries this member's history ID in every request. Peers use the ID to recognize a member
+   * whose data predates a restore. This field is undefined until the data directory has been read.
    */
   historyHeader: (() => string) | undefined;
   readonly #limit = new ConcurrencyLimit(
@@ -131,7 +132,8 @@ export class PeerClient {
   }
 
   /**
-   * Sends a batch of lease renewals over the long-lived stream to the peer if that is idle, or else as a new request.
+   * Sends a batch of lease renewals. It uses the stream to the peer if the stream is open and idle, and otherwise makes
+   * a separate request.
    */
   async #askBatch(request: PeerRequest): Promise<PeerReply | undefined> {
     const { url, body = EMPTY_BYTES } = request;

@@ -48,8 +48,8 @@ export class PeerLinks implements Peers<PeerImage> {
   readonly peerAcks: PeerAckTracker;
   readonly #deps: PeerLinksDeps;
   /**
-   * Whether snapshots are offered as raw LMDB pages. It becomes false once the pages are found damaged, because the
-   * alternative, a bbolt image, needs only the rows to be intact.
+   * Whether snapshots are offered as raw LMDB pages. After a damaged page is found, the member sends bbolt images
+   * instead. Building a bbolt image can still succeed, because it needs only the rows to be intact.
    */
   #offersNative = true;
   #lastForwardedMs = Number.NEGATIVE_INFINITY;
@@ -95,9 +95,10 @@ export class PeerLinks implements Peers<PeerImage> {
   sendSnapshot(message: Message, image: PeerImage, guard?: TransferGuard): void {
     const abort = new AbortController();
     let sentChunks = 0;
-    // `guard` detects a dead receiver by this number no longer changing. Counting sent chunks is not enough, because
-    // socket buffers hide slow progress, and a member under repair has no raft streams to show that it is alive. So add
-    // the round-trip time, which changes with each answered probe.
+    // `guard` considers the receiver dead when this number stops changing. The count of sent chunks alone can stall
+    // during a slow transfer, because socket buffers hide the progress. Raft streams are no help either, because a
+    // member under repair has none. So the number includes the round-trip time, which changes whenever the receiver
+    // answers a probe.
     const progress = (): number => sentChunks + (this.transport.stats(message.to)?.roundTripMs ?? 0);
     const check = (): void => {
       if (!abort.signal.aborted) this.#abortIf(guard?.(progress()), message.to, abort);
@@ -111,7 +112,7 @@ export class PeerLinks implements Peers<PeerImage> {
       },
       format: this.#offersNative ? image.nativeFormat : undefined,
       open: (isAccepted) => this.#encode(image, isAccepted ? "native" : "bbolt"),
-      // Free the whole buffer. A chunk may not fill its buffer, but never shares it.
+      // Free the chunk's whole buffer. The buffer may be larger than the chunk, but holds no other data.
       release: ({ buffer }) => {
         sentChunks++;
         freeBytes(new Uint8Array(buffer));

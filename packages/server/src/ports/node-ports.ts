@@ -85,11 +85,15 @@ type HttpEndpoints = { readonly handler: Handler; readonly streams: StreamedPath
 
 /** Bytes of a gRPC message beyond the largest request (etcd: grpcOverheadBytes). */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
-/** A lagging member disconnects its clients, except those that renew leases. They may still call these methods. */
+/**
+ * A lagging member keeps a client's connection open only if the client renews leases. These methods remain available on
+ * such a connection.
+ */
 const LEASE_PATHS = ["/etcdserverpb.Lease/LeaseGrant", "/etcdserverpb.Lease/LeaseKeepAlive"];
 /**
- * etcd's client never retries these reads, so a lagging member must not fail them. Such a member disconnects its
- * clients unless they renew leases. The reads wait on a connection that stays open, and otherwise go to another member.
+ * etcd's client never retries these reads, so a lagging member must not fail them. If the connection stays open for
+ * lease renewals, the read waits until the member has caught up. Otherwise the connection is closed, and the client
+ * sends the read to another member.
  */
 const UNRETRIED_PATHS = ["/etcdserverpb.KV/RangeStream"];
 

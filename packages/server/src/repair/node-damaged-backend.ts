@@ -1,6 +1,6 @@
 /**
- * Keeps the backend that a repair replaced, with its index checkpoint, as `member/damaged-TIME` for later diagnosis. At
- * most one damaged backend is kept, and it is deleted if the member needs the space.
+ * Keeps a damaged backend for later diagnosis. A repair moves the backend and its index checkpoint to
+ * `member/damaged-TIME`. At most one damaged backend is kept, and it is deleted if the member needs the space.
  */
 import { existsSync } from "node:fs";
 import { readdir, rename, rm } from "node:fs/promises";

@@ -42,7 +42,8 @@ import { SnapshotReceiver } from "./node-snapshot-receiver.ts";
 export type RepairRunDeps = ServerDeps & { readonly journal: RepairJournal; readonly signal: AbortSignal };
 
 /**
- * Resolves to true when the member is repaired or `signal` aborts, and to false if it is alone in its cluster.
+ * Repairs the member. Resolves to true when the repair is done or `signal` aborts. Resolves to false if the cluster has
+ * no other member to copy data from.
  * @throws StartError `BadData` if no member can provide the data; StorageError.
  */
 export async function runRepair(config: Config, request: RepairRequest, deps: RepairRunDeps): Promise<boolean> {
@@ -108,9 +109,9 @@ class RepairRun {
   }
 
   /**
-   * Builds the error for a failed repair. If the backend was damaged, the repair is cancelled, because the next start
-   * detects lasting damage again. If its data differed from the peers' data, the repair stays pending, because the next
-   * start might not detect that.
+   * Builds the error for a failed repair, and decides whether the repair stays pending. A repair of a damaged backend
+   * is cancelled, because the next start will find the damage again if it persists. A repair of diverged data stays
+   * pending, because the next start might not notice the divergence.
    */
   async #giveUp({ cause, reason }: PendingRepair, why: string): Promise<StartError> {
     if (cause === "damage") await this.#deps.journal.cancel();

@@ -1,6 +1,7 @@
 /**
- * The peer port of a member under repair. It takes one snapshot from the chosen source, with raft's own handlers and
- * checks, and reports its state. To every other request the member appears to be down.
+ * The peer port of a member under repair. The port accepts one snapshot from the chosen peer, using the raft
+ * transport's normal handlers and checks. It also answers requests for the repair's state. It drops other requests, so
+ * the member appears to be down.
  */
 import { mkdirSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -32,8 +33,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Creates a receiver. It must know this machine's LMDB page format, and the damaged backend cannot be trusted for
-   * that, so it briefly opens an empty backend.
+   * Creates a receiver. The receiver must know this machine's LMDB page format. The damaged backend might report a
+   * wrong format, so this method reads the format from a temporary empty backend.
    */
   static async open(identity: Identity, dir: DataDir, logger: Logger): Promise<SnapshotReceiver> {
     const file = join(dirname(dir.snap), "backend", "probe", "db.lmdb");

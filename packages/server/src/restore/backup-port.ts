@@ -1,4 +1,7 @@
-/** What --restore-from needs from the code that reads backups, which is in a higher layer. */
+/**
+ * The interface through which --restore-from reads backups. The implementation is passed in, because it belongs to a
+ * higher layer than this package.
+ */
 import type { BackupPoint, RestorePlan } from "@quorate/control";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { ClusterFlags, ClusterPlan } from "../bootstrap/plan.ts";

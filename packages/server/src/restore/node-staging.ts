@@ -1,6 +1,6 @@
 /**
- * The files of --restore-from in a data directory. Each step is one rename, so a crash leaves nothing half done under a
- * name that counts.
+ * Manages the files of --restore-from in a data directory. The restored data moves through the three locations below.
+ * Each move is one atomic rename, so a crash can leave incomplete data only in a work folder.
  *
  *     DIR/restore-from.tmp/work-RANDOM                 downloads, and the restore in progress
  *     DIR/restore-from.tmp/staged-PLAN-MEMBER-CLUSTER  a complete `member` directory
@@ -49,7 +49,10 @@ export class Staging {
     }
   }
 
-  /** Moves `member` out of the restored data directory `root`, to where it waits until all members agree to use it. */
+  /**
+   * Moves `member` from the restored data directory `root` to the staging folder. The data stays there until all
+   * members have agreed to use it.
+   */
   async stage(root: string, { planId, memberId, clusterId }: Staged): Promise<void> {
     const name = `staged-${planId}-${idToHex(memberId)}-${idToHex(clusterId)}`;
     assert(STAGED.test(name), "a plan's id is hexadecimal");
@@ -76,7 +79,8 @@ export class Staging {
   }
 
   /**
-   * Runs the last steps of `install`: moves the WAL to --wal-dir and cleans up. A start repeats it in case of a crash.
+   * Runs the last steps of `install`, which move the WAL to --wal-dir and remove the staging folder. Each start with
+   * --restore-from calls this too, in case a crash interrupted those steps.
    */
   async finishInstall(): Promise<void> {
     if (!existsSync(this.#folder)) return;

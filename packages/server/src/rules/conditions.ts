@@ -1,6 +1,6 @@
 /**
- * Reads the users and prefixes of a rule. Any text can be a name or a key, so a suspicious one is still taken as it is
- * written, and only gets a warning.
+ * Reads the users and prefixes of a rule. Any text is a valid user name or key. So a value that looks like a mistake
+ * causes a warning, but is still used as written.
  */
 import { keyFromText, prefixRange } from "@quorate/api";
 import { printable, quote } from "@quorate/flags";

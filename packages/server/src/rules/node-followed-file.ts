@@ -13,7 +13,10 @@ import type { RuleFormat, RuleSet, RuleSource } from "./rule-set.ts";
 
 /** How many polls in a row must find the same content before it is applied. */
 const STABLE_POLLS = 2;
-/** A change that weakens the rules must be stable for longer, because a half-written file looks like such a change. */
+/**
+ * How many polls a change needs if it weakens the rules. The wait is longer because the rules may be missing only from
+ * a half-written file.
+ */
 const STABLE_POLLS_TO_WEAKEN = 6;
 
 export type FollowOptions<Rule> = {

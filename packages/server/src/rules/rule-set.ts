@@ -2,8 +2,8 @@
 import type { FileNode } from "../config/file/tree.ts";
 
 /**
- * A possible warning about a line of a rule file. The kind `warning` is always reported. A `user` or `prefix` is
- * reported only if it looks mistaken, given the cluster's users or keys.
+ * A note about one line of a rule file. A `warning` note is always reported. A `user` or `prefix` note is first
+ * compared with the cluster's users or keys, and is reported only if it looks like a mistake.
  */
 export type RuleNote = { readonly kind: "warning" | "user" | "prefix"; readonly line: number; readonly text: string };
 

@@ -1,6 +1,7 @@
 /**
- * Reads the settings of tracing from the flags, and from the OTEL_* variables that etcd's exporter honors. As in etcd,
- * a bad setting never stops a start. A warning never has a variable's value, because headers hold credentials.
+ * Reads the tracing settings from the flags, and from the OTEL_* variables that etcd's exporter honors. As in etcd, a
+ * bad setting never prevents a start. Warnings never quote a variable's value, because the HEADERS variables may hold
+ * credentials.
  */
 import { messageOf } from "@quorate/base";
 import { Metadata } from "@quorate/grpc";

@@ -1,7 +1,10 @@
 /**
- * Converts a configuration file to flag values by the rules of Go's encoding/json: keys are case-insensitive, null is
- * the same as absent, and types must match. Keys are flag names unless the flag table gives a path; durations are
- * integer nanoseconds. Unknown keys are ignored as in etcd, but reported.
+ * Converts a configuration file to flag values. A key has the name of its flag, unless the flag table gives another
+ * path.
+ *
+ * The conversion follows Go's encoding/json. Keys are case-insensitive, null is the same as an absent key, and each
+ * value must have the right type. Durations are integers in nanoseconds. Unknown keys are ignored as in etcd, but cause
+ * a warning.
  */
 import { FlagValues, isCredentialFlag, type Parsed, quote } from "@quorate/flags";
 import type { FlagSpec } from "../flag-spec.ts";
@@ -85,7 +88,10 @@ function isUnset(node: FileNode): boolean {
   return node.kind === "value" ? node.value === null : node.kind === "list" && node.items.length === 0;
 }
 
-/** Sets one value, or returns the error. Some empty values mean the default in a file, unlike on the command line. */
+/**
+ * Sets one flag, or returns the error. In a file, some flags treat an empty string or 0 as "use the default". The
+ * command line has no such rule.
+ */
 function setValue(values: FlagValues, spec: FlagSpec, node: FileNode): FileError | undefined {
   const text = textOf(spec, node);
   // The usual message for a wrong type quotes the value, which here is a credential.
@@ -97,7 +103,8 @@ function setValue(values: FlagValues, spec: FlagSpec, node: FileNode): FileError
   const parsed = spec.parse(text.value);
   if ("problem" in parsed) {
     const { place } = node;
-    // An invalid initial-cluster-state gets etcd's own message. It is the only choice that etcd validates in a file.
+    // Use etcd's message for an invalid initial-cluster-state. etcd does not validate the other "choice" flags in a
+    // file, so it has no message for them.
     if (spec.name !== "initial-cluster-state") return { place, problem: `is invalid: ${parsed.problem}` };
     return { place, problem: `is invalid: unexpected clusterState ${quote(text.value)}` };
   }

@@ -1,7 +1,11 @@
 /**
- * Parses YAML into a tree, following etcd's parser where it differs from YAML 1.2: YAML 1.1 scalars, merge keys, the
- * last of duplicate keys and the first of several documents. Scalars are read as strings first, so that nothing is lost
- * before these rules apply.
+ * Parses YAML into a tree. Like etcd's parser, it departs from YAML 1.2 in these ways:
+ * - Unquoted scalars follow YAML 1.1, so `yes` is true.
+ * - Merge keys (`<<`) are supported.
+ * - If a key appears twice, the last value wins.
+ * - If the file has several documents, only the first is read.
+ *
+ * The YAML library is told to return every scalar as a string, so that these rules see the original text.
  */
 import { createRequire } from "node:module";
 import type * as Yaml from "yaml";
@@ -119,7 +123,7 @@ class TreeReader {
       const key = this.#yaml.isScalar(keyNode) ? String(keyNode.value) : "";
       const found: FileNode = value === null ? { kind: "value", place, text: "", value: null } : this.read(value);
       if (key === MERGE_KEY) {
-        // In etcd's parser, keys that `<<` merges in override the keys above them, and are overridden by those below.
+        // In etcd's parser the later key wins, whether it is written directly or merged in with `<<`.
         for (const [name, merged] of mergedEntries(found)) {
           if (this.#source.dialect === "etcd" || !written.has(name)) entries.set(name, merged);
         }

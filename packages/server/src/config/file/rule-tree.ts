@@ -1,6 +1,7 @@
 /**
- * Reads the tree of a rule file, such as the audit policy. Unlike in the configuration file, nothing is ignored: a
- * misspelled key would silently widen its rule. Each function throws a `RuleError`, which `readRuleFile` reports.
+ * Helpers for reading a parsed rule file, such as the audit policy. An unknown key is an error here, unlike in the
+ * configuration file. If a misspelled condition were ignored, its rule would match more requests than intended. Invalid
+ * input causes a `RuleError`, which `readRuleFile` reports.
  */
 import { quote } from "@quorate/flags";
 import type { FileNode, FilePlace } from "./tree.ts";
