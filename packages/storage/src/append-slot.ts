@@ -1,10 +1,11 @@
 /**
- * Passes one short WAL append to the storage thread through a slot: a buffer in shared memory that holds one request.
- * For a single write, a message between threads costs more than the write itself. Under load the slot is occupied or
- * too small, so a message is used, but that message then carries many writes.
+ * Passes a short WAL append to the storage thread through a slot: a buffer in shared memory that holds one request. The
+ * slot avoids `postMessage`, which costs more than a single write does. If the slot is occupied or too small, the
+ * append is sent as a message after all. That happens under load, when many writes share the cost of one message.
  *
- * Only the owning thread fills the slot, and only while it is free. Only the storage thread frees it. The flag is set
- * atomically and last, which makes the other fields visible to the other thread.
+ * Only the sending thread fills the slot, and only the storage thread empties it. A flag says whether the slot is full.
+ * Each thread sets the flag atomically after it has finished with the other fields. So the other thread never sees a
+ * partly written request.
  */
 import { Slab } from "@quorate/base";
 import type { StorageRequest } from "./storage-protocol.ts";
@@ -35,7 +36,10 @@ export class AppendSlot {
     this.#bytes = new Uint8Array(memory, BYTES_AT);
   }
 
-  /** Copies the request into shared memory. Returns false if that is occupied or too small; send a message then. */
+  /**
+   * Copies the request into the slot. Returns false if the slot is occupied or too small. The caller must then send the
+   * request as a message.
+   */
   offer({ id, batch }: AppendRequest): boolean {
     if (batch.bytes.length > MAX_BYTES || Atomics.load(this.#flag, 0) !== FREE) return false;
     const fields = this.#fields;

@@ -3,7 +3,10 @@ import { SEGMENT_SIZE_BYTES } from "./wal/segment.ts";
 
 /** Reserved for what must still be written: commits of applied entries, snapshot records, deletes and compactions. */
 const RESERVE_BYTES = 64 * 1024 * 1024;
-/** With less than this free, requests that grow the store are refused. The log allocates a whole segment at once. */
+/**
+ * Requests that grow the store are refused when the free space is below this limit. The limit includes space for one
+ * whole WAL segment.
+ */
 export const LOW_DISK_BYTES: number = RESERVE_BYTES + SEGMENT_SIZE_BYTES;
 /** A low disk counts as recovered only with this much free space, so that its state does not flap. */
 const RECOVERED_BYTES = 1.25 * LOW_DISK_BYTES;
@@ -17,9 +20,11 @@ export type DiskFigures = {
 };
 
 /**
- * Returns the free bytes. Blocks are counted in units of `frsize`. The fallback `bsize` is the preferred I/O size,
- * which is never smaller. Implausible figures, such as the zeros of a file system without statistics, give Infinity, so
- * that no write is refused because of them.
+ * Returns the free bytes of a file system. Blocks are counted in units of `frsize`. If `frsize` is missing, `bsize` is
+ * used, which is the preferred I/O size and is never smaller.
+ *
+ * Some file systems report implausible figures, such as all zeros. The result is then Infinity, so that no write is
+ * refused by mistake.
  */
 export function freeBytesOf({ bsize, frsize, blocks, bavail }: DiskFigures): number {
   const unit = frsize || bsize;

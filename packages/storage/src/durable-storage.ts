@@ -1,6 +1,7 @@
 /**
- * A member's storage as its event loop sees it: calls run in order, and each promise resolves when its work is durable.
- * It runs on the caller's thread (here) or on its own (node-storage-thread.ts).
+ * The asynchronous interface to a member's WAL and snapshot files. Calls run in order, and each promise resolves when
+ * its work is durable. The implementation in this file runs on the caller's thread. node-storage-thread.ts has an
+ * implementation with a separate thread.
  */
 import type { Entry, EntryBatch, HardState, Snapshot } from "@quorate/proto";
 import type { MemberStorage, Restored } from "./member-storage.ts";
@@ -23,7 +24,7 @@ export type DurableStorage = {
   /** Reads a prefix of the entries in [lo, hi). The result is undefined if they cannot be read. */
   readonly read: (lo: number, hi: number) => Promise<EntryBatch | undefined>;
   readonly release: (index: number) => Promise<void>;
-  /** Makes writes that wait on a full disk fail, so that a member can stop. None of them was acknowledged. */
+  /** Fails the writes that are waiting for disk space, so that the member can stop. They were never acknowledged. */
   readonly endWaits?: () => void;
   readonly stats: () => WalStats;
   readonly close: () => Promise<void>;

@@ -16,7 +16,7 @@ export type StorageErrorCode =
   | "IoFailed"
   /** There is not enough space for the data. */
   | "NoSpace"
-  /** A snapshot expired, because it retained too much of the file, or there are too many. */
+  /** A snapshot expired because it kept too many pages from being reused, or too many snapshots are open. */
   | "SnapshotExpired"
   /** The same work is already in progress. */
   | "Busy"
@@ -46,13 +46,16 @@ export class StorageError extends CodedError<{
 /** What to do about a log or a backend that cannot be trusted. */
 export const REMEDY: string = `${REPLACE_MEMBER}; without a healthy member, restore a snapshot`;
 
-/** Replaces the advice in an error's message, for a program without the server's flags. Other errors are unchanged. */
+/**
+ * Replaces the standard advice (`REMEDY`) in an error's message. That advice names the server's flags, which other
+ * programs do not have. An error without that advice is returned unchanged.
+ */
 export function withRemedy(error: unknown, remedy: string): unknown {
   if (!(error instanceof StorageError) || !error.message.includes(REMEDY)) return error;
   return new StorageError(error.detail.code, error.message.replace(REMEDY, remedy), error.detail, error.cause);
 }
 
-/** Returns the error for a WAL whose old segments were deleted, when the snapshot that covers them is missing. */
+/** Returns the error for a missing snapshot file, which is needed because the WAL's older segments are gone. */
 export function noSnapshot({ wal, snap }: { readonly wal: string; readonly snap: string }): StorageError {
   return new StorageError(
     "SnapshotNotFound",

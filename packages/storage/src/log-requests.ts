@@ -11,8 +11,8 @@ import { encodeBatch } from "./wal/batch.ts";
 /** The limit of requests in flight; raft has one or two. */
 const MAX_PENDING_REQUESTS = 1_024;
 /**
- * A new commit index is normally saved with the next write. If no request comes for one to two of these intervals, it
- * is written by itself.
+ * A new commit index is normally saved with the next write. A timer checks at this interval. If no request was made
+ * during a whole interval, the commit index is written by itself.
  */
 const DEFERRED_STATE_MS = 100;
 
@@ -45,7 +45,8 @@ export class LogRequests {
   /** A HardState that needs no sync. It is kept until it can be written together with another request. */
   #deferredState: HardState | undefined;
   /**
-   * Cancels the timer that writes `#deferredState`. Appends leave it running, since a timer per put would cost more.
+   * Cancels the timer that writes `#deferredState`. An append does not cancel the timer, because setting a new timer
+   * for each put would cost more than letting the timer fire needlessly.
    */
   #cancelTimer: Cancel | undefined;
   #failure: { readonly error: unknown } | undefined;
@@ -138,8 +139,9 @@ export class LogRequests {
   }
 
   /**
-   * A HardState that differs only in its commit index need not be durable: after a crash raft learns the index again.
-   * It goes with the next write, so that half of all saves do not wake the thread.
+   * Keeps a HardState for the next write, when only its commit index has changed. The commit index need not be durable,
+   * because raft learns it again after a crash. Half of all saves are of this kind, and deferring them avoids waking
+   * the storage thread.
    */
   #defer(hardState: HardState | undefined): void {
     if (hardState === undefined) return;

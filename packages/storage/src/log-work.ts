@@ -1,7 +1,9 @@
 /**
- * Orders the work of the storage thread. It alternates between all pending requests, whose appends share one sync, and
- * one piece of a snapshot file. The work is returned as steps, which a driver runs one by one. The driver is a real
- * thread, or the simulator, which may cut the power between two steps.
+ * Orders the work of the storage thread. The thread alternates between two activities. First it handles all pending
+ * requests, with one sync for consecutive appends. Then it writes one piece of an unfinished snapshot file.
+ *
+ * This class only returns the work as steps, and the caller runs them one by one. The caller is either the real thread
+ * or the simulator, which may simulate a power cut between two steps.
  */
 import { freeBytes } from "@quorate/base";
 import { decodeSnapshot } from "@quorate/proto";

@@ -73,7 +73,7 @@ function readFully(fd: number, target: Uint8Array, position: number): number {
   return done;
 }
 
-/** Writes all of `bytes`. After a short write, the next write either continues or throws the cause. */
+/** Writes all of `bytes`. A short write reports no error, so the loop tries again to write the remaining bytes. */
 function writeFully(
   { fd, waitForSpace }: { readonly fd: number; readonly waitForSpace: WaitForSpace },
   bytes: Uint8Array,

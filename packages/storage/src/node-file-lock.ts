@@ -1,7 +1,9 @@
 /**
- * Exclusive locks on open files, of the kind that Go's etcd takes, so that each sees the other's. A lock is released
- * when its file is closed or the process exits. Node has none, so this uses the addon of `fs-native-extensions`. It is
- * loaded by its path, because the package's own search takes longer than the rest of opening a log.
+ * Takes exclusive locks on open files. etcd uses the same kind of lock, so Quorate and etcd exclude each other. A lock
+ * is released when its file is closed or the process exits.
+ *
+ * Node has no API for file locks, so this file uses the native addon of `fs-native-extensions`. The addon is loaded
+ * directly by its path, because the package's search for the addon takes longer than opening the WAL does.
  */
 import { spawnSync } from "node:child_process";
 import { createRequire } from "node:module";

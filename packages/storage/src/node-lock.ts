@@ -30,7 +30,8 @@ import { type FileLock, lockByAddon, lockByCommand } from "./node-file-lock.ts";
 export type DataDirLock = { readonly release: () => Promise<void> };
 
 /**
- * Releasing the lock removes its file. A process that has just opened the removed file retries up to this many times.
+ * The limit of attempts to take the lock. The previous holder removes the lock file when it releases the lock. If this
+ * process opened the file just before that, it locks a deleted file and must try again.
  */
 const MAX_TRIES = 100;
 const FILE_MODE = 0o600;
@@ -50,7 +51,8 @@ export async function lockDataDir(
   let fd: number | undefined;
   const release = async (): Promise<void> => {
     if (fd !== undefined) {
-      // Remove the file before unlocking it. Afterwards it could already be another process's lock.
+      // Remove the file before unlocking it. In the other order, this could remove a file that another process has just
+      // locked.
       rmSync(join(root, LOCK_NAME), { force: true });
       closeSync(fd);
       fd = undefined;
@@ -122,8 +124,10 @@ async function bindLockSocket(root: string): Promise<Server> {
 }
 
 /**
- * True if a program that does not use our lock has locked a file in the directory. Each file is locked and released at
- * once. That drops this process's other locks on the file, but it has none in a directory that it has just locked.
+ * Returns true if another program, such as etcd, has locked a WAL segment or an LMDB lock file in the directory.
+ *
+ * The check opens, locks and closes each file. Closing a file also drops any other locks that this process has on that
+ * file. That is harmless here, because this process has only just locked the directory and uses none of its files yet.
  */
 function isUsedByOthers(root: string): boolean {
   const paths = [root, join(root, "member/wal"), ...backendsIn(root)].flatMap((dir) =>

@@ -1,6 +1,7 @@
 /**
- * Serves the requests of a member's log on a message port: opens the storage, runs the steps that log-work.ts chooses,
- * and replies. The storage thread runs it. For data that is thrown away, the owner's own thread can run it instead.
+ * Serves WAL requests on a message port. The server opens the storage, runs the steps that log-work.ts chooses, and
+ * sends the replies. It normally runs on the storage thread. If the data need not outlive the process, the server can
+ * run on the member's own thread instead.
  */
 import type { MessagePort } from "node:worker_threads";
 import { type Disk, hasCode, type Logger, messageOf } from "@quorate/base";
@@ -54,7 +55,10 @@ export class LogServer {
   }
 }
 
-/** Serves on the calling thread, which must never wait. So nothing is synced, and a full disk is a failure. */
+/**
+ * Serves WAL requests on the calling thread. That thread must not wait for the disk, so nothing is synced, and a write
+ * to a full disk fails at once.
+ */
 export function serveLogUnsynced(port: MessagePort, init: StorageThreadInit): void {
   try {
     const server = new LogServer(port, createUnsyncedDisk(), init);
@@ -64,7 +68,7 @@ export function serveLogUnsynced(port: MessagePort, init: StorageThreadInit): vo
         while (server.step(() => pending.splice(0)));
         if (server.isClosed) port.close();
       } catch (error) {
-        // No thread exits here to close the files, so they would otherwise stay open and locked.
+        // Close the files explicitly. A worker's files are closed when it exits, but this code has no worker.
         closeQuietly(server.storage);
         endWithFailure(port, init, error);
       }

@@ -1,6 +1,6 @@
 /**
- * Starts a worker thread, even if the process has flags or a deleted working directory that would make Node refuse. It
- * can also run a thread's code on the calling thread instead.
+ * Starts worker threads. Node refuses to start a thread if the process has certain flags, or if its working directory
+ * has been deleted. This file works around both problems. It can also run a thread's code on the calling thread.
  */
 import { EventEmitter } from "node:events";
 import { existsSync, realpathSync } from "node:fs";
@@ -8,13 +8,19 @@ import { isMainThread, MessageChannel, type MessagePort, Worker, type WorkerOpti
 import { hasCode } from "@quorate/base";
 import { threadArgv } from "./node-thread-argv.ts";
 
-/** Replaces a deleted working directory. No file can be created here, so relative paths continue to fail. */
+/**
+ * The directory to which the process moves if its working directory has been deleted. No file can be created in this
+ * directory. So a write to a relative path fails, instead of silently creating a file in an unintended place.
+ */
 const UNWRITABLE = "/proc/self/fdinfo";
 
 /** What the owner of a thread uses. It emits `message`, `error` and `exit`. */
 export type Thread = EventEmitter & Pick<Worker, "postMessage">;
 
-/** Runs a thread's code on the calling thread, which saves the start of a thread. It exits by closing its port. */
+/**
+ * Runs a worker's `main` on the calling thread, to avoid the cost of starting a thread. The returned object emits
+ * `exit` when `main` closes its port.
+ */
 export function startInline(main: (port: MessagePort) => void): Thread {
   const { port1: outer, port2: inner } = new MessageChannel();
   const thread = Object.assign(new EventEmitter(), { postMessage: outer.postMessage.bind(outer) });

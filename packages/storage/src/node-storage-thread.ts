@@ -131,7 +131,8 @@ class StorageThread {
       this.#worker.postMessage({ ...request, data }, [data.buffer as ArrayBuffer]);
     } else this.#worker.postMessage(request);
     Atomics.add(this.#signal, 0, 1);
-    // Wake the thread in a microtask, after the caller has sent its raft messages. The thread may take this CPU core.
+    // Wake the storage thread in a microtask, so that the caller can send its raft messages first. The woken thread may
+    // preempt this thread on the same CPU core, which would delay those messages.
     void Promise.resolve().then(this.#wake);
   }
 
@@ -177,7 +178,7 @@ const timers = {
   },
 };
 
-/** Copies `bytes` if they share their buffer, because a transfer takes all of it. */
+/** Copies `bytes` if they are only part of a buffer, because a transfer to a thread moves the whole buffer. */
 function transferable(bytes: Uint8Array): Uint8Array {
   return bytes.length > 0 && bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
 }

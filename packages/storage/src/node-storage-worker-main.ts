@@ -1,6 +1,7 @@
 /**
- * The storage thread: it alone touches the files of a member. It sleeps on a shared signal instead of in an event loop,
- * so that a request costs one wake-up. log-work.ts decides what it does, and in which order.
+ * The storage thread, which is the only writer of a member's WAL and snapshot files. It waits for requests with
+ * `Atomics.wait` instead of an event loop, so a request costs only one wake-up. log-work.ts decides the order of its
+ * work.
  */
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import { assert } from "@quorate/base";
@@ -22,7 +23,8 @@ function main(port: MessagePort, init: StorageThreadInit): void {
   const logger = portLogger(port);
   let isOpen = false;
   let loggedMs = Number.NEGATIVE_INFINITY;
-  // At startup a full disk is an error. Later, writes wait for space as on a slow disk, and are not acknowledged.
+  // At startup, a full disk is an error. After startup, a write waits for space and stays unacknowledged meanwhile. To
+  // raft, that looks like a slow disk.
   const waitForSpace = (): boolean => {
     if (!isOpen || !init.waitsForRoom || Atomics.load(init.signal, 1) !== 0) return false;
     if (performance.now() - loggedMs > LOG_AGAIN_MS) {

@@ -1,6 +1,6 @@
 /**
- * Reads the log of a stopped member for copying, and validates it as a start would, without changing it. A copy begins
- * at the newest good snapshot, and ends with the last valid record.
+ * Reads and copies the WAL of a stopped member, without modifying the original. The WAL gets the same validation as at
+ * startup. A copy begins at the newest valid snapshot, and ends with the last valid record.
  */
 import { constants, copyFile, mkdir, open } from "node:fs/promises";
 import { join } from "node:path";

@@ -6,7 +6,10 @@
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 
 const ALLOWED = "quorate:collects-start-garbage";
-/** The collection waits until the member has saved its code cache, which a changed V8 flag would invalidate. */
+/**
+ * The delay before the collection. It gives the member time to save V8's code cache first. The collection changes a V8
+ * flag, and a cache that is saved after that change would be rejected at the next start.
+ */
 const DELAY_MS = 10_000;
 
 /** Call it before the threads are started. */
@@ -20,7 +23,8 @@ export function startGarbageDelayMs(): number {
 }
 
 export function collectStartGarbage(): void {
-  // V8 gives `gc` to new contexts. The flag stays set, because another thread may be just about to use it.
+  // The flag exposes `gc` only in contexts that are created afterwards, so run it in a new context. Leave the flag set,
+  // because another thread may be about to collect too.
   process.getBuiltinModule("node:v8").setFlagsFromString("--expose-gc");
   process.getBuiltinModule("node:vm").runInNewContext('globalThis.gc?.({ type: "major", flavor: "last-resort" })');
 }

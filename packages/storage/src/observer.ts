@@ -1,4 +1,7 @@
-/** Receives disk latencies in seconds, on the owner's thread, for metrics. It must not throw or affect behaviour. */
+/**
+ * Observers that receive disk latencies for metrics, in seconds. They are called on the thread that opened the storage.
+ * An observer must not throw or affect the member's behaviour.
+ */
 
 export interface LogObserver {
   /** Reports the time taken to write appends to the WAL, excluding the sync. */

@@ -40,8 +40,8 @@ export type StorageRequest =
 export type DiskTimes = { readonly write: number | undefined; readonly sync: number | undefined };
 
 /**
- * Reports that all requests up to `id` are done, except unfinished snapshots. It is sent after each write, so it is an
- * array, which is cloned faster than an object.
+ * Reports that all requests up to `id` are done, except unfinished snapshots. This reply follows every write, so it
+ * must be cheap. An array is faster to pass between threads than an object.
  */
 export type DoneReply = [
   id: number,

@@ -1,7 +1,9 @@
 /**
- * Long-running work on the backend: exporting images, hashing, defragmenting, and waiting for the commit that these
- * need. A received snapshot may replace the backend meanwhile: waiting work continues on the new one, and an image that
- * is being read is read to its end. This class tracks the current backend and closes the replaced ones.
+ * Runs long operations on the backend: exporting an image (a full copy), hashing and defragmenting. Each operation
+ * first waits until the backend has committed the changes that the operation needs.
+ *
+ * A received snapshot can replace the backend at any time. Waiting operations then use the new backend, while a running
+ * export finishes on the old backend. This class tracks the current backend, and closes each replaced backend.
  */
 import { CodedError } from "@quorate/base";
 import type { ImageExport } from "./image-protocol.ts";

@@ -1,4 +1,4 @@
-/** What the owner of an LMDB backend gives it: its file, and the callbacks for its commits and its failure. */
+/** The options of an LMDB backend: its file, and the callbacks that report commits and failures. */
 import type { AppliedPosition } from "@quorate/base";
 import type { StorageError } from "../errors.ts";
 import type { BackendObserver } from "../observer.ts";

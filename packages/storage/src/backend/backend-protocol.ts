@@ -23,16 +23,17 @@ export type BackendStats = {
   /** The size of the pages that hold rows. The other pages are free, and are reused before the file grows. */
   readonly sizeInUseBytes: number;
   /**
-   * The size that the file may reach, including pages that open snapshots retain. It rises if the data exceeds the
-   * quota.
+   * The size to which the file may grow, including the pages that open snapshots retain. This limit is derived from the
+   * quota, and rises if the data exceeds the quota.
    */
   readonly mapSizeBytes: number;
 };
 
 export type BackendRequest =
   /**
-   * Write these changes in one transaction. A writer that is still copying a backend for defragmentation replies
-   * "followed" instead of "committed", and includes the changes in its copy before it replies "opened".
+   * Write these changes in one transaction, and reply "committed". During a defragmentation, the writer may still be
+   * copying the original backend. In that case it replies "followed", and adds the changes to the copy before it
+   * replies "opened".
    */
   | { readonly kind: "commit"; readonly chunks: Chunk[] }
   /** The file has been renamed. */

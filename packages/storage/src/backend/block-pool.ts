@@ -1,4 +1,7 @@
-/** Reusable memory for buffered changes: new memory must be zeroed and faulted in, which costs more than filling it. */
+/**
+ * A pool of memory blocks for buffered changes. Blocks are reused because the zeroing and the page faults of a new
+ * block cost more than filling the block with data.
+ */
 import { freeBytes } from "@quorate/base";
 
 const BLOCK_BYTES = 256 * 1024;

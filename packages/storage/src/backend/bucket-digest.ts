@@ -1,8 +1,9 @@
 /**
- * The row count and digest that every commit stores for each bucket (format 3). A digest is the sum of the rows'
- * hashes, so a change updates it without reading any other row. Each digest is a row of LMDB's main tree (the tree that
- * lists the buckets), and has the same size as the other rows there. Earlier releases ignore these rows, and they are
- * not part of any bucket, hash or bbolt image.
+ * Since format 3, every commit stores a row count and a digest for each bucket. The digest is the sum of the hashes of
+ * the bucket's rows. So when a row changes, the writer can update the digest without reading any other row.
+ *
+ * The digests are stored in LMDB's main tree, which lists the buckets. A digest's record has the same size as a
+ * bucket's record there. Earlier releases ignore the digests. No bucket, backend hash or bbolt image includes them.
  *
  *     "digest:BUCKET\0" -> format (4) | digest (4) | rows (8) | transaction (8) | zeros | CRC-32C (4)   little-endian
  */
@@ -52,8 +53,8 @@ export function encodeDigest({ rows, sum }: Digest, transaction: bigint): Uint8A
 }
 
 /**
- * Decodes a digest record. It is "stale" if it was not written by the commit `transaction`, which happens when an older
- * release that keeps no digests has written to the file.
+ * Decodes a digest record. Returns "stale" if a commit other than `transaction` wrote the record. That happens after an
+ * older release has written to the file, because older releases do not update digests.
  */
 export function decodeDigest(record: Uint8Array, transaction: bigint): Digest | "stale" | "damaged" {
   const view = new DataView(record.buffer, record.byteOffset, TREE_BYTES);

@@ -1,8 +1,10 @@
 /**
- * Stores buffered rows that arrive in ascending key order. Nearly all rows do, because bucket `key` is keyed by
- * revision. The rows are copied into blocks of bytes, and located through one array of numbers. As objects they would
- * survive a garbage collection or two, and the collector would spend more on moving them than the put costs. Reads
- * return copies, so the blocks can be released once the rows are committed.
+ * Stores buffered rows that arrive in ascending key order. Nearly all rows arrive in that order, because bucket `key`
+ * is keyed by revision.
+ *
+ * An object per row would survive one or two garbage collections, and moving the object would cost more than the put
+ * itself. So the rows are copied into blocks of bytes, and one array of numbers records their positions. Reads return
+ * copies, so the blocks can be released once the rows are committed.
  */
 import { Slab } from "@quorate/base";
 import type { BlockPool } from "./block-pool.ts";

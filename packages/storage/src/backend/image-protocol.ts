@@ -30,7 +30,7 @@ export type ImageReply =
   | { readonly kind: "hash"; readonly hash: number }
   | { readonly kind: "failed"; readonly code: StorageErrorCode; readonly message: string };
 
-/** A commit of the backend that is kept readable, to be exported once the receiver's format is known. */
+/** A backend commit that is pinned (kept readable) until the sender knows which format the receiver accepts. */
 export type PinnedImage = {
   readonly applied: AppliedPosition;
   /** The name of the native (LMDB) format. A receiver must support it to be sent a native image. */

@@ -1,6 +1,7 @@
 /**
- * Bulk-loads LMDB trees from rows in key order, many times faster than inserting them through the library. Pages are
- * full and written in file order; only one leaf and the keys of two branches per level are held in memory.
+ * Bulk-loads LMDB trees from rows in key order, which is many times faster than inserting the rows through LMDB. Pages
+ * are filled completely, and are written in file order. Memory holds only the current leaf and, for each level above
+ * the leaves, the keys for about two branch pages.
  *
  *     pages     L L L B  L L L B  L L B  R          L leaf, B branch, R root
  *
@@ -197,8 +198,8 @@ export class TreeFill {
   }
 
   /**
-   * Adds a child at level `at`. A branch page is written only when the pending children would fill two pages, so that
-   * enough remain to give the last branch at least two children.
+   * Adds a child at level `at`. A branch page is written only once the pending children would fill two pages. That way,
+   * enough children always remain for the level's last page, which needs at least two.
    */
   #push(at: number, child: Child): void {
     this.#levels[at] ??= { children: [], bytes: 0 };

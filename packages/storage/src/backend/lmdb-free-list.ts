@@ -2,7 +2,10 @@
  * Checks that no page of an LMDB file is both free and in use, or is listed as free twice. LMDB trusts its free list,
  * so a wrong entry would make it overwrite rows some time later. A row of the free list is:
  *
- *     transaction (8) -> count (8) | entries (8 each)        an entry is 0, a page, or -length and a run's first page
+ *     transaction (8) -> count (8) | entries (8 each)
+ *
+ * A positive entry is the number of a free page. A negative entry -N stands for N consecutive free pages, and the next
+ * entry is the number of the first page. An entry of 0 is unused.
  */
 import { viewOf } from "@quorate/base";
 import { HEADER_PAGES, shapeOf } from "./lmdb-layout.ts";

@@ -18,8 +18,8 @@ const LAST_PAGE_AT = META_AT + 120;
 const TRANSACTION_AT = LAST_PAGE_AT + 8;
 const HEADER_BYTES = TRANSACTION_AT + 8;
 /**
- * LMDB stores the flags of the whole file in the same field as the flags of its free list. This mask selects the flags
- * that change how the file is read. Of these, only `INTEGER_KEYS` may be set, and it must be.
+ * One header field holds both the flags of the file and the flags of the free list. This mask selects the flags that
+ * affect how the file is read. In a valid file, the masked value is exactly `INTEGER_KEYS`.
  */
 const LAYOUT_FLAGS = 0x207f;
 const INTEGER_KEYS = 0x08;
@@ -102,8 +102,9 @@ export function nativeFormatOf({ pageBytes }: LmdbHeader): string {
 type Meta = { readonly pageBytes: number; readonly lastPage: number; readonly transaction: bigint };
 
 /**
- * Returns true if the two headers are consistent. Commit N writes header N % 2, so they must hold consecutive commits
- * in that order. The exception is a file just received as a snapshot, which has the same commit in both.
+ * Returns true if the two headers are consistent with each other. Commit N writes header N % 2. So the headers must
+ * hold consecutive commits, and the first header must hold the even one. The exception is a newly received snapshot,
+ * whose headers both hold the same commit.
  */
 function arePair(start: Uint8Array, first: Meta, second: Meta): boolean {
   if (first.pageBytes !== second.pageBytes) return false;

@@ -1,7 +1,9 @@
 /**
- * LMDB's page layout, for reading or writing a whole file faster than the library can row by row (`dependencies/lmdb`
- * of the package `lmdb`, data format 2). Numbers are little-endian; a node's offset counts from the end of the page
- * header.
+ * LMDB's page layout. Reading or writing a whole file page by page is faster than going through LMDB row by row. This
+ * is data format 2, as defined in `dependencies/lmdb` of the `lmdb` package.
+ *
+ * The table gives each field's size in bytes, and "-" marks a field that is not used here. Numbers are little-endian. A
+ * node is one entry of a page, and its offset counts from the end of the page header.
  *
  *     page      number (8) | transaction (8) | - (2) | kind (2) | end of offsets (2) | start of nodes (2)
  *               | offsets (2 each) ... nodes

@@ -1,7 +1,9 @@
 /**
- * Copies one commit of an LMDB file, page by page, into a stream that is a complete, compact file. Pages are
- * renumbered, children before their parent, so the root is last and the header can be written first. The reader uses
- * the result as it is, so pages, rows, key order and counts are all validated here.
+ * Copies one commit of an LMDB file page by page, and streams the copy as a complete, compact LMDB file. Pages are
+ * renumbered so that children come before their parent. The root is therefore the last page. Its number is known in
+ * advance, so the header can be sent first.
+ *
+ * The receiver uses the copy directly as its backend. So this code validates all pages, rows, key order and counts.
  */
 import { BUCKETS, type BucketName, compareBytes, EMPTY_BYTES, latin1FromBytes, viewOf } from "@quorate/base";
 import { PageRun, TreeFill } from "./lmdb-fill.ts";
@@ -77,7 +79,10 @@ export class PagePacker {
     if (tree.rows !== rows) throw this.#pages.damaged(`a tree has ${tree.rows} of its ${rows} rows`);
   }
 
-  /** Copies a page after everything under it, and returns its new number. No key in it may be below `floor`. */
+  /**
+   * Copies a page's descendants and then the page itself. Returns the page's new number.
+   * @param floor the lowest key that the page may contain.
+   */
   *#copyPage(tree: Tree, number: number, height: number, floor: Uint8Array): Chunks<number> {
     const page = this.#pages.page(number, tree.bucket === undefined ? "main" : "bucket");
     if (page.isLeaf !== (height === 1)) throw this.#pages.damaged(`page ${number} is misplaced`);
@@ -112,7 +117,7 @@ export class PagePacker {
     } else this.#check(tree.bucket, key, sliceOf(page, valueAt, length));
   }
 
-  /** Copies the overflow pages that the reference `place` points to, and updates it. Returns the pages' bytes. */
+  /** Copies the overflow pages that `place` refers to, and points `place` at the copies. Returns the pages' bytes. */
   #copyOverflow(place: DataView): Uint8Array {
     const { pageBytes } = this.#pages.header;
     const count = Number(place.getBigUint64(16, true));
@@ -140,8 +145,8 @@ export class PagePacker {
 }
 
 /**
- * A free list in which the copied commit has freed one page. It must not be empty: lmdb 3.5 crashes if the first record
- * that it adds to an empty free list needs overflow pages. A record is `transaction (8) -> count (8) | pages (8 each)`.
+ * Builds the copy's free list, which holds a single page. An empty list would trigger a bug: lmdb 3.5 crashes if it
+ * adds a record with overflow pages to an empty free list. A record is `transaction (8) -> count (8) | pages (8 each)`.
  */
 function freeListOf({ pageBytes, transaction }: LmdbHeader): {
   readonly record: Uint8Array;

@@ -35,7 +35,7 @@ export function keyOf({ buffer, bytes, view }: Page, node: number): Uint8Array {
   return new Uint8Array(buffer, bytes.byteOffset + node + NODE_HEADER_BYTES, view.getUint16(node + 6, true));
 }
 
-/** Returns the 48-bit page number in a branch node. Its top two bytes are where a leaf node has its flags. */
+/** Returns the child's 48-bit page number from a branch node. The top two bytes are stored in the flags field. */
 export function childOf({ view }: Page, node: number): number {
   return view.getUint32(node, true) + view.getUint16(node + 4, true) * 2 ** 32;
 }

@@ -1,7 +1,7 @@
 /**
- * Reads the commit of an LMDB file that a given header describes. Each page is validated, so damage that could crash
- * the library throws an error instead. If the file is in use, the caller must keep that commit's pages from being
- * reused.
+ * Reads the pages of one commit of an LMDB file. The caller selects the commit by passing its header. Each page is
+ * validated, so a damaged page causes an error here, whereas it could crash LMDB. If the file is being written to, the
+ * caller must keep the commit's pages from being reused.
  */
 import { BUCKETS, type BucketName } from "@quorate/base";
 import type { ImageSource } from "../bbolt/source.ts";

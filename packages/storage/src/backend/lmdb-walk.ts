@@ -1,4 +1,4 @@
-/** A cursor over the rows of one LMDB tree, in key order. It checks that each page belongs where its parent puts it. */
+/** A cursor over the rows of one LMDB tree, in key order. It checks the depth and the key range of each page. */
 import { compareBytes, EMPTY_BYTES } from "@quorate/base";
 import { NODE_HEADER_BYTES, NodeFlag, type TreeShape } from "./lmdb-layout.ts";
 import { childOf, compareNodes, keyOf, nodeAt, type Page, type TreeKind } from "./lmdb-page.ts";
@@ -67,9 +67,9 @@ export class LmdbWalk {
   }
 
   /**
-   * Validates the other pages that LMDB may touch when it changes the leaf at which this cursor was opened. These are
-   * the siblings of each page between the root and the leaf, and the leaf's overflow pages. Returns the leaf's last
-   * key.
+   * Validates the other pages that LMDB may touch when it changes the cursor's leaf. These are the siblings of each
+   * page on the path from the root, and the leaf's overflow pages. Call it before the first `next`.
+   * @returns the leaf's last key.
    */
   checkNeighbours(): Uint8Array | undefined {
     for (const [level, page] of this.#path.entries()) {
@@ -137,7 +137,10 @@ export class LmdbWalk {
   }
 }
 
-/** Returns the index of the child that would hold `key` or, in a leaf, of the last key below `key` (-1 if none). */
+/**
+ * In a branch, returns the index of the child that covers `key`. In a leaf, returns the index of the last key below
+ * `key`, or -1 if there is no such key.
+ */
 function seekIn(page: Page, key: Uint8Array): number {
   let low = page.isLeaf ? 0 : 1;
   let high = page.count;

@@ -1,6 +1,7 @@
 /**
- * How much address space a backend's file gets. The map is neither memory nor disk, and is no limit on the data: LMDB
- * maps a file that outgrows it again, at twice its size, and keeps the old map until the file is closed.
+ * Chooses the size of the memory map for a backend's file. The map reserves only address space, not memory or disk
+ * space. It does not limit the data either. If the file outgrows the map, LMDB creates a new map of twice the size. The
+ * old map stays in place until the file is closed.
  */
 
 const MIB = 1024 * 1024;
@@ -9,12 +10,18 @@ const GIB: number = 1024 * MIB;
 const MAP_PER_DATA = 4;
 /** A process has at most 2^47 bytes of address space. */
 const MAX_MAP_BYTES = 2 ** 44;
-/** The limit for mapping space ahead of the data. With 39-bit addresses, a process has only 512 GiB in total. */
+/**
+ * The first map is at most this large, unless the data needs more. On a system with 39-bit addresses, a process has
+ * only 512 GiB of address space in total.
+ */
 const MAX_ADVANCE_BYTES: number = 32 * GIB;
 /** Up to three files are mapped at once: the backend, its defragmented copy and a received snapshot. */
 const OPEN_FILES = 3;
 
-/** The address space that is left for the threads of the WAL, the backend and one image. V8 aborts without it. */
+/**
+ * The address space to reserve for three threads: the WAL's thread, the backend's writer and one export. V8 aborts the
+ * process if it cannot get address space for a thread.
+ */
 export const THREADS_ADDRESS_BYTES: number = 2 * GIB;
 
 export type MapPlan = {
@@ -29,7 +36,7 @@ export function mapSizeForQuota(quotaBytes: number): number {
   return Math.min(MAX_MAP_BYTES, Math.max(GIB, MAP_PER_DATA * quotaBytes));
 }
 
-/** The smallest map with which a file can be used: deletes and compactions need new pages too. */
+/** Returns the smallest usable map size. It exceeds the data, because even deletes and compactions need new pages. */
 export function minMapBytes(dataBytes: number): number {
   return 1.5 * dataBytes + 64 * MIB;
 }

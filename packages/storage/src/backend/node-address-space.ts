@@ -6,10 +6,14 @@ import { minMapBytes, THREADS_ADDRESS_BYTES } from "./map-size.ts";
 const KIB = 1024;
 const MIB: number = KIB * KIB;
 /**
- * The stack's address shows where the address space ends. A sandbox may fake it, so an address below this is ignored.
+ * The stack is at the top of the address space, so its address shows how large that space is. A sandbox may report a
+ * fake address, so any address below this minimum is ignored.
  */
 const MIN_STACK_ADDRESS = 2 ** 38;
-/** Matches field 28 of /proc/self/stat. It counts from the last ")", because the command name may contain anything. */
+/**
+ * Matches the stack's address, which is field 28 of /proc/self/stat. Fields are counted from the ")" that ends the
+ * command name, because the name itself may contain spaces and parentheses.
+ */
 const STACK_ADDRESS = /^.*\)(?: \S+){25} (\d+)/s;
 
 /** Returns the address space that is left. Only Linux reports it, so elsewhere the result is Infinity. */

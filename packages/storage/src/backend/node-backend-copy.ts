@@ -1,7 +1,7 @@
 /**
- * Copies a backend that is being written to, on the thread that becomes the copy's writer. The scan itself sees changes
- * to keys that it has not reached yet, which include all new revisions. Changes to keys that it has already passed are
- * collected, and applied to the copy at the end.
+ * Copies a backend while that backend is being written to. The copy is made by the thread that later becomes its
+ * writer. A scan reads the rows in key order. If a row ahead of the scan changes, the scan will see the change. All new
+ * revisions fall into this case. If a row behind the scan changes, the change is buffered and applied at the end.
  */
 import { dirname } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -63,8 +63,8 @@ export class BackendCopy {
         await this.#scan.close();
       }
       const writer = await filler.finish();
-      // Commit chunk by chunk, because a commit duplicates the pages that it changes. The loop is synchronous, so
-      // `follow` cannot add changes meanwhile.
+      // Commit one chunk at a time. A commit duplicates the pages that it changes, so one large commit would grow the
+      // file. The loop is synchronous, so `follow` cannot add changes meanwhile.
       for (const chunk of this.#missed.take()) writer.commit([chunk]);
       return writer;
     } catch (error) {

@@ -1,6 +1,7 @@
 /**
- * Locates a member's backend. A received snapshot becomes a second backend, so that reads continue until it is
- * complete. Each has a directory named after its initial index, and the highest complete one is used:
+ * Locates a member's backend. A received snapshot is imported as a second backend, so that the old backend can serve
+ * reads during the import. Each backend has its own directory, named after the log index at which the backend began.
+ * The member uses the complete backend with the highest index:
  *
  *     member/backend/0000000000000000/db.lmdb     began empty
  *     member/backend/00000000000186a0/db.lmdb     began with a snapshot at 100,000
@@ -78,7 +79,10 @@ export function imageFile(dir: DataDir, { index }: Pick<ImagePosition, "index">)
   return findNativeImage(dir, index) ?? join(dir.snap, snapDbName(index));
 }
 
-/** Returns the path of the LMDB file received with the snapshot at `index`, if any. It reads like a closed backend. */
+/**
+ * Returns the path of the LMDB file that came with the snapshot at `index`, or undefined if there is no such file. The
+ * file can be read in the same way as a closed backend.
+ */
 export function findNativeImage(dir: DataDir, index: number): string | undefined {
   const image = join(dir.snap, nativeImageName(index));
   return existsSync(image) ? image : undefined;
@@ -93,8 +97,9 @@ export async function importSnapshot(dir: DataDir, position: ImagePosition, quot
 }
 
 /**
- * Turns a received LMDB file into the backend with a single rename, so after a crash the file has one name or the
- * other. No row needs updating, because the sender took the snapshot's metadata from these rows.
+ * Makes a received LMDB file the backend by renaming it. The rename is atomic, so a crash leaves either the received
+ * file or the backend. The file's rows already match the snapshot's metadata, because the sender read the metadata from
+ * those rows.
  */
 async function installNativeImage(image: string, file: string): Promise<string> {
   try {
@@ -124,8 +129,8 @@ export type BackendOrigin = Pick<ImportOptions, "without" | "rows"> & {
 };
 
 /**
- * Creates a backend from a bbolt image. `position` overrides the index, term and configuration in the image, which can
- * differ, for example when a snapshot file is restored.
+ * Creates a backend from a bbolt image. The backend gets its index, term and configuration from `position`, not from
+ * the image. The two can differ, for example when a snapshot file is restored.
  */
 export async function makeBackendOf(
   image: string,

@@ -26,14 +26,14 @@ import { type KeyScan, type Verified, verifyAtOpen } from "./node-verification.t
 import { KEY_BUCKET } from "./row-layout.ts";
 
 /**
- * LMDB may leave free pages at the end of the file unwritten, and an intact file would then look truncated. So the file
- * is kept longer than its used part, by this much plus twice the batch. The extra part is sparse, and takes no disk
- * space.
+ * LMDB may leave free pages at the end of the file unwritten, and an intact file would then look truncated. So before
+ * each commit, the file is extended beyond its used part. The margin is at least this many bytes plus twice the size of
+ * the changes. The extension is sparse, so it takes no disk space.
  */
 const SLACK_BYTES = 16 * 1024 * 1024;
 /**
- * LMDB copies changed pages, and reuses the old ones only two commits later, so even a small file has some free pages.
- * This many are left out of the reported size, because they would exhaust a small quota at once.
+ * The reported size excludes up to this many free pages, which would otherwise exhaust a small quota at once. Even a
+ * small file has free pages, because LMDB copies each changed page and reuses the original only two commits later.
  */
 const SPARE_PAGES = 10;
 const APPEND = { append: true } as const;
@@ -47,7 +47,7 @@ export class BackendWriter {
   #peakBytes: number;
   readonly #lmdb: LmdbFile;
   readonly #tables: readonly LmdbTable[];
-  /** The last key of each bucket: keys above it are appended, which is faster and fills pages whole. */
+  /** The last key of each bucket. A greater key is written in LMDB's append mode, which is faster and fills pages. */
   readonly #lastKeys: (Uint8Array | undefined)[];
   /** The page count of each bucket, or undefined if the bucket has changed since it was counted. */
   readonly #pages: (number | undefined)[] = BUCKETS.map(() => undefined);
@@ -174,7 +174,10 @@ export class BackendWriter {
     if (bucket === KEY_BUCKET) this.#scan?.changed(key, hash, sign);
   }
 
-  /** Throws if the batch may outgrow the memory map and no larger map fits. LMDB would crash when doubling it. */
+  /**
+   * LMDB doubles its memory map when the data outgrows it, and crashes if the process lacks the address space. This
+   * check throws an error first if the batch could cause that crash.
+   */
   #checkMapCanGrow(batchBytes: number): void {
     const neededBytes = this.#stats.sizeInUseBytes + 2 * batchBytes + SLACK_BYTES;
     if (neededBytes > this.#mappedBytes) checkAddressSpace(this.#file, 2 * neededBytes);
@@ -184,7 +187,8 @@ export class BackendWriter {
     const wanted = this.#stats.sizeBytes + 2 * batchBytes + SLACK_BYTES;
     if (this.#fileBytes >= wanted) return;
     this.#fileBytes = wanted + SLACK_BYTES;
-    // On Windows LMDB extends the file too, and a mapped file cannot be shortened.
+    // Check the real size first. On Windows, LMDB may already have extended the file further, and shortening a mapped
+    // file would fail.
     if (statSync(this.#file).size < this.#fileBytes) truncateSync(this.#file, this.#fileBytes);
   }
 

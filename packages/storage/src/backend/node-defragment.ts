@@ -1,14 +1,15 @@
 /**
- * Defragmentation: a copy of the backend without its free pages replaces it while reads and commits continue.
+ * Defragments the backend while reads and commits continue. A thread copies all rows to a new file, which then replaces
+ * the old file. In the diagram, time runs from left to right:
  *
  *     copy thread    scan -> all rows -> new file      replays the commits that the scan missed     becomes the writer
  *     writer         commits ----------------------------------------------> |  held back  |
  *     event loop     reads: old file ----------------------------------------------------> | new file
  *                                                                     rename, sync of the directory
  *
- * Commits are idempotent, so replaying one that the scan has seen is harmless. The old file is the backend until the
- * rename and the new one afterwards; at that moment they are equal. Where open files cannot be renamed, both are closed
- * for the rename, while commits are held back.
+ * The scan may already have seen a commit that is later replayed. That is harmless, because commits are idempotent. The
+ * rename switches the backend from the old file to the new file, and both files hold the same rows at that moment.
+ * Windows cannot rename open files, so there both files are closed for the rename, while commits are held back.
  */
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -53,8 +54,9 @@ type Copy = {
   readonly reader: LmdbReader;
   readonly stats: BackendStats;
   /**
-   * An extra handle of the old file, if that is still open. Closing the last handle frees the file's disk space, which
-   * takes half a second for 400 MB. This handle is closed last, because it closes in the thread pool.
+   * An extra handle on the old file, or undefined if the old file is already closed. Closing a file's last handle frees
+   * its disk space, which takes half a second for 400 MB. This handle is closed last, so that the slow close runs in
+   * the thread pool instead of blocking the event loop.
    */
   readonly oldFile: FileHandle | undefined;
 };
@@ -75,8 +77,8 @@ export function removeUnfinishedCopy(file: string): void {
 }
 
 /**
- * Closes the file that a defragmentation replaced, once it has no readers. The writer is closed first, because the last
- * close must happen on the reader's thread.
+ * Closes the old file after a defragmentation, once nothing reads it any more. The writer is closed before the reader.
+ * The last close destroys LMDB's environment, and that must happen on the reader's thread.
  */
 export async function retire(old: FileUsers, file: FileHandle | undefined, isReplaced: () => boolean): Promise<void> {
   await old.writer.close();
@@ -88,9 +90,10 @@ export async function retire(old: FileUsers, file: FileHandle | undefined, isRep
 }
 
 /**
- * Truncates a replaced file to its headers, in the thread pool. This unmaps its pages, which would otherwise block the
- * event loop when the file is closed. The file must have no readers, and the rename that replaced it must be durable. A
- * file that has another hard link is left alone.
+ * Truncates the old file to its headers, which unmaps its pages in the thread pool. Otherwise closing the file would
+ * unmap them on the event loop, and block it. A file that has another hard link is not truncated.
+ *
+ * The old file must have no readers, and the rename that replaced it must be durable.
  */
 async function releasePages(oldFile: FileHandle): Promise<void> {
   try {
@@ -105,8 +108,8 @@ function freshFile(file: string): string {
 }
 
 /**
- * Compares the copy's digests with the original's. Otherwise rows that the original has lost to damage would be missing
- * from the copy unnoticed. No commit may be in progress.
+ * Compares the copy's digests with the original's stored digests. If damage has removed rows from the original, the
+ * copy lacks them too, but would look intact without this check. No commit may be in progress.
  * @throws StorageError `Corrupt`
  */
 function checkSameRows(file: string, fresh: string): void {
@@ -181,7 +184,8 @@ export class Defragmentation {
   async run(): Promise<void> {
     try {
       this.#stats = await this.#thread.whenOpen;
-      // If the file must be closed for the rename, let running exports and hashes finish. Later ones are aborted.
+      // If the file must be closed for the rename, first let the running exports and hashes finish. An export or hash
+      // that starts after this point may be aborted.
       if (!this.#host.renamesOpenFiles) await Promise.all(this.#host.users().jobs.map((job) => job.whenEnded));
       await this.#catchUp();
       await this.#host.hold();

@@ -1,6 +1,7 @@
 /**
- * Computes the bbolt image or the hash of any `BackendSnapshot`, in slices on the calling thread.
- * `LmdbBackend.exportImage` uses a separate thread instead, and costs the calling thread a fifteenth as much.
+ * Computes the bbolt image or the hash of any `BackendSnapshot`. The work runs on the calling thread, and yields to the
+ * event loop regularly. `LmdbBackend.exportImage` uses a separate thread instead, which cuts the calling thread's work
+ * to a fifteenth.
  */
 import { assert, type BackendSnapshot } from "@quorate/base";
 import type { ImagePlan } from "../bbolt/plan.ts";

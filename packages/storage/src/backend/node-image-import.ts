@@ -1,14 +1,14 @@
 /**
- * Installs a received image in a running member. After a crash at any point there is one complete backend under its
- * name, and the image is kept until its rows are imported:
+ * Installs a received image (a bbolt copy of the leader's backend) in a running member. The steps are:
  *
- *     <index>.snap.db is durable      snapDbSink
- *     .snap and the log's record      the log, before the backend: it must never be behind it
- *     importImage                     <db>.tmp-received is complete; the old backend stays in use
- *     replaceBackend                  renamed over <db>, opened
- *     remove <index>.snap.db          cleanSnapDir, or at the next start
+ * 1. `snapDbSink` stores the image durably as <index>.snap.db.
+ * 2. The .snap file and its WAL record are saved. They come first, because the WAL must never be behind the backend.
+ * 3. `importImage` builds <db>.tmp-received, while the old backend stays in use.
+ * 4. `replaceBackend` renames that file to <db>, and opens it.
+ * 5. `cleanSnapDir` removes the image, either now or at the next startup.
  *
- * At a start with a backend that is behind the log's snapshot, the last three steps are repeated.
+ * A crash at any point leaves a complete backend at <db>. If that backend is older than the WAL's snapshot, the image
+ * still exists, and the member repeats steps 3 to 5 at startup.
  */
 
 import { dirname } from "node:path";
@@ -21,7 +21,7 @@ import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
 import { inspectLmdbFile, lmdbFailure } from "./node-lmdb-file.ts";
 import { startLmdbThread } from "./node-lmdb-thread.ts";
 
-/** The temporary file of an import while the backend at `file` is in use. It is removed at a start. */
+/** Returns the temporary path for an import that will replace `file`. A leftover file is removed at startup. */
 export function receivedFile(file: string): string {
   return `${file}.tmp-received`;
 }

@@ -17,8 +17,8 @@ import { inSlices } from "./node-slices.ts";
 /** The size of one chunk. Chunks are large because a transfer to the main thread costs the same at any size. */
 const CHUNK_BYTES = 256 * 1024;
 /**
- * This nice value gives a tenth of a normal thread's CPU share. So the job finishes even on a saturated member, and
- * does not hold its read transaction for ever.
+ * This nice value gives the thread a tenth of a normal thread's CPU share. That is still enough to finish on a
+ * saturated member. A starved job would hold its read transaction indefinitely.
  */
 const BACKGROUND_NICE = 10;
 const MAX_NICE = 19;
@@ -54,7 +54,7 @@ async function readOneCommit(
   }
 }
 
-/** Only on Linux does a thread have its own nice value; elsewhere this would slow the whole process. */
+/** Lowers this thread's priority on Linux. On other systems, the call would slow down the whole process. */
 function lowerThreadPriority(): void {
   if (!platformOf(process.platform).isLinux) return;
   try {

@@ -1,4 +1,7 @@
-/** Creates a backend's file from a bbolt image, on a thread that may block. The file appears synced, or not at all. */
+/**
+ * The thread that creates a backend's file from a bbolt image. The file gets its final name only after it is complete
+ * and synced.
+ */
 import { dirname } from "node:path";
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { assert, BUCKETS, type BucketName, latin1FromBytes } from "@quorate/base";

@@ -1,7 +1,7 @@
 /**
- * Reads every row of a backend that is being written to, verifying each checksum. Each step reads the newest commit and
- * releases it again, so the scan never keeps free pages from being reused. It is not a snapshot: a change is seen only
- * if the scan has not passed its key yet.
+ * Reads every row of a backend that is being written to, and verifies each checksum. Each step of the scan opens its
+ * own short read transaction, so LMDB can keep reusing free pages. The result is therefore not a consistent snapshot.
+ * The scan misses any change to a key that it has already passed.
  */
 import { BUCKETS, type BucketName, compareBytes, EMPTY_BYTES } from "@quorate/base";
 import { successor } from "./image-content.ts";

@@ -1,10 +1,10 @@
 /**
- * The backend over LMDB as its host sees it. Changes are buffered here; the writer's thread makes them durable; reads
- * see the buffer over the file. After a failed commit every call throws, and the process must exit: the log rebuilds
- * what was not committed.
+ * The LMDB backend, as used from the event loop. This class buffers changes, and the writer thread commits them. Reads
+ * check the buffers before the file. After a failed commit, every call throws and the process must exit. The next start
+ * restores the uncommitted changes from the WAL.
  *
  *     put, delete -> open buffer --startCommit--> sealed buffer --writer: one transaction--> file
- *     get, range  <- open buffer  over            sealed buffer  over                        file
+ *     get, range  <- open buffer, then            sealed buffer, then                        file
  */
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -50,8 +50,8 @@ const MAX_IMAGE_JOBS = 4;
 /** Open snapshots keep free pages from being reused, so they expire once the file exceeds this fraction of its map. */
 const MAX_PINNED_SHARE = 0.75;
 /**
- * The background verification pauses this many times as long as it works. After a crash it pauses less, because reads
- * are then slow until it finishes.
+ * The ratio of pause time to work time in the background verification. The ratio is lower after a crash, because reads
+ * are then slow until the verification finishes.
  */
 const REST_FACTOR = { afterStop: 9, afterCrash: 1 } as const;
 
@@ -102,7 +102,7 @@ class LmdbBackend implements HostBackend {
   /** Notified when the writer has no commit in progress. */
   #wakeIdle: (() => void)[] = [];
   #defragmentation: { readonly work: Defragmentation; readonly finished: Promise<void> } | undefined;
-  /** The callers that wait to open the file. It is defined only while a defragmentation renames the file. */
+  /** While a defragmentation renames the file, this lists the callers waiting to open it. Otherwise undefined. */
   #afterSwitch: (() => void)[] | undefined;
   #failure: StorageError | undefined;
   #closed: Promise<void> | undefined;
@@ -125,9 +125,10 @@ class LmdbBackend implements HostBackend {
   }
 
   /**
-   * Verifies in the background the pages that were not checked at opening, and reports damage to `onFailure`. LMDB can
-   * crash on a damaged page, so reads use a slower, validating reader until this is called. If the previous run
-   * crashed, they use that reader until the verification has finished.
+   * Starts to verify the pages that were not checked at opening, and reports damage to `onFailure`.
+   *
+   * LMDB can crash on a damaged page, so reads initially use a slower reader that validates each page. After a clean
+   * shutdown, this call switches reads to LMDB at once. After a crash, they switch when the verification finishes.
    * @returns false if the backend fails or closes first.
    */
   async verify(): Promise<boolean> {
@@ -151,7 +152,7 @@ class LmdbBackend implements HostBackend {
     return this.#buffer.count;
   }
 
-  /** The size of the buffered changes. The member checks it only between log entries, as one may need any amount. */
+  /** The size of the buffered changes. The member limits it only between entries, as an entry must commit whole. */
   get bufferedBytes(): number {
     return this.#buffer.log.sizeBytes;
   }
@@ -249,8 +250,9 @@ class LmdbBackend implements HostBackend {
   }
 
   /**
-   * Exports a bbolt image from a separate thread. New commits are held back until that thread has pinned a commit
-   * (about 50 ms). So the image holds `committed`, or the commit that was already running; `applied` says which.
+   * Exports a bbolt image on a separate thread. New commits wait about 50 ms, until that thread has opened its read
+   * transaction. So the image holds either the last finished commit or the commit that was already running. The
+   * result's `applied` field identifies the commit.
    * @throws StorageError `SnapshotExpired` if too many jobs are running. The image can also expire later.
    */
   async exportImage({ isBackground = false }: Pick<ImageJobInit, "isBackground"> = {}): Promise<ImageExport> {
@@ -307,7 +309,7 @@ class LmdbBackend implements HostBackend {
   }
 
   /**
-   * Returns free pages to the file system. Reads and commits continue; the last commits wait while they are copied.
+   * Returns free pages to the file system. Reads continue throughout, and commits pause only briefly at the end.
    * @throws StorageError `Busy` if one is in progress, or `Aborted`. After any error the backend is unchanged.
    */
   async defragment(): Promise<Defragmented> {

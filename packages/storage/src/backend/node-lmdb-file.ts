@@ -1,6 +1,7 @@
 /**
  * Opens and creates the LMDB file with safe settings, and turns LMDB's errors into messages for an operator. A new file
- * gets its name only when it is complete, so an incomplete file under that name is damaged.
+ * is built under a temporary name, and renamed when it is complete. So an incomplete file with the final name always
+ * means damage, and never an interrupted creation.
  */
 import { chmodSync, closeSync, existsSync, openSync, readSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname } from "node:path";
@@ -25,7 +26,10 @@ const DIGEST_KEYS = BUCKETS.map(digestKey);
 const DAMAGED = /MDB_(CORRUPTED|INVALID|PAGE_NOTFOUND|VERSION_MISMATCH|INCOMPATIBLE)/;
 
 export type LmdbFile = { readonly root: LmdbRoot; readonly tables: Readonly<Record<BucketName, LmdbTable>> };
-/** Decodes stored keys and values. LMDB reuses the memory that it passes. In a range, `key` runs before `value`. */
+/**
+ * The callbacks with which LMDB decodes stored keys and values. LMDB reuses the memory that it passes to them. For each
+ * row of a range, LMDB calls `key` before `value`.
+ */
 export type RowReader = {
   readonly key: (memory: Uint8Array, start: number, end: number) => Uint8Array;
   readonly value: (bucket: BucketName, stored: Uint8Array) => Uint8Array;
@@ -64,7 +68,10 @@ export function createLmdbFile(file: string, mapSizeBytes: number, skipsSyncs = 
   return root.close().then(() => putInPlace(fresh, file, skipsSyncs ? () => {} : syncPathNow));
 }
 
-/** Stores the digests in the running write transaction. They are indexed by bucket number, and undefined if unknown. */
+/**
+ * Stores the digests in the running write transaction.
+ * @param digests indexed by bucket number. An element is undefined if that bucket's digest is not known yet.
+ */
 export function putDigests(root: LmdbRoot, digests: readonly (Digest | undefined)[]): void {
   const transaction = BigInt(root.getWriteTxnId());
   for (const [bucket, digest] of digests.entries())
@@ -116,7 +123,10 @@ export function readHeader(file: string): LmdbHeader {
   return header;
 }
 
-/** Reads each bucket's counts and digest from the newest commit. The result cannot read rows: its file is closed. */
+/**
+ * Reads each bucket's counts and digest from the newest commit. The file is closed before this function returns, so the
+ * returned object cannot read rows.
+ */
 export function readRecords(file: string): LmdbPages {
   const source = openFileSource(file);
   try {

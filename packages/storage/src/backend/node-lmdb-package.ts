@@ -1,6 +1,7 @@
 /**
- * Loads the `lmdb` package cheaply, and also in a program that imitates a browser. While it loads, some globals and
- * modules are replaced. All of them are put back, because a program that embeds a member may use them too.
+ * Loads the `lmdb` package. Some modules and globals are replaced during the load. That makes the load faster, and lets
+ * it succeed in a simulated browser such as jsdom. The originals are restored afterwards, because a program that embeds
+ * a member may use them too.
  */
 import { createRequire } from "node:module";
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
@@ -33,7 +34,8 @@ function hideDocument(): Restore | undefined {
 }
 
 /**
- * Replaces msgpackr with a stub that loads it on first use. It takes half of lmdb's loading time, and we never use it.
+ * Replaces msgpackr with a stub that loads the real module on first use. Quorate never uses msgpackr, which accounts
+ * for half of the time that `lmdb` takes to load.
  */
 function deferMsgpackr(fromLmdb: NodeJS.Require): Restore | undefined {
   function Encoder(options: unknown): unknown {
@@ -42,7 +44,10 @@ function deferMsgpackr(fromLmdb: NodeJS.Require): Restore | undefined {
   return standIn(fromLmdb.resolve("msgpackr"), { Encoder });
 }
 
-/** The search for the addon loads a dozen modules to tell glibc from musl, so only the first thread searches. */
+/**
+ * Makes `lmdb` reuse the path of its native addon, if the first thread has already found that path. The search is slow,
+ * because it loads a dozen modules to distinguish glibc from musl.
+ */
 function skipAddonSearch(fromLmdb: NodeJS.Require): Restore | undefined {
   const path = getEnvironmentData(ADDON_PATH);
   if (typeof path !== "string" || path === "") return undefined;

@@ -8,8 +8,8 @@ const KIB = 1024;
 /** LMDB needs one descriptor for the lock file, and two for the data file. */
 const DESCRIPTORS = 3;
 /**
- * The lock file is written in advance, because LMDB maps it, and touching an unallocated block on a full disk raises
- * SIGBUS. This size fits 125 readers.
+ * The initial size of LMDB's lock file, which is enough for 125 readers. The file is filled with zeros to allocate its
+ * disk blocks. LMDB maps the file, and touching an unallocated block on a full disk would raise SIGBUS.
  */
 const LOCK_BYTES = 8 * KIB;
 
@@ -18,7 +18,7 @@ export function checkCanOpen(file: string, mapSizeBytes: number, mode: number): 
   checkAddressSpace(file, mapSizeBytes);
   const lock = `${file}-lock`;
   attempt(lock, () => {
-    // Do not open an existing lock file, because closing it would drop this process's locks on it.
+    // Do not open an existing lock file. Closing any descriptor of a file drops the process's POSIX locks on the file.
     if (existsSync(lock)) accessSync(lock, constants.R_OK | constants.W_OK);
     else writeFileSync(lock, new Uint8Array(LOCK_BYTES), { mode });
   });

@@ -11,7 +11,7 @@ import { PageReader, type PageView } from "./node-page-reader.ts";
 import { checkedValue } from "./node-row-scan.ts";
 import { type Row, type RowCursor, visitRows } from "./row-cursor.ts";
 
-/** Rows are copied into shared blocks of this size, so a row that a caller keeps retains this much memory. */
+/** Rows are copied into shared blocks of this size. A caller that keeps one row keeps the whole block in memory. */
 const SLAB_BYTES = 32 * 1024;
 const FIRST_KEY = Uint8Array.of(0);
 
@@ -22,9 +22,9 @@ export class LmdbReader {
   /** The key of the row being read. Its checksum needs the key, but the library decodes key and value separately. */
   #key: Uint8Array = FIRST_KEY;
   /**
-   * A read transaction on the last commit that the writer has reported. Keeping it open costs nothing, because the
-   * writer cannot reuse those pages anyway. Without it, `lmdb` would begin a transaction in each turn of the event
-   * loop, and set a timer to end it.
+   * A long-lived read transaction on the last commit that the writer has reported. Without this transaction, `lmdb`
+   * would begin a new one in each turn of the event loop, and set a timer to end it. The open transaction wastes no
+   * space, because the writer cannot reuse the pages of the last commit anyway.
    */
   #current: { readonly transaction: Transaction } | undefined;
   #pins = 0;

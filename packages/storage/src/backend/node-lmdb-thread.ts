@@ -1,8 +1,10 @@
 /**
- * Starts the threads that use LMDB, and parks them before the process exits. `process.exit` terminates a thread
- * wherever it is, which the library does not survive: in a write transaction its cleanup hook waits for ever for a lock
- * that the same thread holds, and in a native call it aborts the process. So the exit waits until each thread is back
- * in its event loop, and blocks it there. Never call `terminate` on such a thread.
+ * Starts the threads that use LMDB, and stops them at a safe point before the process exits.
+ *
+ * `process.exit` terminates a thread at an arbitrary point, and `lmdb` cannot handle that. During a write transaction,
+ * its cleanup hook deadlocks on a lock that the same thread holds. During a native call, it aborts the process. So an
+ * exit listener "parks" each thread: it waits until the thread is back in its event loop, and blocks the thread there.
+ * For the same reason, never call `terminate` on such a thread.
  */
 /// <reference lib="es2024.sharedmemory" />
 import { type Worker, workerData } from "node:worker_threads";
@@ -22,7 +24,7 @@ const states = new Set<Int32Array>();
 export function startLmdbThread(main: URL, init: object): Worker {
   const exitState = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   const worker = startThread(main, { workerData: { ...init, exitState } satisfies Shared });
-  // Block the threads before other exit listeners remove unfinished files, which a running thread could create again.
+  // Run before the other exit listeners. They remove unfinished files, and a running thread could recreate those files.
   if (states.size === 0) process.prependListener("exit", parkAll);
   states.add(exitState);
   worker.once("exit", () => {

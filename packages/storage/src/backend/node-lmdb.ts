@@ -1,7 +1,7 @@
 /**
- * The part of the `lmdb` package that is used here, with types of our own: its declarations do not compile as an ES
- * module and leave out what we need. Only synchronous calls: its asynchronous writes have their own threads, queues and
- * rejections.
+ * Declares the part of the `lmdb` package that Quorate uses. The package's own types do not compile as an ES module,
+ * and omit some calls that we need. Only synchronous writes are declared, because the asynchronous writes would bring
+ * their own threads, queues and promise rejections.
  */
 import { requireLmdb } from "./node-lmdb-package.ts";
 
@@ -110,7 +110,8 @@ export const openLmdb: LmdbModule["open"] = lmdb.open;
 export const asBinary: LmdbModule["asBinary"] = lmdb.asBinary;
 
 /**
- * Loads `lmdb`. On an old system the loader names only one missing symbol version, so this adds the full requirement.
+ * Loads `lmdb`. If the system's libraries are too old, the dynamic loader's error names only one missing symbol
+ * version. This function adds the full system requirements to that error.
  */
 function loadLmdb(): LmdbModule {
   try {

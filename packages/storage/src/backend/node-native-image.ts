@@ -13,7 +13,10 @@ import { rowHash, writeChecksum } from "./node-row-checksum.ts";
 import { checkedValue } from "./node-row-scan.ts";
 import { BUCKET_NUMBER, CHECKSUM_BYTES } from "./row-layout.ts";
 
-/** The CRC-32 of any bytes followed by their own CRC-32, and so of every intact image. */
+/**
+ * If data is followed by its own CRC-32, the CRC-32 of the whole is always this constant. So every intact image has
+ * this checksum.
+ */
 export const INTACT_IMAGE_CRC = 0x2144df1c;
 
 export type EncodedImage = { readonly byteLength: number; readonly chunks: Iterable<Uint8Array> };

@@ -1,7 +1,9 @@
 /**
- * Reads rows from a file that is not verified yet, by parsing and validating its pages without LMDB. This is slower,
- * but damage throws an error that names the file, instead of crashing the process. It needs no read transaction,
- * because LMDB reuses no page of commit N before commit N + 2 begins.
+ * Reads rows from a file that is not verified yet, by parsing and validating the pages without LMDB. This reader is
+ * slower than LMDB. But on a damaged page it throws an error that names the file, whereas LMDB could crash the process.
+ *
+ * The reader needs no read transaction. LMDB reuses no page of commit N before commit N + 2 begins, and the backend
+ * takes a new view after every commit.
  */
 import { closeSync, openSync, readSync } from "node:fs";
 import { type BucketName, compareBytes, equalBytes } from "@quorate/base";

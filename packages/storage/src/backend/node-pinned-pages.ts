@@ -1,6 +1,6 @@
 /**
- * Reads all of one commit from the pages of a backend's file, while the backend stays in use. Every row is verified
- * against its checksum, and a bucket that is read entirely against its digest.
+ * Reads one whole commit directly from the pages of a backend's file, while the backend stays in use. Every row is
+ * verified against its checksum. A scan of a whole bucket also verifies the bucket's digest.
  */
 import { type AppliedPosition, type BucketName, equalBytes, type RowScan } from "@quorate/base";
 import { type FileSource, openFileSource } from "../bbolt/node-file-source.ts";

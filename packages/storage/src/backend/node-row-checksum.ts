@@ -1,17 +1,21 @@
 /**
- * The checksum after every stored value. LMDB has none: a flipped bit comes back as a wrong value. It covers bucket,
- * key and value, so that an intact value under the wrong key is found too. A row that has vanished is found by its
- * bucket's digest.
+ * Computes the checksum that follows every stored value. LMDB has no checksums, so it would return a value with a
+ * flipped bit as if it were correct. The checksum covers the bucket, the key and the value, so it also detects an
+ * intact value under the wrong key. It cannot detect a missing row, but the bucket's digest does.
  *
  *     stored = value | CRC-32 (as in gzip) of the value, seeded with the CRC-32C of the key, little-endian (4 bytes)
  *
- * Every read verifies the checksum. Values are long, so they use native code. For a short key that call costs too much.
+ * Every read verifies the checksum, so speed matters. Values can be long, so their CRC is computed in native code. Keys
+ * are too short to justify a native call, so their CRC is computed in JavaScript.
  */
 import { crc32c } from "@quorate/base";
 import { crc32 } from "../node-crc32.ts";
 import { CHECKSUM_BYTES, KEY_BUCKET } from "./row-layout.ts";
 
-/** Returns the key's checksum. It also covers the bucket and the key's length, which fixes where the value begins. */
+/**
+ * Returns the checksum of the key, the bucket and the key's length. Including the length detects a shifted boundary
+ * between key and value.
+ */
 function seedOf(bucket: number, key: Uint8Array): number {
   return crc32c(key, ((bucket << 16) | key.length) >>> 0);
 }

@@ -1,4 +1,7 @@
-/** Reads rows from a backend's pages and verifies their checksums; for a whole bucket also its count and digest. */
+/**
+ * Reads rows from a backend's pages, and verifies their checksums. A scan of a whole bucket also verifies the bucket's
+ * row count and digest.
+ */
 import type { BucketName, RowScan } from "@quorate/base";
 import { Digest } from "./bucket-digest.ts";
 import { damagedRow } from "./damage-errors.ts";

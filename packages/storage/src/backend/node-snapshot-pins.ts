@@ -1,4 +1,7 @@
-/** The read transactions of open snapshots. Each keeps free pages from being reused, so they are few and can expire. */
+/**
+ * Tracks the read transactions of open snapshots. An open transaction keeps LMDB from reusing free pages, which makes
+ * the file grow. So the number of snapshots is limited, and the backend can expire them.
+ */
 import { type BackendSnapshot, RingQueue } from "@quorate/base";
 import { StorageError } from "../errors.ts";
 import type { Transaction } from "./node-lmdb.ts";

@@ -1,7 +1,9 @@
 /**
  * Verifies a backend's file on the writer's thread. The free list, the small buckets and the end of bucket `key` are
- * checked before LMDB opens the file. The rest of bucket `key` is scanned in steps between commits. A snapshot would
- * keep free pages from being reused during the whole scan, so the writer reports its changes to the scan instead.
+ * checked before LMDB opens the file. The rest of bucket `key` is scanned in steps between commits.
+ *
+ * One read transaction for the whole scan would keep LMDB from reusing free pages. So each step reads the newest
+ * commit. The writer reports its changes to the scan, which corrects its digest for rows that it has already passed.
  */
 import { existsSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { BUCKETS, type BucketName, compareBytes, EMPTY_BYTES } from "@quorate/base";
@@ -33,7 +35,7 @@ export function markSuspect(file: string): void {
   try {
     writeFileSync(suspectMarker(file), "");
   } catch {
-    // The background scan of the next start finds the damage again.
+    // The marker is optional. Without it, the background scan finds the damage again after the next start.
   }
 }
 

@@ -1,7 +1,7 @@
 /**
- * Serves a backend's writer on a message port: takes batches in order, replies to each when it is durable, and stops at
- * the first failure. For a defragmentation, it first copies another backend, including the commits that are made to
- * that backend meanwhile. Between commits it verifies the file.
+ * Serves a backend's writer on a message port. The server commits batches of changes in order, and replies when each
+ * batch is durable. It verifies the file between commits, and stops at the first failure. For a defragmentation, the
+ * server starts by copying the original backend, including any commits that the original receives during the copy.
  */
 import { dirname } from "node:path";
 import type { MessagePort } from "node:worker_threads";
@@ -90,7 +90,8 @@ class WriterServer {
 
   #commit(writer: BackendWriter, chunks: Chunk[]): void {
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
-    // A failed commit is fatal, so wait for disk space. Closing abandons the commit, but its changes are in the WAL.
+    // A failed commit is fatal, so wait until the disk has space. If the writer is closed meanwhile, the commit is
+    // abandoned. That is safe because the WAL can restore the changes.
     if (!isRoomFor(2 * bytes, dirname(this.#file), SPARE_BYTES)) {
       setTimeout(() => this.#isClosing || this.#commit(writer, chunks), SPACE_POLL_MS);
       return;

@@ -1,7 +1,8 @@
 /**
- * Lets reads see the changes that are not in the file yet. New changes go to the open layer, which takes precedence
- * over the sealed layer, whose commit is in progress. Reads check both layers before the file. The sealed layer stays
- * until its commit is visible to reads, so a read gets the same result just before and just after the commit.
+ * Lets reads see changes that are not in the file yet. The changes are kept in two layers. The open layer receives new
+ * changes, and the sealed layer holds the changes of the running commit. A read checks the open layer, then the sealed
+ * layer, and then the file. The sealed layer is dropped only when reads can see its changes in the file, so a commit
+ * never alters the result of a read.
  */
 import { type BucketName, compareBytes, EMPTY_BYTES, latin1FromBytes, OrderedMap } from "@quorate/base";
 import { BlockPool } from "./block-pool.ts";
@@ -10,8 +11,9 @@ import { ChangeRun } from "./change-run.ts";
 /** A buffered row; without a value it is a removal. */
 export type Change = { readonly key: Uint8Array; readonly value: Uint8Array | undefined };
 /**
- * One bucket's changes. `puts` and `removals` hold those that arrived in ascending key order, as new revisions and the
- * removals of a compaction do. `others` holds the rest. `others` overrides `removals`, which overrides `puts`.
+ * The changes to one bucket. Changes that arrive in ascending key order go to `puts` or `removals`. New revisions and a
+ * compaction's removals arrive in that order. All remaining changes go to `others`. A lookup checks `others` first,
+ * then `removals`, and then `puts`.
  */
 type Rows = { readonly puts: ChangeRun; readonly removals: ChangeRun; readonly others: OrderedMap<Change> };
 /** The changes of one commit, by bucket. A bucket without changes has no entry. */

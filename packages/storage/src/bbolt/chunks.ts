@@ -1,4 +1,4 @@
-/** The image as a stream: pages are written into chunks, each handed out when it is full and never modified again. */
+/** Collects the pages of a bbolt image into chunks for streaming. A full chunk is never modified again. */
 import { viewOf } from "@quorate/base";
 import { MAX_PAGE_BYTES } from "./format.ts";
 
@@ -14,7 +14,8 @@ export class Chunks {
   view: DataView = viewOf(this.bytes);
   #used = 0;
   /**
-   * The full chunks that have not been taken yet. They are few: one element completes at most a page per tree level.
+   * The full chunks that `take` has not returned yet. The list stays short, because adding one key to the image
+   * completes at most one page per tree level.
    */
   #full: Uint8Array[] = [];
 

@@ -14,7 +14,7 @@ export type BboltErrorCode =
   | "BadMeta"
   /** A page, or one of its overflow pages, is outside the image. */
   | "PageOutOfRange"
-  /** Two references to one page: a cycle, or two owners. */
+  /** A page is referenced twice, either through a cycle or by two parents. */
   | "PageReused"
   /** A page's header has the wrong page id or the wrong type. */
   | "WrongPage"
@@ -26,7 +26,7 @@ export type BboltErrorCode =
   | "UnsortedKeys"
   /** A tree is deeper than any valid image can be. */
   | "TooDeep"
-  /** Valid for bbolt, but nothing that etcd writes: a bucket inside a bucket, a pair outside any bucket. */
+  /** The image has a structure that etcd never writes: a nested bucket, or a key outside any bucket. */
   | "Unsupported"
   /** The SHA-256 after the image does not match. */
   | "BadDigest"

@@ -1,6 +1,6 @@
 /**
- * The numbers of bbolt's file format (docs/internals/bbolt.md draws it) and the fields that pages and buckets share.
- * Pure bytes: no file of this folder touches a disk or a clock. Every integer is little-endian.
+ * The constants of bbolt's file format, and helpers for the fields that pages and buckets share. Every integer is
+ * little-endian. docs/internals/bbolt.md has diagrams of the format. In this folder, only node-file-source.ts does I/O.
  */
 import { assert, safeFromHalves } from "@quorate/base";
 
@@ -34,7 +34,10 @@ export function isPageSize(bytes: number): boolean {
   return bytes >= MIN_PAGE_BYTES && bytes <= MAX_PAGE_BYTES && (bytes & (bytes - 1)) === 0;
 }
 
-/** As in bbolt, a bucket whose only leaf is at most this large is stored inside its parent's value, not in a page. */
+/**
+ * Returns the size limit of an inline bucket, as in bbolt. An inline bucket has no pages of its own. Its only leaf is
+ * stored in the bucket's value in the parent tree.
+ */
 export function inlineLimit(pageSize: number): number {
   return pageSize / 4;
 }

@@ -1,19 +1,23 @@
 /**
- * Decides which elements make a page, and which page gets which id, for one B+tree that is written from left to right.
- * It knows sizes only, no bytes: the same decisions give the plan of an image (first pass) and its pages (second pass).
+ * Lays out one B+tree from left to right: groups its elements into pages, and assigns the page ids. The layout depends
+ * only on the sizes of the elements. So the first pass, which plans the image, gets the same layout as the second pass,
+ * which writes the pages.
  *
- * A page is written as soon as it is full, a branch right after the last of its children. So ids ascend in the order of
- * the file, every child has its id before its parent needs it, and only the current page is held per level:
+ * Pages are written as they fill up, and a branch is written after its children. Page ids therefore ascend in file
+ * order, and every child has an id before its parent needs it. Only about one page per level is pending at any time:
  *
  *     pages of a tree    L L L B  L L L B  L L B  R          L leaf, B branch, R root
  *
- * Rules, all bbolt's: an element that does not fit the rest of a page opens the next one; a page holds at least one
- * element, a branch two (bbolt merges children with their siblings, so there must be one); what is larger than a page
- * gets a run of pages (overflow).
+ * The layout follows bbolt's rules:
+ * - An element that does not fit into the current page starts the next page.
+ * - An element that is larger than a page continues on consecutive overflow pages.
+ * - A leaf holds at least one element.
+ * - A branch holds at least two children, because bbolt rebalances a child by merging it with a sibling.
  *
- * A branch is therefore written only when two children of the next one are there. If one is left over at the end, the
- * full page gives it a sibling. Pages are filled whole: an image is read, or grows at its right edge, where a new page
- * begins anyway.
+ * Because of the last rule, a full branch is written only once two children exist for the next branch. If the tree ends
+ * with a single child left over, the full branch gives up its last child, so that the final branch has two.
+ *
+ * Pages are filled completely. Free space would be wasted, because later writes mostly append to the end of the tree.
  */
 import { assert } from "@quorate/base";
 import { ELEMENT_BYTES, FIRST_TREE_PAGE, inlineLimit, PAGE_HEADER_BYTES } from "./format.ts";
@@ -60,8 +64,8 @@ class Level {
   lastKey = 0;
   lastBytes = 0;
   /**
-   * How many elements fill the next page, or 0 if they do not fill it yet. The page is written once `min` more elements
-   * have followed.
+   * The number of pending elements that make up a full page, or 0 if the page is not full yet. The full page is written
+   * once `min` further elements have been added.
    */
   cut = 0;
   cutBytes = 0;
@@ -138,8 +142,8 @@ export class TreeLayout {
   }
 
   /**
-   * A branch page needs two children, but only one is left for the last page of this level. So this writes the full
-   * page before it without its last child, which moves to the last page.
+   * Handles a level that ends with a full branch page and one extra child. The extra child cannot form a branch alone.
+   * So this method writes the full page without its last child, which leaves two children for the final page.
    */
   #giveSibling(at: number, level: Level): void {
     assert(level.count - level.cut === 1, "a full page waits only until the next one has its fewest elements");

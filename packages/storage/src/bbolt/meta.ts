@@ -1,6 +1,7 @@
 /**
- * The two meta pages: where the root bucket is, how many pages there are, and a checksum over that. A transaction
- * writes the older of the two, so that one is always intact; a reader takes the intact one with the higher txid.
+ * Reads and writes bbolt's two meta pages. Each holds the root bucket's page, the page count, a transaction id (txid)
+ * and a checksum. A transaction overwrites the older meta page, so a crash always leaves one meta page intact. A reader
+ * uses the intact page with the higher txid.
  */
 import { viewOf } from "@quorate/base";
 import { BboltError, type BboltErrorCode } from "./errors.ts";
@@ -21,7 +22,10 @@ export type Meta = {
   readonly pageSize: number;
   /** Page of the root bucket's tree. */
   readonly root: number;
-  /** The freelist's page, or undefined if it is not stored, as in etcd. Then every page outside the trees is free. */
+  /**
+   * The page of the freelist, or undefined if the file stores no freelist. etcd stores none. Without a freelist, every
+   * page outside the trees is free.
+   */
   readonly freelist: number | undefined;
   /** The number of pages in the file, including the two meta pages. bbolt calls it the high-water mark. */
   readonly pageCount: number;

@@ -4,7 +4,8 @@ import { open } from "node:fs/promises";
 import type { ImageSource } from "./source.ts";
 
 /**
- * The largest read-ahead. It starts small and grows while reads are sequential, so that scattered reads cost little.
+ * The limit of the read-ahead. The read-ahead starts small, and grows only while reads are sequential. So random reads
+ * load little unneeded data.
  */
 const READ_AHEAD_BYTES = 256 * 1024;
 
@@ -33,7 +34,10 @@ export function openFileSource(path: string): FileSource {
   return { size, read, close: () => closeSync(fd) };
 }
 
-/** Loads the first `length` bytes of a file into the page cache: a disk reads far faster in order than page by page. */
+/**
+ * Loads the first `length` bytes of a file into the page cache. One sequential read is much faster than reading the
+ * same pages in random order later.
+ */
 export async function prefetch(path: string, length: number): Promise<void> {
   const file = await open(path, "r");
   try {

@@ -1,6 +1,7 @@
 /**
- * Reads the elements of one leaf or branch in order, and validates every length before using it. Every bbolt stores
- * keys and values right after the table, in order and without gaps; anything else is damage.
+ * Reads the elements of one leaf or branch page in order, and validates every length before using it. A page starts
+ * with a header and a table of elements. Every version of bbolt stores the keys and values right after that table, in
+ * order and without gaps. So any other layout is reported as damage.
  */
 import { EMPTY_BYTES, viewOf } from "@quorate/base";
 import { BboltError } from "./errors.ts";
@@ -40,8 +41,9 @@ type Run = {
   readonly source: ImageSource;
   readonly offset: number;
   /**
-   * The last element must end at or after this offset, the start of the last page. It may end exactly there, because
-   * some versions of bbolt add a page when the data exactly fills its pages.
+   * The offset at which the last overflow page starts. The data must reach this offset, or the page would be needless.
+   * The data may end exactly here, because some versions of bbolt add an empty page when the data ends on a page
+   * boundary.
    */
   readonly endMin: number;
   readonly maxValueBytes: number;

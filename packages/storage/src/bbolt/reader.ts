@@ -82,7 +82,10 @@ export class BucketReader {
     this.#open = open;
   }
 
-  /** The pairs in order. Iterable once; get the bucket again to repeat. Keys and values are views of the source. */
+  /**
+   * Yields the pairs in key order, as views of the source's memory. It can be called only once. To read the pairs
+   * again, get a new `BucketReader` from the image.
+   */
   *pairs(): Generator<Pair, void, void> {
     const walk = this.#walk();
     for (let leaf = walk.next(); leaf !== undefined; leaf = walk.next()) {

@@ -1,6 +1,7 @@
 /**
- * Buffers the elements of one tree level until `TreeLayout` decides which of them form a page. Keys and values are
- * copied at once, so the caller may reuse its arrays. They are stored as in a page, so one copy writes them all.
+ * Buffers the elements of one tree level until `TreeLayout` decides which elements form a page. Keys and values are
+ * copied when they are added, so the caller may reuse its arrays. The buffer has the same layout as a page's data, so a
+ * single copy moves all keys and values into the page.
  */
 import { assert, compareBytes } from "@quorate/base";
 import { BUCKET_ELEMENT, ELEMENT_BYTES, PAGE_HEADER_BYTES, PageFlag, putPageHeader, putU64 } from "./format.ts";

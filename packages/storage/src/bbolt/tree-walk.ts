@@ -1,6 +1,6 @@
 /**
- * Walks one tree from left to right and checks on the way what a reader relies on: keys ascend over all leaves, and are
- * within the bounds of their branches. Holds the pages from the root to the current leaf.
+ * Walks one bbolt tree from left to right. It checks that keys ascend across all leaves, and that each key is within
+ * the bounds set by the branches above it. Only the pages from the root to the current leaf are kept in memory.
  */
 import { compareBytes } from "@quorate/base";
 import { BboltError } from "./errors.ts";

@@ -1,9 +1,13 @@
 /**
- * Second pass of writing an image: content in, chunks of whole pages out, from the first byte to the last. Holds one
- * page per level of two trees (the bucket's and the root's) and one chunk, however large the image. The same content
- * and page size give the same bytes.
+ * The second pass of writing an image. It encodes the buckets, and yields chunks of whole pages in file order. The same
+ * content and page size always give the same bytes.
  *
- *     | meta 0 | meta 1 | pages of bucket 1 | of bucket 2 | ... of the root bucket, its leaves wherever they got full |
+ *     | meta 0 | meta 1 | pages of bucket 1 | pages of bucket 2 | ... | pages of the root bucket |
+ *
+ * The root bucket lists the other buckets. If one of its leaves fills up early, that leaf is written between buckets.
+ *
+ * Even a large image needs little memory: one chunk, and one page for each tree level of the current bucket and of the
+ * root bucket.
  */
 import { assert, viewOf } from "@quorate/base";
 import { CHUNK_BYTES, Chunks } from "./chunks.ts";
@@ -25,7 +29,8 @@ export type BucketPairs = {
 };
 
 /**
- * The txid of meta page 0, where bbolt keeps even txids. Page 1 gets one less, so bbolt's next commit overwrites it.
+ * The transaction id in meta page 0. It is even, because bbolt writes transaction N to meta page N % 2. Meta page 1
+ * gets the previous id, and bbolt's next commit will overwrite that page.
  */
 export const WRITTEN_TXID = 2;
 

@@ -1,6 +1,6 @@
 /**
- * Sends and receives a snapshot's LMDB file (its native image) together with a checkpoint: a saved copy of the
- * in-memory key index, which spares the receiver from rebuilding that index. This is format 1:
+ * Sends and receives a snapshot's LMDB file (the native image) together with a checkpoint. A checkpoint is a saved copy
+ * of the in-memory key index, so the receiver need not rebuild that index. Version 1 of the format is:
  *
  *     length of the image (8 bytes, big-endian) | native image | checkpoint, to the end
  *

@@ -1,6 +1,7 @@
 /**
- * Writes one snapshot file in steps, so that the log on the same thread need not wait for all of it: first the
- * checksum, then the file under a temporary name with periodic syncs, then the rename. The file appears atomically.
+ * Writes one snapshot file in short steps, so that WAL appends on the same thread can run between the steps. The first
+ * steps compute the checksum. The next steps write a temporary file, and sync it periodically. The last step renames
+ * the file, so the snapshot appears atomically.
  */
 import { concatBytes, crc32c, type Disk, type DiskFile } from "@quorate/base";
 import { encodeSnapshot, type Snapshot, sizeNumber, Writer } from "@quorate/proto";
@@ -74,7 +75,7 @@ export class SnapshotWriter {
     return piece;
   }
 
-  /** Called once the checksum is known. Creates the file, and restarts at the first part, this time to write. */
+  /** Creates the temporary file once the checksum is known. Then rewinds, so that the next steps write the parts. */
   #create(): void {
     const temporary = `${this.#path}.tmp`;
     if (this.#disk.exists(temporary)) this.#disk.remove(temporary);

@@ -1,9 +1,9 @@
 /**
  * Decodes one WAL segment, checks its CRC chain, and distinguishes a torn write from damage.
  *
- * A crash can tear only data that was never synced, and so never acknowledged. That data is at the end of the last
- * segment, where a torn write is truncated, has sectors of zeros, or is missing entirely. Any other invalid data may
- * have been acknowledged, so it is reported as damage.
+ * A torn write is a write that a crash has left incomplete. It can affect only unsynced data, which was never
+ * acknowledged and is always at the end of the last segment. A torn write is cut short, contains sectors of zeros, or
+ * is missing entirely. Any other invalid data may have been acknowledged, so it is reported as damage.
  */
 import { crc32c } from "@quorate/base";
 import { decodeHardState, ProtoError, type Record } from "@quorate/proto";
@@ -63,7 +63,7 @@ function damageOf(bytes: Uint8Array, at: number, frame: FrameResult, crc: number
       // If the length word is zero because its sector was never written, the rest of that sector is zero too.
       return isZero(bytes, at, Math.min(sectorEnd(at), bytes.length)) ? undefined : "the length word is gone";
     case "short": {
-      // A length word is written atomically. So if it contradicts the valid record after it, it was damaged later.
+      // A crash cannot tear a length word. So if the record is valid but has another length, the word is damaged.
       const behind = recordAfter(bytes, at);
       if (behind === undefined || frame.length === undefined || behind.length === frame.length) return undefined;
       return chainProblem(behind.record, crc) === undefined ? "the length word is damaged" : undefined;
@@ -77,7 +77,8 @@ function damageOf(bytes: Uint8Array, at: number, frame: FrameResult, crc: number
 }
 
 /**
- * Whether the frame at `at` holds a valid record that ends well before `end`, which means that its length is damaged.
+ * Returns true if the frame at `at` holds a valid record that ends well before the frame's `end`. The frame's length
+ * word must then be damaged.
  */
 function wholeRecordAfter(bytes: Uint8Array, at: number, end: number, crc: number | undefined): boolean {
   const behind = recordAfter(bytes, at);
@@ -99,9 +100,9 @@ function chainProblem(record: Record, crc: number | undefined): string | undefin
 }
 
 /**
- * Returns the highest commit index in the HardState records that are still readable after `from`, where the valid data
- * ends. If that index is beyond the last valid entry, the damage is not a torn write, and truncating would drop
- * committed entries.
+ * Searches the invalid tail of a segment, which starts at `from`, for HardState records that are still readable.
+ * Returns their highest commit index. If that index is beyond the last valid entry, the tail is not a torn write, and
+ * truncating it would drop committed entries.
  *
  * An entry's data can look like a frame. So a frame counts only if its checksum chains with the previous or the next
  * frame, or if only zeros follow it.
@@ -141,7 +142,10 @@ function commitOf(record: Record): number {
   }
 }
 
-/** Whether the part of [start, end) in some sector is all zeros, which suggests that the sector was never written. */
+/**
+ * Splits [start, end) at sector boundaries, and returns true if any part is all zeros. Such a part suggests that its
+ * sector was never written.
+ */
 function hasZeroSector(bytes: Uint8Array, start: number, end: number): boolean {
   for (let at = start; at < end; ) {
     const next = Math.min(end, sectorEnd(at));

@@ -1,6 +1,7 @@
 /**
- * Where the log's entries are in its segments, so that they can be read again while it is open. An extent is a range of
- * one segment with consecutive entries. Other records lie between them, and so may entries that were replaced.
+ * Records where the entries are in the WAL's segments, so that they can be read back while the WAL is open. An extent
+ * is a byte range of one segment that holds entries with consecutive indexes. The range can also contain records of
+ * other types, and old entries that a new leader has replaced.
  */
 import { crc32c } from "@quorate/base";
 import { decodeEntry, type EntryBatch, joinEncodedEntries } from "@quorate/proto";
@@ -8,8 +9,8 @@ import { corrupt } from "../errors.ts";
 import { RecordType, readFrame } from "./record.ts";
 
 /**
- * Entries are read back in file ranges (extents) of at most this size, because appends wait during a read. Only a
- * single large append makes a longer extent.
+ * The size limit of an extent. An extent is read in one go, and appends must wait during the read. An extent exceeds
+ * the limit only if it holds a single large append.
  */
 const EXTENT_BYTES = 512 * 1024;
 

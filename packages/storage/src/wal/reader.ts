@@ -41,7 +41,7 @@ export type WalRead = WalContent & {
   readonly crc: number;
   /** The last segment ended in a torn write, which is not part of `lastBytes`. */
   readonly torn: boolean;
-  /** Snapshots that were recorded and that the log can be opened at, in order. */
+  /** The recorded snapshots at which the WAL can be opened, in order. */
   readonly snapshots: readonly WalSnapshot[];
   readonly extents: Extents;
 };
@@ -84,9 +84,9 @@ export function readWal(disk: Disk, dir: string, start: WalSnapshot | undefined)
     ({ crc, torn } = decoded);
     if (isLast) lastBytes = bytes.subarray(0, decoded.end);
     else freeBytes(bytes);
-    // Keep only the snapshots at which the WAL can be opened. Opening selects the first segment by index, and would
-    // miss a record in an earlier segment. That happens if a snapshot was recorded but never took effect, and entries
-    // below its index were appended afterwards.
+    // Keep only the snapshots at which the WAL can be opened. `Wal.open` starts reading at the segment that covers the
+    // snapshot's index, so it would miss a snapshot record in an earlier segment. A record can be in an earlier segment
+    // if the snapshot never took effect, and the member continued to append entries below the snapshot's index.
     const isFound = ({ index }: WalSnapshot): boolean => (all[searchIndex(all, index)]?.sequence ?? 0) <= sequence;
     snapshots.push(...state.snapshots.slice(known).filter(isFound));
   });
@@ -184,8 +184,8 @@ class ReadState {
     const at = entry.index - base - 1;
     if (entry.type > EntryType.EntryConfChangeV2) throw corrupt(path, offset, `unknown entry type ${entry.type}`);
     if (at < 0) {
-      // The snapshot covers this entry, but it still replaces all later entries. Otherwise stale entries of an older
-      // term would follow the snapshot.
+      // The snapshot covers this entry, so the entry is not kept. But it has overwritten all entries with higher
+      // indexes, so drop those. Otherwise stale entries of an older term would follow the snapshot.
       this.#entries = [];
       this.#termAtStart = at === -1 ? entry.term : undefined;
       return;
@@ -208,8 +208,8 @@ class ReadState {
   }
 
   /**
-   * Whether this entry directly follows a recorded snapshot. When the whole WAL is read, a snapshot from the leader
-   * explains a gap before the entry.
+   * Returns true if the whole WAL is being read and this entry directly follows a recorded snapshot. A gap before the
+   * entry is then valid, because the leader sent the snapshot instead of the missing entries.
    */
   #followsSnapshot({ index }: Entry): boolean {
     return this.#start === undefined && this.snapshots.some((snapshot) => snapshot.index === index - 1);
@@ -249,7 +249,10 @@ export function validOf({ snapshots, hardState }: WalRead): WalSnapshot[] {
   return snapshots.filter(({ index }) => index <= hardState.commit);
 }
 
-/** Whether a WAL that was read without a starting snapshot goes back to index 0, and so needs no snapshot file. */
+/**
+ * Returns true if the WAL reaches back to index 0, and so needs no snapshot file. The argument must be the result of
+ * reading all segments.
+ */
 export function isFromStart({ snapshots, entries }: WalRead): boolean {
   return snapshots.some(({ index, term }) => index === 0 && term === 0) && (entries[0]?.index ?? 1) === 1;
 }

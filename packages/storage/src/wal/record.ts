@@ -1,13 +1,16 @@
 /**
- * One record of the write-ahead log as stored in a segment. Pure bytes.
+ * Encodes and decodes the records of a WAL segment, without any I/O. Each record is stored in a frame, which consists
+ * of a length word, the n bytes of the record, and p bytes of padding:
  *
  *   offset 0       8                                    8 + n            8 + n + p
  *   | length word | walpb.Record: type, crc, data      | p zero bytes   |
  *
- * The length word is a little-endian u64: n in its low 56 bits; if padding is needed, 0x80 | p in its top byte. Every
- * frame starts at a multiple of 8, so that a torn write shows up as whole sectors, and a length word is there whole or
- * not at all. `crc` is the CRC-32C of all data since the start of the segment, continued from the last segment's: a
- * record moved, lost or repeated breaks the chain.
+ * The length word is a little-endian u64 with n in its low 56 bits. If there is padding, the top byte is 0x80 | p. The
+ * padding makes every frame start at a multiple of 8. So a length word never spans two disk sectors. A crash loses only
+ * whole sectors, and therefore cannot tear a length word.
+ *
+ * `crc` is a running CRC-32C over the data of this record and all earlier records, including those in earlier segments.
+ * So a moved, lost or repeated record causes a checksum mismatch.
  */
 import { crc32c } from "@quorate/base";
 import { decodeRecord, newRecord, ProtoError, Reader, type Record, sizeNumber, Writer } from "@quorate/proto";
@@ -19,7 +22,10 @@ export type RecordType = (typeof RecordType)[keyof typeof RecordType];
 /** Bytes of the length word. */
 export const LENGTH_WORD_BYTES = 8;
 const ALIGNMENT = 8;
-/** The most bytes before the data's length: a tag, the type, a tag, a CRC of up to five bytes, and the data's tag. */
+/**
+ * The maximum size of a record's fields before the data's length. In order, the terms are the type's tag, the type, the
+ * CRC's tag, the CRC, and the data's tag.
+ */
 const RECORD_HEADER_MAX = 1 + 1 + 1 + 5 + 1;
 const PADDED = 0x80;
 const TWO_32 = 2 ** 32;
@@ -103,7 +109,10 @@ export type FrameResult =
   | { readonly kind: "end" }
   /** The frame runs past the end of the file. `length` is the record's length, if the length word is complete. */
   | { readonly kind: "short"; readonly length: number | undefined }
-  /** The bytes are not a record. `end` is where the frame would end, or the end of an invalid length word. */
+  /**
+   * The bytes are not a record. `end` is the frame's end according to its length word. If the length word itself is
+   * invalid, `end` is the offset after that word.
+   */
   | { readonly kind: "bad"; readonly problem: string; readonly end: number };
 
 /** Reads the frame at `at`; does not check the CRC chain. */

@@ -1,7 +1,7 @@
 /**
- * Preallocates the next WAL segment by filling it with zeros. An append then changes no file metadata, whose sync is 25
- * times slower on a shared disk. The zeros are written and synced in pieces between appends, so an append waits for at
- * most one piece.
+ * Preallocates the next WAL segment by filling it with zeros. An append to preallocated space changes no file metadata.
+ * That matters because a sync that includes metadata is 25 times slower on a shared disk. The zeros are written and
+ * synced in pieces between appends, so an append waits for at most one piece.
  */
 import { type Disk, type DiskFile, hasCode } from "@quorate/base";
 import type { SegmentName } from "./segment.ts";

@@ -1,10 +1,13 @@
 /**
- * The write-ahead log: everything that this member acknowledges, in order. An acknowledgement may be sent only after
- * `append` has returned.
+ * The write-ahead log (WAL), which stores everything that this member acknowledges, in order. An acknowledgement may be
+ * sent only after the appended data has been synced.
  *
- * It owns the segment files of one directory, and runs synchronously over the Disk port, on its own thread or in the
- * simulator. Any failed write or sync poisons it: the kernel may have dropped the unsynced pages and marked them clean,
- * so nothing is retried, every later call throws, and the process must exit.
+ * `Wal` owns the segment files of one directory. Its calls block on the `Disk` interface, so it runs on its own thread
+ * or in the simulator.
+ *
+ * A failed write or sync is never retried. The kernel may have dropped the unsynced pages and marked them clean, so a
+ * retry could falsely report success. Instead the WAL is "poisoned": every later call throws, and the process must
+ * exit.
  */
 import { assert, type Disk, type DiskFile, messageOf } from "@quorate/base";
 import {
@@ -38,11 +41,14 @@ export type WalOptions = {
 export type WalStats = { fsyncs: number; bytes: number; entries: number; saves: number };
 
 const DEFAULT_KEEP_SEGMENTS = 5;
-/** How far to preallocate ahead of the data. It lasts for seconds of full load, but is quick to write at startup. */
+/**
+ * How far to preallocate ahead of the data. This much space is enough for seconds of full load, and is still quick to
+ * fill with zeros at startup.
+ */
 const PREALLOCATED_BYTES = 8 * 1024 * 1024;
 /**
- * Preallocation pauses after a write of this size. Syncing metadata adds little to such a write, while preallocating
- * would double the disk's work.
+ * Preallocation pauses after a write of at least this size. Preallocation avoids syncing file metadata, but it writes
+ * every byte twice. For large writes, that costs more than it saves.
  */
 const LONG_WRITE_BYTES = 512 * 1024;
 
@@ -186,7 +192,7 @@ export class Wal {
     return { wal, content: { metadata, hardState, entries } };
   }
 
-  /** Appends entries and HardState, and syncs if `mustSync` says that something depends on it. */
+  /** Appends the entries and the HardState, and syncs them if `mustSync` is set. */
   save(hardState: HardState | undefined, entries: readonly Entry[], mustSync: boolean): void {
     this.append(encodeBatch(hardState, entries, mustSync));
   }
@@ -261,7 +267,8 @@ export class Wal {
         assert(oldest !== undefined, "segments that are needed stay");
         this.#extents.remove(oldest.name);
         this.#disk.remove(`${this.#dir}/${oldest.name}`);
-        // Sync each removal. Otherwise a crash could undo only an earlier removal, and leave a gap between segments.
+        // Sync after each removal. Otherwise a crash could bring back an older segment but not its successor, which
+        // would leave a gap in the WAL.
         this.#disk.syncDir(this.#dir);
       }
     });
@@ -333,8 +340,8 @@ export class Wal {
   }
 
   /**
-   * `append` caps the commit index that it writes at the last synced entry. If it has done so, this syncs the entries
-   * and then adds the HardState with its real commit index.
+   * Adds a HardState record with the real commit index, if `#holdBackCommit` lowered the index in the last such record.
+   * The entries are synced first, so that the commit index covers only durable entries.
    */
   #catchUpCommit(): void {
     if (!this.#isCommitHeldBack) return;
