@@ -1,9 +1,12 @@
 /**
- * Saves writes and syncs on the followers during a rapid stream of small appends. A commit needs only a quorum, and the
- * followers that the last commit did not need are called spare. A spare follower gets its appends once per interval, in
- * one write, and stores them with one sync. The other followers get each append at once. If one of those stalls, the
- * commit waits for one interval, and the stalled follower becomes spare. Messages are only delayed, never dropped or
- * reordered.
+ * Reduces the followers' writes and syncs during a rapid stream of small appends.
+ *
+ * A commit needs only a quorum. A follower is called "spare" if the last commit was reached without it. The leader
+ * holds the appends for a spare follower, and sends them together once per `PACE_MS`. The follower can then store them
+ * with one sync. The other followers get each append at once.
+ *
+ * If a follower in the quorum stalls, the commit waits up to `PACE_MS` for a spare follower. The stalled follower then
+ * becomes spare. Messages are only delayed, never dropped or reordered.
  */
 import { type Message, MessageType } from "@quorate/proto";
 import { payloadsSize } from "@quorate/raft";
@@ -12,7 +15,10 @@ import { type Effects, stepWithin } from "./events.ts";
 export const PACE_MS = 5;
 /** Once the appends that are held for a follower reach this size, they are sent at once. */
 const MAX_HELD_BYTES = 8 * 1024;
-/** A follower that forwards a proposal has a waiting client. During this period, appends are sent to it at once. */
+/**
+ * When a follower forwards a proposal, a client on that follower is waiting for the commit. So the leader stops
+ * delaying that follower's appends, and resumes this long after the last forwarded proposal.
+ */
 export const CLIENT_ACTIVITY_MS = 1_000;
 
 type Follower = {

@@ -156,17 +156,20 @@ export class Applier<W> {
   }
 
   /**
-   * Returns how much work one `Member.step` may spend on applying. The log's first entries add the initial members, and
-   * must be applied together, or a restart could see a smaller cluster. So for them `units` is ignored in favour of the
-   * default.
+   * Returns the amount of work that one `Member.step` may spend on applying entries.
+   *
+   * If nothing has been applied yet, the default budget is used instead of `units`. The log's first entries add the
+   * founding members, and a small budget could split those entries across steps. After a crash between the steps, the
+   * member could restart with only part of the cluster.
    */
   newBudget(units: number = APPLY_BUDGET): Budget {
     return { left: this.#index === 0 ? APPLY_BUDGET : units };
   }
 
   /**
-   * Applies entries and responds to their waiters. Returns an event that the member must handle, or undefined if the
-   * queue is empty or the budget is used up, possibly in the middle of an entry.
+   * Applies entries and responds to their waiters. It stops at the first event that the member must handle, and returns
+   * that event. It returns undefined when the queue is empty or the budget runs out. The budget can run out in the
+   * middle of an entry.
    */
   run(budget: Budget, answers: Pick<Effects<W>, "waiters" | "settled">): ApplyEvent | undefined {
     while (this.hasWork) {

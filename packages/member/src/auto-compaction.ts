@@ -1,6 +1,7 @@
 /**
- * Automatic compaction (etcd's compactor): the leader compacts what is older than a period or a number of revisions.
- * This file chooses the revision; the request goes through the log like a client's.
+ * Automatic compaction (etcd's compactor). The leader keeps the history of a configured period, or a configured number
+ * of revisions, and compacts the rest. This file only chooses the revision. The compaction request then goes through
+ * the raft log, like a client's request.
  */
 /** How often the revision mode compacts. */
 const REVISION_INTERVAL_MS = 5 * 60_000;

@@ -8,9 +8,9 @@ import type { AppliedPosition, HostBackend } from "@quorate/base";
 /** A write buffer of this size is committed without waiting for the interval. */
 const COMMIT_BYTES = 8 * 1024 * 1024;
 /**
- * A small backend commit may wait longer than the batch interval, but only up to `DEFERRED_KIB` of changes, because a
- * large write would delay the WAL's syncs on the same disk. Each member raises the limit by up to `SPREAD_KIB`,
- * depending on its id. So members commit at different times, and the others form a quorum while one is slow.
+ * A commit is deferred only while its changes are smaller than `DEFERRED_KIB`, because a large write would delay the
+ * WAL's syncs on the same disk. Each member adds up to `SPREAD_KIB` to this limit, depending on its id. The members
+ * therefore commit at different times. While a commit slows one member down, the other members still form a quorum.
  */
 const DEFERRED_KIB = 256;
 const SPREAD_KIB = 256n;

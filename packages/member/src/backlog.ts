@@ -12,7 +12,10 @@ const MAX_WAIT_MS = 1_000;
 
 export class Backlog {
   #length = 0;
-  /** An earlier commit index. The time until it is applied shows how long entries wait; it is then sampled again. */
+  /**
+   * A sample of the commit index, taken at `#goalSetMs`. The age of the sample shows how long entries wait to be
+   * applied. A new sample is taken when the applied index reaches this index.
+   */
   #goal = 0;
   #goalSetMs = 0;
   #waitedMs = 0;

@@ -11,7 +11,7 @@ const DELAY_MS = 1_000;
 export class CommitSync {
   /** A lower bound of the commit index in the WAL, once all appends so far are written. */
   #written: number;
-  /** Like `#written`, but counts only what the appends so far also sync. It is never above `#written`. */
+  /** A lower bound of the commit index that is durable once all appends so far complete. It is at most `#written`. */
   #synced: number;
   /** When `tick` first noticed that an entry above the synced commit index was being applied. */
   #behindSinceMs: number | undefined;
@@ -22,9 +22,10 @@ export class CommitSync {
   }
 
   /**
-   * Must be called with every append, in order. The WAL caps the commit index that it writes at its last synced entry,
-   * so it may write less than `hardState.commit`. It writes at least `applyingIndex`, because raft only lets an entry
-   * be applied once the entry is both committed and durable.
+   * Records the commit index that an append will write. Call it with every append, in order.
+   *
+   * `hardState.commit` could be too high, because the WAL caps the commit index at the last synced entry.
+   * `applyingIndex` is a safe lower bound, because raft applies only entries that are both committed and durable.
    */
   note({ hardState, mustSync }: Append, applyingIndex: number): void {
     if (hardState !== undefined) this.#written = Math.max(this.#written, applyingIndex);

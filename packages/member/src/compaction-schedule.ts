@@ -1,10 +1,11 @@
 /**
  * Paces a compaction of the key history. This file decides when rows are removed, not which rows.
  *
- * A compaction runs in batches, with pauses that leave the event loop and the backend's writer to requests. A batch is
- * split into slices, and each step of the member runs at most one slice. A write takes several steps on each member,
- * and would wait for a slice in each step. So while clients write, slices are "gentle": they are short, and each is
- * followed by a pause.
+ * A compaction runs in batches, and pauses between them so that requests can use the event loop and the backend's
+ * writer. Each batch is split into slices, and each `Member.step` runs at most one slice.
+ *
+ * A client's write takes several steps on each member, and a slice could delay every one of those steps. So while
+ * clients write, the compaction uses "gentle" slices, which are short and are each followed by a pause.
  */
 import { assert } from "@quorate/base";
 import { type Effects, stepWithin } from "./events.ts";
@@ -28,8 +29,8 @@ const DEFAULT_PAUSE_MS = 10;
 /** A compaction must visit this many rows for each row that clients write, so that it keeps up with any load. */
 const ROWS_PER_WRITE = 2;
 /**
- * A backend commit copies the pages that it changes, so large commits grow the file. A compaction therefore commits
- * after each batch, or after visiting this fraction of the keys if that is more.
+ * A backend commit copies every page that it changes, so a large commit grows the file. A compaction therefore commits
+ * often. Between two commits it visits one batch of rows or this fraction of all keys, whichever is larger.
  */
 const COMMIT_SHARE = 1 / 200;
 const COMMIT_RETRY_MS = 1;
@@ -144,9 +145,11 @@ export class CompactionSchedule {
   }
 
   /**
-   * Returns true if a batch of `compactionBatchRows` has ended, and the compaction must pause. It pauses only if the
-   * operator has configured a slower pace than the default, or if a read has blocked the whole batch. Otherwise no
-   * pause is needed, because this is called only when no client writes or the compaction lags behind the writes.
+   * Counts a finished slice, and returns true if the compaction must now pause. Gentle slices do not use this method.
+   * So at the default pace, either no client is writing or the compaction lags behind the writes, and a pause would not
+   * help. The compaction pauses only at the end of a batch, and only in two cases:
+   * - The operator has configured a slower pace than the default.
+   * - The batch made no progress, because the compaction is waiting for a read.
    */
   #pausesAfterSlice(run: Run): boolean {
     run.rowsLeft -= SLICE_ROWS;

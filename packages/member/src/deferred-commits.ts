@@ -1,14 +1,17 @@
 /**
- * Piggybacks the commit index on the next append. Raft announces a new commit index with an empty MsgApp, which only
- * readers on the follower wait for. The next MsgApp with entries carries the commit index too. So the leader holds the
- * empty message briefly, and drops it if such an append follows; to raft, the message was lost. That saves the follower
- * one turn of its event loop for each of a series of puts. If writes are further apart, the message is sent at once,
- * because waiting would only cost the leader a timer.
+ * Piggybacks the commit index on the next append. Raft announces each new commit index with an empty MsgApp. That
+ * message is rarely urgent, because only readers on the follower wait for it. The next MsgApp with entries carries the
+ * commit index too.
+ *
+ * So the leader holds the empty MsgApp briefly, and drops it if a MsgApp with entries follows. Raft tolerates this like
+ * any lost message. In a rapid series of puts, the follower saves one turn of its event loop per put.
+ *
+ * If writes are infrequent, the empty MsgApp is sent at once, because holding it would only cost the leader a timer.
  */
 import { type Message, MessageType } from "@quorate/proto";
 import { type Effects, stepWithin } from "./events.ts";
 
-/** How long a commit index waits for the next append, by default. Followers show a write that much later. */
+/** How long an empty MsgApp is held by default. A write can become visible on the followers this much later. */
 const DELAY_MS = 1;
 
 type Deferred = { readonly message: Message; dueMs: number | undefined };
@@ -17,8 +20,9 @@ export class DeferredCommits {
   /** The newest empty MsgApp that is held for each follower. */
   readonly #deferred = new Map<bigint, Deferred>();
   /**
-   * For each follower that has forwarded proposals, the index that its clients wait for. It is Infinity until the
-   * entries are sent to that follower. Commit indexes for these followers are not delayed.
+   * Maps each follower that has forwarded proposals to the log index that the follower's clients wait for. The index is
+   * Infinity until the leader has sent the proposed entries to that follower. An empty MsgApp to a follower in this map
+   * is never delayed.
    */
   readonly #awaited = new Map<bigint, number>();
   /** Whether the current step has posted an empty MsgApp, and whether it has posted a MsgApp with entries. */
@@ -26,7 +30,8 @@ export class DeferredCommits {
   #hasEntries = false;
   #lastCommitMs = Number.NEGATIVE_INFINITY;
   /**
-   * Whether the last MsgApp with entries followed an empty MsgApp within the delay. Only then is waiting worthwhile.
+   * True if writes are frequent enough to make holding an empty MsgApp worthwhile. That is the case if the last MsgApp
+   * with entries came at most `delayMs` after an empty MsgApp.
    */
   #isRapid = true;
 

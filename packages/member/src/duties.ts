@@ -1,8 +1,10 @@
 /**
- * A member's background work. A leader expires leases, checkpoints long ones, maintains the cluster version, disarms
- * the alarms of removed members, and compacts. Every member publishes its attributes, and raises an alarm when it is
- * out of space. All of it goes through the log and is repeated until the state shows it; past proposals are not
- * tracked.
+ * A member's background work. The leader revokes expired leases, checkpoints long leases, maintains the cluster
+ * version, disarms the alarms of removed members, and compacts. Every member publishes its attributes, and raises an
+ * alarm when it is out of space.
+ *
+ * Each of these actions is a proposal to the raft log. This class does not track the outcome of a proposal. Instead it
+ * proposes again until the state machine shows the intended change.
  */
 import { idToHex } from "@quorate/base";
 import {
@@ -162,8 +164,8 @@ export class Duties {
   }
 
   /**
-   * Disarms an alarm of a removed member. Divergence: etcd keeps such an alarm, and continues to refuse writes. The
-   * change goes through the log, so etcd members apply it too.
+   * Disarms an alarm that belongs to a removed member. This differs from etcd, which keeps the alarm and continues to
+   * refuse writes. The request goes through the log, so etcd members of a mixed cluster disarm the alarm too.
    */
   #disarmRemoved({ alarms, cluster }: MachineParts, nowMs: number): Duty | undefined {
     if (!alarms.isAnyRaised || nowMs - this.#disarmMs < REPEAT_MS) return undefined;
@@ -174,7 +176,8 @@ export class Duties {
   }
 
   /**
-   * After `overQuota`, returns a proposal to raise this member's NOSPACE alarm, repeatedly until the alarm is raised.
+   * Returns a proposal to raise this member's NOSPACE alarm, if `overQuota` has been called. The proposal is repeated
+   * every `REPEAT_MS` until the alarm is raised.
    */
   raiseAlarm({ alarms, cluster }: MachineParts, nowMs: number): Duty | undefined {
     if (!this.#isOverQuota) return undefined;

@@ -34,8 +34,8 @@ export class ElectionClock {
     const isPatient = disk !== "enough" && this.#node.basicStatus().raftState === StateType.Follower;
     if (isPatient && ++this.#patientTicks % LOW_DISK_PATIENCE !== 0) return;
     this.#node.tick();
-    // Forget a leader that has been silent for two election timeouts. Raft does so only when it campaigns, so if this
-    // member is a learner or still joining, it would otherwise report the old leader forever.
+    // Forget a leader that has been silent for two election timeouts. Raft itself forgets a silent leader only by
+    // campaigning. A learner or a joining member never campaigns, so it would report the old leader forever.
     if (++this.#silentTicks === 2 * this.#electionTicks) this.#node.forgetLeader();
   }
 
@@ -44,7 +44,10 @@ export class ElectionClock {
     this.#abstainedTicks = 0;
   }
 
-  /** Gives up leadership, and delays the next campaign. This member has the longest log, so it would win again. */
+  /**
+   * Gives up leadership, and delays this member's next campaign. Without the delay, this member could win again,
+   * because it has the longest log.
+   */
   stepDown(): void {
     if (this.#node.basicStatus().raftState !== StateType.Leader) return;
     this.#node.stepDown();

@@ -1,6 +1,7 @@
 /**
- * A member's events and effects: the input and output of the pure function `Member.step`. `W` is a waiter for a
- * response, opaque to the member: a callback in the server, a record in the simulator.
+ * The input (events) and output (effects) of `Member.step`. The type parameter `W` is a waiter, which stands for a
+ * caller that awaits a response. The member never looks inside a waiter. The server uses callbacks as waiters, and the
+ * simulator uses records.
  */
 import type { HostBackend } from "@quorate/base";
 import type { ClusterMember, Machine, Outcome } from "@quorate/machine";
@@ -65,7 +66,7 @@ export type MemberEvent<W> =
   | { readonly kind: "snapshotSent"; readonly id: bigint; readonly outcome: "finish" | "failure" }
   /** The result of `askVersions`: the version of each member, or undefined if that member did not respond. */
   | { readonly kind: "versions"; readonly versions: readonly (string | undefined)[] }
-  /** Fast-forwards the election clock at startup, since the member also had no leader while its process was down. */
+  /** Fast-forwards the election clock at startup, so that the member's downtime counts towards the timeout. */
   | { readonly kind: "advanceTicks"; readonly ticks: number }
   /** Campaigns as soon as all committed entries are applied: a single member need not wait for the timeout. */
   | { readonly kind: "campaign" };
@@ -90,7 +91,10 @@ export type LogRange = { readonly lo: number; readonly hi: number };
 export type Effects<W> = {
   /** Send these now. */
   readonly messages: Message[];
-  /** Send each of these MsgSnaps with a copy of the backend, and replace its snapshot metadata with that copy's. */
+  /**
+   * Send each of these MsgSnaps together with a copy of the backend. First set the message's snapshot metadata to the
+   * index, term and membership of that copy.
+   */
   readonly snapshots: Message[];
   /** Write these to the WAL in this order. */
   readonly appends: Append[];

@@ -1,7 +1,7 @@
 /**
- * Holds proposals that followers forwarded while this member transfers its leadership or knows no leader. Raft would
- * drop them, and their clients would time out. Instead they are passed to the next leader. Proposals above the size
- * limit are dropped, like lost messages.
+ * Holds forwarded proposals that arrive during a leadership transfer, or while this member knows no leader. Raft would
+ * drop such proposals, and their clients would time out. This class keeps them for the next leader. Once the size limit
+ * is reached, further proposals are dropped like lost messages.
  */
 import type { Message } from "@quorate/proto";
 
@@ -17,7 +17,7 @@ export class HeldProposals {
   #ticks = 0;
   #awaitedIndex = 0;
 
-  /** @param maxTicks after this many ticks without a leader, the clients have timed out. */
+  /** @param maxTicks how long to hold proposals. After this many ticks, their clients are assumed to have given up. */
   constructor(maxTicks: number) {
     this.#maxTicks = maxTicks;
   }

@@ -1,7 +1,7 @@
 /**
- * Recognizes the events on a leader that cannot have any effect by themselves, and so need not trigger a step. They
- * stay queued until another event triggers a step, at the latest the next tick. That saves two of the four steps of a
- * single write, and two of three steps in an idle cluster.
+ * Recognizes events that a leader need not handle at once, because they have no effect by themselves. Such an event
+ * stays queued until another event triggers a `Member.step`. That happens at the next tick at the latest. As a result,
+ * a single write takes two steps instead of four, and an idle leader runs a third as many steps.
  */
 import { type Message, MessageType } from "@quorate/proto";
 import { ProgressState, type RawNode } from "@quorate/raft";
@@ -16,8 +16,9 @@ export type LeaderView = {
 };
 
 /**
- * Returns true if the leader can put off handling the completion of its own WAL write. It can if no other voter has
- * acknowledged the entries: nothing commits before such an acknowledgement, whose arrival triggers `Member.step`.
+ * Returns true if the leader can postpone handling the completion of its own WAL write. That is the case while no other
+ * voter has acknowledged the entries. The entries cannot commit until an acknowledgement arrives, and the
+ * acknowledgement will trigger a step.
  */
 export function mayAppendWait({ id, node }: LeaderView, { entries, responses }: Append): boolean {
   const first = entries[0]?.index;
@@ -32,8 +33,8 @@ export function mayAppendWait({ id, node }: LeaderView, { entries, responses }: 
 }
 
 /**
- * Returns true if the leader can put off handling a voter's response. It can if the response confirms no read, and only
- * reports that the voter has the whole log, which is already committed.
+ * Returns true if the leader can postpone handling a voter's response. Three conditions must hold: the whole log is
+ * already committed, the voter has the whole log, and the response does not confirm a linearizable read.
  */
 export function mayMessageWait({ node, commitIndex, lastIndex }: LeaderView, m: Message): boolean {
   const isAck = m.type === MessageType.MsgAppResp && !m.reject && m.index === lastIndex;

@@ -1,7 +1,7 @@
 /**
- * The encoded entries of the in-memory raft log, in blocks. A large batch becomes a block without a copy; small batches
- * are copied into a common one. Bytes are never overwritten, so decoded entries stay valid after a truncation or a
- * compaction.
+ * Stores the encoded entries of the in-memory raft log in blocks. A large batch of entries becomes a block of its own,
+ * without being copied. Small batches are copied into a shared block. Decoded entries point into the blocks. They stay
+ * valid after a truncation or a compaction, because no byte is ever overwritten.
  */
 import { copyEntryBatch, type Entry, type EntryBatch, entryBatches, readEntryBatch } from "@quorate/proto";
 

@@ -1,13 +1,13 @@
 /**
- * Decides how much of the raft log is kept before the newest snapshot, and how much of it in memory. Every member keeps
- * a short tail, limited in entries and in bytes. A leader keeps more for a follower that is making progress, because
- * the alternative is to send it the whole backend.
+ * Decides how much of the raft log to keep before the newest snapshot, and how much of the log to keep in memory. Every
+ * member keeps a few entries before the snapshot, limited by count and by size. A leader keeps more entries for a
+ * lagging follower that is making progress. Otherwise the leader would have to send that follower the whole backend.
  */
 import type { PackedLog } from "./packed-log.ts";
 
 /**
- * After a follower was sent a snapshot, the log that follows the snapshot is kept until the follower has been inactive
- * for this long. etcd keeps it for 30 s after sending.
+ * A follower that has received a snapshot needs the log entries after it. The leader keeps those entries until the
+ * follower has been inactive for this long. etcd instead keeps them for a fixed 30 s after sending the snapshot.
  */
 export const KEEP_LOG_AFTER_SEND_MS = 30_000;
 
@@ -107,9 +107,10 @@ export class LogRetention {
   /**
    * Returns the index after which the log must be kept for followers that are recovering from a snapshot.
    *
-   * The size limit grows with the backend. A large backend takes long to send, so with a fixed limit the log would be
-   * gone after each transfer, and the backend would be sent again and again. If the log outgrows the backend, it is
-   * written faster than the follower can receive it, and keeping it would not help.
+   * The size limit for this part of the log grows with the backend, because more entries accumulate during a longer
+   * transfer. With a fixed limit, the needed entries could be compacted during every transfer, and the follower would
+   * need one snapshot after another. A limit is still needed. If the log outgrows the backend during a transfer, then
+   * clients write faster than the follower can receive, and the follower cannot catch up anyway.
    */
   #recoveryIndex(followers: readonly FollowerProgress[]): number {
     const { maxLagBytes, maxLogBytes, backendBytes } = this.#options;

@@ -1,8 +1,10 @@
 /**
- * Tracks requests that were sent to a former leader, so that they can fail before their timeout. Once the next leader's
- * first entry is applied, every such request that reached the log has been applied too. The remaining requests can only
- * succeed if the old leader forwards them, which it does quickly if it is alive. So they fail after a short wait, or at
- * once if the old leader's process is known to have exited.
+ * Tracks requests that were sent to a former leader, so that lost requests fail early instead of timing out.
+ *
+ * Any such request that survived in the log is applied before the new leader's first entry. A request that is still
+ * pending after that entry can succeed only if the former leader forwards it. A former leader that is alive forwards
+ * requests quickly. So the pending requests fail after a short wait. They fail at once if the former leader's process
+ * is known to have exited.
  */
 
 export class LostProposals {

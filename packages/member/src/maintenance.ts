@@ -18,8 +18,8 @@ export class Maintenance {
   readonly #raft: RaftDriver;
   readonly #minCompactionCommit: number;
   /**
-   * The index of the last applied membership entry in the format for read replicas, which etcd cannot apply. It is 0 if
-   * the log has no such entry.
+   * The index of the last applied membership entry that uses Quorate's own format for read replicas, or 0 if the log
+   * has no such entry. etcd cannot apply entries in that format.
    */
   #replicaFormatIndex: number;
 
@@ -50,8 +50,8 @@ export class Maintenance {
     // Once all read replicas are removed, an etcd member may join. etcd cannot apply the entries that added the
     // replicas, so drop those entries from the log.
     if (this.#replicaFormatIndex > 0 && cluster.replicaCount === 0) this.#raft.retireLog(this.#replicaFormatIndex);
-    // Take no snapshot in term 1. Such a snapshot marks a member as restored from a backup, and peers would then refuse
-    // a founding member that starts late.
+    // Take no snapshot in term 1. Peers treat a snapshot of that term as a sign that the cluster was restored from a
+    // backup. A founding member that starts late has no restored data, so they would refuse it.
     const isDue = term > 1 && this.#snapshots.isDue(index, this.#raft.bytesSinceSnapshot);
     if (isDue) {
       this.#snapshots.capture({ index, term }, confState, v2Document(cluster));
@@ -65,8 +65,9 @@ export class Maintenance {
   }
 
   /**
-   * Called when the member stops. A downgrade or a change of read replicas requires a snapshot, so that etcd does not
-   * replay those entries. Returns that snapshot if it is still unsaved and the backend has committed up to its index.
+   * Returns the snapshot to save when the member stops, if any. etcd must not replay the entries of a downgrade or of a
+   * change of read replicas, so a snapshot must cover those entries. This method returns that snapshot if it is still
+   * unsaved, provided that the backend has committed all applied entries.
    */
   lastSnapshot<W>(applier: Applier<W>, confState: ConfState): Snapshot | undefined {
     const { index, term, backend, machine, isInstalling, isMidEntry } = applier;

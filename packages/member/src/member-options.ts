@@ -55,7 +55,10 @@ export type MemberOptions = {
   readonly autoCompaction: AutoCompactionOptions;
   /** Overrides how much one `Member.step` may apply, in mvcc's work units. */
   readonly applyBudget?: number;
-  /** Rows that a compaction removes before a pause, and the pause (etcd: CompactionBatchLimit, -SleepInterval). */
+  /**
+   * A compaction handles this many rows per batch, and pauses for `compactionPauseMs` between batches (etcd:
+   * CompactionBatchLimit and CompactionSleepInterval).
+   */
   readonly compactionBatchRows: number;
   readonly compactionPauseMs: number;
   /** Milliseconds since 1970 at the start of the process: for request ids only. */
@@ -75,8 +78,8 @@ export type MemberStart = {
   /** The index of the newest raft snapshot on disk, or 0 if there is no snapshot. */
   readonly snapshotIndex: number;
   /**
-   * Whether to take a snapshot at once, because the log after the last snapshot may contain a downgrade of the cluster
-   * version, or the addition or removal of a read replica.
+   * Whether to take a snapshot at once. It is set if the log after the last snapshot may contain entries that etcd must
+   * not replay: a downgrade of the cluster version, or the addition or removal of a read replica.
    */
   readonly needsSnapshot?: boolean;
   /**
@@ -93,9 +96,15 @@ export type MemberStart = {
 export type MemberPorts<W = never> = {
   /** Returns the size of the backend that is compared with the quota. */
   readonly backendBytes: () => number;
-  /** When the connection to a peer came up, on the clock of `step`; undefined while there is none. */
+  /**
+   * Returns when the connection to a peer was established, or undefined if the peer is disconnected. The time uses the
+   * same clock as `Member.step`.
+   */
   readonly activeSince: (id: bigint) => number | undefined;
-  /** A clock that, unlike the time passed to `Member.step`, advances during that call. It only paces compactions. */
+  /**
+   * Returns the current time, so that a compaction can measure how long it has run within one `Member.step`. Nothing
+   * else uses this clock.
+   */
   readonly now?: () => number;
   /** Callbacks for metrics. They must not affect the member, or throw. */
   readonly figures?: MemberFigures;
@@ -105,7 +114,7 @@ export type MemberPorts<W = never> = {
 
 /** Callbacks through which the host measures the member's work. */
 export interface MemberFigures {
-  /** A run of committed entries is about to be applied; `applied` follows, unless the member crashes. */
+  /** Called before committed entries are applied. `applied` is called afterwards, unless the member crashes. */
   applying(): void;
   /**
    * Called for each request that is applied between `applying` and `applied`.

@@ -1,6 +1,6 @@
 /**
- * Derives a member's starting state from its log and backend, which are written separately, so a crash may have come
- * between them. Used by the server and the simulator. Does no I/O.
+ * Derives a member's starting state from its WAL and its backend. The two are written separately, so after a crash they
+ * can be at different positions. This file does no I/O, and both the server and the simulator use it.
  */
 import { assert } from "@quorate/base";
 import {
@@ -46,10 +46,12 @@ export function confStateOf({ snapshot }: FoundLog, { backend, machine }: Replic
 /**
  * Returns the commit index according to the WAL, with a correction for a cluster that was just bootstrapped.
  *
- * A bootstrap appends and commits the founding members' entries in one write. The WAL never writes a commit index
- * beyond its synced entries, so it stores a lower index. After a crash before the first election, no member would know
- * the voters, and none would ever campaign. Term 1 is stored after all bootstrap entries, and no leader ever has that
- * term. So a stored term of 1 proves that those entries are complete, and they count as committed.
+ * A bootstrap appends and commits the entries that add the founding members, all in one write. But the WAL caps the
+ * commit index at its last synced entry, so it stores those entries as uncommitted. If all members then crashed before
+ * the first election, none would apply the entries. No member would know the voters, so none would ever campaign.
+ *
+ * The stored term identifies this case. Only the bootstrap uses term 1, and the WAL writes the term after the entries.
+ * So a stored term of 1 proves that the bootstrap entries are complete, and this function counts them as committed.
  */
 export function commitInLog({ hardState, entries }: Pick<FoundLog, "hardState" | "entries">): number {
   const isBootstrap = hardState.term === 1 && entries.every(({ type }) => type === EntryType.EntryConfChange);

@@ -1,7 +1,9 @@
 /**
- * One member of the cluster: raft, the state machine and the queues between them, as a function of events. The server
- * drives it with sockets, files and a clock, the simulator with none of these; both run this code unchanged. It never
- * waits, never reads a clock (each step is given the time), and keeps nothing that its effects hand to others.
+ * One member of the cluster: raft, the state machine, and the queues between them. Each call of `step` takes events,
+ * and returns effects for the host to perform. The server's host uses real sockets, files and time, while the simulator
+ * fakes them. Both run this code unchanged.
+ *
+ * The member never waits for I/O. It gets the time as an argument of `step`. The returned effects belong to the host.
  *
  *   events: ticks, proposals, reads, messages, "durable", "installed"
  *      |
@@ -9,8 +11,9 @@
  *      |
  *   effects: messages, appends, responses, snapshots, membership
  *
- * A step is one turn of the host's event loop. Raft writes its log asynchronously: an append goes out as an effect and
- * comes back as an event, and the leader's own disk is one acknowledgement among others.
+ * The host runs one step per turn of its event loop. The WAL is written asynchronously: a step returns an append as an
+ * effect, and a later event reports that the append is durable. On the leader, that event counts towards the quorum
+ * like a follower's acknowledgement.
  */
 import type { HostBackend } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
@@ -139,7 +142,7 @@ export class Member<W> {
     return this.#parts.raft.lastStoredEntryId;
   }
 
-  /** Up to `count` entries from the end of the stored log, as far as they are in memory. */
+  /** Returns the last `count` entries of the stored log, or fewer if some of them are not in memory. */
   lastStoredEntries(count: number): Entry[] {
     return this.#parts.raft.lastStoredEntries(count);
   }
@@ -324,8 +327,8 @@ export class Member<W> {
     const { raft, applier, maintenance } = this.#parts;
     const { snapshot } = append;
     if (snapshot !== undefined) {
-      // The received snapshot is now durable, so pause applying until it is installed. This is not done when raft
-      // produces the append, because an earlier snapshot may then still be waiting to be installed.
+      // The received snapshot is now durable, so pause applying until it is installed. The pause must not begin
+      // earlier, when raft produces the append. At that time, a previous snapshot may still be waiting to be installed.
       applier.beginInstall(snapshot.metadata);
       effects.install = snapshot.metadata;
       maintenance.snapshotReceived(snapshot.metadata);

@@ -1,8 +1,10 @@
 /**
- * A member's raft log: a `MemoryStorage` that stores its entries as bytes. Only entries that are waiting to be applied
- * also exist as objects; older ones are decoded when a lagging follower needs them, and the oldest are read from disk.
- *
- *     compacted | unloaded: terms and sizes only | resident: bytes | bytes and objects
+ * A member's raft log: a `MemoryStorage` that stores its entries as encoded bytes. From oldest to newest, the log has
+ * four parts:
+ * - Compacted entries are gone.
+ * - Unloaded entries have only their terms and sizes in memory. They are read from disk for a lagging follower.
+ * - Resident entries are in memory as bytes. They are decoded when a lagging follower needs them.
+ * - Entries that are waiting to be applied are resident, and are also cached as decoded objects.
  */
 import { assert } from "@quorate/base";
 import type { Entry, Snapshot } from "@quorate/proto";
@@ -19,7 +21,7 @@ const MAX_CACHED_ENTRIES = 8_192;
 export class PackedLog extends MemoryStorage {
   readonly reads: LogReads = new LogReads();
   readonly #blocks: LogBlocks;
-  /** The first entry of each term. Never empty: [0] is the last compacted entry. */
+  /** The index and term of the first entry of each term. Element 0 always exists, and is the last compacted entry. */
   #terms: EntryId[] = [{ index: 0, term: 0 }];
   #lastIndex = 0;
   #unloadedIndex = 0;
@@ -109,7 +111,10 @@ export class PackedLog extends MemoryStorage {
     this.reads.compacted(index);
   }
 
-  /** Drops the entries up to `index` from memory. They must be applied, so that they are never replaced. */
+  /**
+   * Drops the entries up to `index` from memory. The entries must already be applied, which guarantees that no later
+   * append overwrites them.
+   */
   unload(index: number): void {
     if (index < this.firstResidentIndex) return;
     this.#unloadedIndex = index;

@@ -1,6 +1,7 @@
 /**
- * The table of proposals in flight: the waiter and deadline of each id. All have the same timeout, so they expire in
- * order of arrival. The caller chooses the timeout's error, which depends on the leader.
+ * The table of pending proposals, which maps each request id to its waiter and start time. All proposals have the same
+ * timeout, so they expire in order of arrival. The caller chooses the error for an expired proposal, because that error
+ * depends on the state of the leader.
  */
 import { lowHalf, SerialMap } from "@quorate/base";
 

@@ -1,7 +1,7 @@
 /**
- * Admits requests to the log. It refuses those that are too large or too many, tracks the waiters, and passes a step's
- * proposals to raft together. Proposals wait here during an election or a transfer: both are shorter than their
- * timeout.
+ * Admits requests to the raft log. It refuses a request if the request is too large or the member is overloaded. It
+ * registers each request's waiter, and passes all proposals of one step to raft together. During an election or a
+ * leadership transfer, proposals wait here, because a new leader is normally known before they time out.
  */
 import { encodeMembershipEntry, type Requester } from "@quorate/machine";
 import {
@@ -25,10 +25,13 @@ import type { RequestIds } from "./request-ids.ts";
 
 type EventOf<W, K extends MemberEvent<W>["kind"]> = Extract<MemberEvent<W>, { readonly kind: K }>;
 
-/** How many election timeouts a former leader on a busy machine may take to forward its requests to the new leader. */
+/** The time, in election timeouts, that a former leader gets to forward its requests. It allows for a busy machine. */
 const ELECTIONS_TO_FORWARD = 3;
 
-/** Proposals wait for a larger batch only if this many are in flight, and for at most `MAX_GROUP_DELAY_MS`. */
+/**
+ * New proposals are delayed to form a larger batch only while at least this many proposals are in flight. The delay is
+ * at most `MAX_GROUP_DELAY_MS`.
+ */
 const MIN_GROUPED_IN_FLIGHT = 128;
 const MAX_GROUP_DELAY_MS = 10;
 
@@ -78,7 +81,8 @@ export class Proposer<W> {
     const { ids, raft, proposals, ownWaiter } = this.#parts;
     const id = ids.next();
     const data = this.#encode(id, duty, requester);
-    // A proposal made as leader must not wait here and then be forwarded to another leader.
+    // Drop the proposal instead of queuing it. This member may have made the decision as leader, and a queued proposal
+    // could be forwarded to the next leader.
     if (!raft.takesProposals) return;
     // This callback only lets the audit log observe the result. No client waits, so the entry is queued with id 0n.
     const waiter = ownWaiter?.(duty);
@@ -95,9 +99,10 @@ export class Proposer<W> {
   }
 
   /**
-   * Like `flush`, but under heavy load it waits until as many proposals are queued as are in flight. Batching pays off
-   * because a round of messages and syncs costs as much as dozens of entries.
-   * @returns the longest time that the queued proposals will still wait, or undefined if it has flushed.
+   * Like `flush`, but forms larger batches under heavy load. It then delays the flush until the queue holds as many
+   * proposals as are in flight. Batching pays off because one round of messages and syncs costs as much as handling
+   * dozens of entries.
+   * @returns the milliseconds until the flush is due, or undefined if the flush was not delayed.
    */
   flushOrGroup(nowMs: number): number | undefined {
     const waiting = this.#outbox.ids.length;

@@ -1,6 +1,6 @@
 /**
- * Drives raft and its log: events in, effects out. Owns the RawNode, the in-memory entries and the pending appends.
- * Raft writes asynchronously: an append leaves as an effect, and its responses come back once it is durable.
+ * Drives raft, and owns the RawNode, the in-memory log and the pending WAL appends. Appends are asynchronous: this
+ * class adds each append to the effects, and delivers the append's responses once the host reports it durable.
  */
 import { assert, EMPTY_BYTES, type Logger, silentLogger } from "@quorate/base";
 import type { Cluster } from "@quorate/machine";
@@ -142,8 +142,8 @@ export class RaftDriver {
   }
 
   /**
-   * The size of the entries after the newest snapshot that are applied or being applied. Infinite if one of them cannot
-   * be read, so that a snapshot replaces it at once.
+   * The size of the log from the newest snapshot up to `#applyingIndex`. If an entry after the snapshot is unreadable,
+   * the result is Infinity. That forces a new snapshot, which followers can receive instead of the entry.
    */
   get bytesSinceSnapshot(): number {
     const { index } = this.#log.snapshot().metadata;
@@ -159,7 +159,6 @@ export class RaftDriver {
     this.#node.withProgress(visit);
   }
 
-  /** Returns the last index at which a peer's log is known to match. It is meaningful only on the leader. */
   matchOf(id: bigint): number | undefined {
     let match: number | undefined;
     this.#node.withProgress((peer, progress) => {
@@ -204,7 +203,6 @@ export class RaftDriver {
     this.#node.campaign();
   }
 
-  /** Takes the member's own proposals. Returns false if they are dropped. */
   propose(entries: Entry[]): boolean {
     const message = newMessage({ type: MessageType.MsgProp, from: this.#id, entries });
     try {
@@ -216,7 +214,7 @@ export class RaftDriver {
     }
   }
 
-  /** Holds a dropped proposal if raft began a leader transfer instead, as when removing the leader of two voters. */
+  /** Raft drops a proposal to remove the leader of two voters, and transfers leadership. This keeps the proposal. */
   #holdForSuccessor(proposal: Message): boolean {
     if (this.#node.basicStatus().leadTransferee === NONE) return false;
     this.#held.add(proposal, this.#lastIndex + 1);
@@ -249,7 +247,10 @@ export class RaftDriver {
     this.#save({ hardState, entries: [], snapshot: undefined, mustSync: true, responses: [] }, effects);
   }
 
-  /** Syncs a lagging commit index, but only while no append is pending, or the WAL could cap it. Call after `tick`. */
+  /**
+   * Syncs a lagging commit index. Call it after `tick`. It does nothing while an append is pending, because the WAL
+   * caps the commit index at the last synced entry and could therefore store too low an index.
+   */
   maybeSyncCommitIndex(nowMs: number, effects: RaftEffects): void {
     const isDue = this.#commitSync.tick(nowMs, this.#applyingIndex);
     if (isDue && this.#backlog.idleTicks === 0 && !this.isDiskFull) this.syncCommitIndex(effects);
@@ -272,7 +273,7 @@ export class RaftDriver {
   }
 
   receive(message: Message): void {
-    // Ignore peers if a full disk ("away") can store no votes or entries. With little space, refuse to become leader.
+    // A member that is "away" cannot store votes or entries. A member that is short of space must not become leader.
     if (this.disk === "away" || (this.disk !== "enough" && message.type === MessageType.MsgTimeoutNow)) return;
     if (isFromLeader(message) && message.term >= this.#term) this.#clock.heardLeader();
     this.#feed.received(message);
@@ -321,8 +322,8 @@ export class RaftDriver {
   }
 
   /**
-   * Handles raft's next Ready, if any. While the WAL is far behind, no messages are sent, so that the others elect a
-   * leader whose disk works. Changes of leader are still reported, so that this member knows when it no longer leads.
+   * Handles raft's next Ready, if any. While the WAL is far behind, Readys wait and their messages are not sent. The
+   * peers then elect a leader whose disk works. This method still reports that change of leader to the member.
    */
   next(effects: RaftEffects): RaftUpdate | undefined {
     if (this.#isLogBehind) return this.#hasNewSoftState ? this.#softUpdate() : undefined;
@@ -375,7 +376,6 @@ export class RaftDriver {
     this.#retention.retiredIndex = index;
   }
 
-  /** Returns the range of entries to read from disk for a follower, if any, unless a read is in progress. */
   takeLogRead(): LogRange | undefined {
     return this.#log.reads.start();
   }
@@ -390,7 +390,6 @@ export class RaftDriver {
     this.compactLog(nowMs);
   }
 
-  /** Drops the entries that need not stay in memory. */
   compactLog(nowMs: number): void {
     const followers: FollowerProgress[] = [];
     if (this.#softState.raftState === StateType.Leader) {
@@ -415,8 +414,8 @@ export class RaftDriver {
     const { append, apply, messages } = splitReady(ready);
     if (softState !== undefined) this.#snapshots.reset();
     for (const m of messages) {
-      // A follower needs the leader's commit index to know how far it lags. Raft caps a heartbeat's `commit` at the
-      // follower's log, and appends can be delayed on a slow link, so send it in the unused `index` field.
+      // Put the leader's commit index in the heartbeat's unused `index` field, so that the follower can tell its lag.
+      // Raft caps the `commit` field at the end of the follower's log, and appends can arrive late on a slow link.
       if (m.type === MessageType.MsgHeartbeat && m.commit < this.#commitIndex) m.index = this.#commitIndex;
       if (m.type === MessageType.MsgSnap) this.#snapshots.add(m);
       else this.#commits.post(m, effects.messages);
@@ -456,8 +455,9 @@ export class RaftDriver {
   }
 
   /**
-   * True if the WAL lags so much that this member must stop handling Readys. It is false on a full disk, so that reads
-   * continue. If the WAL is only stuck and this is the sole voter, it is false too, as no other member could lead.
+   * True if the WAL lags so much that this member must stop handling Readys. There are two exceptions:
+   * - A member with a full disk continues, so that it can serve reads.
+   * - A sole voter with a stuck WAL continues until its backlog is long, because no other member could lead.
    */
   get #isLogBehind(): boolean {
     if (this.isDiskFull) return false;
@@ -483,7 +483,7 @@ export class RaftDriver {
     return { softState: this.#softState, readStates: NO_READ_STATES, committed: undefined };
   }
 
-  /** Passes raft a response to itself. Raft may refuse it as stale if the log has changed since, which is harmless. */
+  /** Delivers a response to this member's own raft. Raft may harmlessly refuse it if the log has changed since. */
   #stepOwn(m: Message): void {
     try {
       this.#node.step(m);

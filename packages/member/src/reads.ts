@@ -3,8 +3,9 @@
  * read that arrives during a round waits for the next round, because the current round may have taken the commit index
  * before the read arrived.
  *
- * A round without a response is retried under a new request id, which no earlier run of this member has used. The first
- * response to any of the round's requests counts, because all of them were sent after its reads had arrived.
+ * If a round gets no response, its request is repeated under a new id. Ids are unique even across restarts of this
+ * member. The round accepts the first response to any of its requests. That is safe because every one of those requests
+ * was sent after the round's reads had arrived.
  */
 import type { RequestIds } from "./request-ids.ts";
 
@@ -50,8 +51,9 @@ export class Reads<W> {
   }
 
   /**
-   * Starts a round, in which all waiting reads share one ReadIndex request, unless a round is in progress. Returns a
-   * request id if the caller must send a ReadIndex request to raft now, either the first or a retry.
+   * Starts a round for all waiting reads, unless a round is already in progress.
+   * @returns the id of the ReadIndex request that the caller must now pass to raft, or undefined if no request is due.
+   *   The request is either the round's first attempt or a retry.
    */
   startRound(nowMs: number): bigint | undefined {
     if (this.#round === undefined) {

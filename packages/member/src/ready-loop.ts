@@ -1,7 +1,7 @@
 /**
- * The main loop of `Member.step`: handles raft's Readys and applies committed entries, until both are done or the limit
- * of work for one call is reached. Applied entries and confirmed reads may cause new proposals and reads, which go to
- * raft in the same call.
+ * The main loop of `Member.step`. It handles raft's Readys and applies committed entries, until no work is left or the
+ * step's budget runs out. Applying an entry or confirming a read can cause new proposals and reads. The loop passes
+ * those to raft within the same step.
  */
 import type { Budget } from "@quorate/mvcc";
 import type { SoftState } from "@quorate/raft";
@@ -46,7 +46,7 @@ export class ReadyLoop<W> {
       this.#startReadRound();
       // Applied entries and confirmed reads may have caused new proposals. Pass them to raft first.
       this.#effects.stepAgainMs = proposer.flushOrGroup(this.#nowMs);
-      // Raft refuses a campaign while membership changes may be unapplied, so a campaign at the start waits for them.
+      // Raft refuses to campaign while a committed membership change is unapplied, so apply committed entries first.
       if (this.#isCampaignAsked && applier.index === raft.commitIndex) {
         this.#isCampaignAsked = false;
         raft.campaign();
@@ -173,8 +173,8 @@ export class ReadyLoop<W> {
   }
 
   /**
-   * A leader starts to expire leases once the first entry of its term is applied, since it then knows all earlier
-   * grants.
+   * Handles the empty entry that begins a leader's term. Only now does the leader start to expire leases, because only
+   * now has it applied all lease grants of earlier terms.
    */
   #emptyEntryApplied(term: number): void {
     const { reads, applier, leadership, raft, duties, proposer } = this.#parts;

@@ -1,8 +1,9 @@
 /**
- * Omits a follower's response to a MsgApp that only advanced its commit index. Such a response repeats the previous
- * acknowledgement, and would cost the follower a step and the leader a wake-up for each write. To raft, the response
- * was lost. A leader that needs it probes again after the next heartbeat. The probe does not advance the commit index,
- * so it gets a response.
+ * Omits a follower's response to a MsgApp that only advanced the commit index. Such a response repeats the previous
+ * acknowledgement. For each write, sending it would cost the follower a step and the leader a wake-up.
+ *
+ * Raft tolerates the omission like any lost message. If the leader does need the response, it sends another MsgApp
+ * after the next heartbeat. That MsgApp does not advance the commit index again, so the follower responds to it.
  */
 import { type Message, MessageType } from "@quorate/proto";
 import type { Append } from "./events.ts";

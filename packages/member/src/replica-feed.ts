@@ -35,7 +35,7 @@ export class ReplicaFeed {
     return this.#replicas.size > 0 && this.#replicas.has(id);
   }
 
-  /** Returns true if `m` acknowledges the last append sent to a replica, and the next append is waiting for that. */
+  /** Returns true if `m` is the acknowledgement that a held append is waiting for. */
   awaits(m: Message): boolean {
     const replica = this.#replicas.get(m.from);
     return replica?.held !== undefined && isAck(m) && m.index >= replica.sentIndex;
@@ -89,7 +89,8 @@ export class ReplicaFeed {
   #post(replica: Replica, message: Message, leaving: Message[]): void {
     if (message.type === MessageType.MsgApp) return this.#hold(replica, message, leaving);
     if (message.type === MessageType.MsgHeartbeat) {
-      // Send one heartbeat per tick. Further heartbeats only confirm reads, and a replica is not part of that quorum.
+      // Send a replica only one heartbeat per tick. The leader's additional heartbeats confirm linearizable reads, and
+      // a replica's response does not count towards that confirmation.
       if (!replica.isHeartbeatDue) return;
       replica.isHeartbeatDue = false;
     }

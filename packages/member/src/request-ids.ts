@@ -1,7 +1,7 @@
 /**
- * Ids of requests, unique in the cluster without coordination: two bytes of the member's id, then five bytes of its
- * start time and a counter that overflows into them (etcd's idutil). A member that restarts a millisecond later uses
- * another range.
+ * Generates request ids that are unique in the cluster without coordination (etcd's idutil). An id has two bytes of the
+ * member id, five bytes of the process's start time, and a one-byte counter. The counter overflows into the time. A
+ * restarted member has a later start time, so it uses a different range of ids.
  *
  *     | low 16 bits of the member id | low 40 bits of the start in ms | 8 bits of counter |
  *                                     \_________ counted up as one number of 48 bits ____/

@@ -1,13 +1,13 @@
 /**
- * When this member makes a raft snapshot. A snapshot here is a small file: position, configuration and membership. The
- * keys are in the backend, which must have committed up to that position first; what a lagging follower gets is an
- * image of the backend as of the moment of sending.
+ * Decides when this member takes a raft snapshot. Such a snapshot is a small file that holds a log position, raft's
+ * configuration and the membership. The keys stay in the backend, so the backend must commit up to that position before
+ * the file is saved. A lagging follower does not receive this file, but a fresh copy of the backend.
  *
  *   enough entries or bytes applied -> captured -> backend committed that far -> file saved -> log compacted
  *
- * A snapshot is also due when the cluster version falls, as in etcd. At its start etcd replays the versions that follow
- * the last snapshot, and panics at one that is newer than itself. For the same reason a snapshot is due when a read
- * replica is added or removed.
+ * As in etcd, a snapshot is also due when the cluster version is lowered. At startup, etcd replays the version changes
+ * after the last snapshot, and panics if a version is newer than its own. etcd cannot replay the entries for read
+ * replicas either, so adding or removing a replica also makes a snapshot due.
  */
 import { type AppliedPosition, assert } from "@quorate/base";
 import { type ConfState, newSnapshot, newSnapshotMetadata, type Snapshot, type SnapshotMetadata } from "@quorate/proto";
@@ -32,7 +32,10 @@ export class SnapshotPolicy {
     this.#lastIndex = lastIndex;
   }
 
-  /** Requires a snapshot that covers the applied `index`, so that an older program does not replay the log up to it. */
+  /**
+   * Requests a snapshot at or after `index`, which must already be applied. The snapshot keeps etcd or an older Quorate
+   * from replaying entries that it does not understand.
+   */
   require(index: number): void {
     this.#requiredIndex = Math.max(this.#requiredIndex, index);
   }

@@ -1,6 +1,7 @@
 /**
- * The data of a raft snapshot. etcd before 3.7 reads the membership from a small JSON document in the format of its
- * retired v2 store, and needs nothing else of it. The backend is sent separately.
+ * Builds the `data` field of a raft snapshot: a small JSON document in the format of etcd's retired v2 store. etcd
+ * before 3.7 reads the membership from this document, and needs no other part of the v2 store. The backend is sent
+ * separately.
  */
 import { idToHex } from "@quorate/base";
 import type { Cluster, ClusterMember } from "@quorate/machine";
