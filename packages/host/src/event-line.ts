@@ -1,12 +1,12 @@
 /**
- * Queues events for a member's next step, and schedules that step. One turn of the event loop is one step, which takes
- * everything that has arrived.
+ * Queues events for the next call of `Member.step`, and schedules that call. At most one step runs per turn of the
+ * event loop, and it handles all queued events.
  */
 import type { Cancel, Timers } from "@quorate/base";
 import type { MemberEvent } from "@quorate/member";
 import type { Waiter } from "./ports.ts";
 
-/** The limit of the queue. Peer messages beyond it are dropped; clients are refused long before. */
+/** The capacity of the queue. A full queue drops peer messages. Client requests reach their own limits much earlier. */
 const MAX_QUEUED_EVENTS = 262_144;
 /** The running timer is replaced only if the new deadline is at least this much earlier. */
 const TIMER_SLACK_MS = 0.5;
@@ -56,7 +56,10 @@ export class EventLine {
     this.#deps.schedule(this.#turn);
   }
 
-  /** Schedules `Member.step` in `ms`. An earlier timer is kept instead, because that step will request a new timer. */
+  /**
+   * Schedules a call of `Member.step` after `ms`. If a timer is already set to fire sooner, that timer is kept. No
+   * deadline is lost, because each step reports when the next step is needed.
+   */
   wakeAfter(ms: number): void {
     // Node truncates a delay to whole milliseconds, which would wake the member too early.
     const wholeMs = Math.ceil(ms);

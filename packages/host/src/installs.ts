@@ -1,4 +1,7 @@
-/** Installs received snapshots one at a time, in order: a newer one may arrive while one is being opened. */
+/**
+ * Installs received snapshots one at a time, in order. The queue is needed because a newer snapshot can arrive while
+ * the previous snapshot is still being opened.
+ */
 import type { SnapshotMetadata } from "@quorate/proto";
 import type { Backends, Opened } from "./ports.ts";
 

@@ -1,6 +1,6 @@
 /**
- * Tracks the leader's commit index as a follower learns it from messages. The follower's own commit index does not show
- * how far it lags, because it never exceeds the follower's log.
+ * Tracks the leader's commit index on a follower, to show how far the follower lags. The follower's own commit index
+ * cannot show the lag, because raft caps that index at the end of the follower's log.
  */
 import { type Message, MessageType } from "@quorate/proto";
 
@@ -10,7 +10,10 @@ export class LeaderPosition {
   /** The index of the last snapshot that has begun to arrive. */
   snapshotIndex = 0;
 
-  /** Takes a peer's message. Our heartbeats carry the leader's commit index in `index`; etcd and Quorate 0.2 send 0. */
+  /**
+   * Updates the position from a peer's message. A Quorate leader puts its commit index in a heartbeat's `index` field.
+   * etcd and Quorate 0.2 leave that field at 0.
+   */
   note({ type, commit, index, snapshot }: Message): void {
     if (type === MessageType.MsgApp) this.commitIndex = Math.max(this.commitIndex, commit);
     else if (type === MessageType.MsgHeartbeat || type === MessageType.MsgReadIndexResp)

@@ -1,7 +1,7 @@
 /**
  * Drives a member: runs one step per turn of the event loop, and performs the step's effects in the required order.
- * Messages are sent without waiting for the WAL, because the leader's own write counts like a follower's
- * acknowledgement. Only the responses to an append wait until the append is durable.
+ * Messages are sent without waiting for the WAL. That is safe because the leader counts itself towards a quorum only
+ * after its own write is durable. Only the responses to an append wait until the append is durable.
  *
  * The host owns the current backend and state machine, which a received snapshot replaces. Every decision on which
  * members must agree is made in `Member`, not here.
@@ -143,7 +143,7 @@ export class MemberHost<B extends HostBackend, I> {
     this.#isStopped = true;
     for (const event of this.#events.close()) if ("waiter" in event) event.waiter(STOPPED);
     this.#answer(this.member.stop());
-    // Register `done` so that `#abort` can call it too, because a log that fails never completes its appends.
+    // If the WAL fails, the appends never become durable. Store `done` so that `#abort` can call it in that case.
     this.#whenStopped.push(done);
     this.#appends.whenDurable(() => this.#installs.stop(() => this.#finishStop()));
   }
@@ -157,8 +157,9 @@ export class MemberHost<B extends HostBackend, I> {
   }
 
   /**
-   * Saves the snapshot that a downgrade or a change of read replicas requires, if it is still unsaved. Call it once the
-   * commit of `commitApplied` has finished. Closing the log waits until the snapshot is saved.
+   * Saves a required snapshot that is still unsaved at shutdown. A snapshot is required after a downgrade, and after a
+   * read replica is added or removed. Call this method once the commit of `commitApplied` has finished. The caller need
+   * not wait for the save, because closing the log does that.
    */
   saveLastSnapshot(): void {
     const snapshot = this.#hasFailed ? undefined : this.member.lastSnapshot();
@@ -181,7 +182,7 @@ export class MemberHost<B extends HostBackend, I> {
     this.member.freeze();
   }
 
-  /** Reports a non-fatal error, such as a failed export. The listener is notified only if it shows damaged data. */
+  /** Reports a non-fatal error, such as a failed export. The listener receives only errors that indicate damage. */
   noteFailure(error: unknown): void {
     if (!this.#isStopped && isDamage(error)) this.#listener.damaged?.(error, false);
   }
@@ -223,7 +224,7 @@ export class MemberHost<B extends HostBackend, I> {
     if (this.#isStopped) return;
     listener.stepped?.(effects);
     for (const change of effects.membership) this.#follow(change);
-    // Send messages before writing the WAL, because the followers' writes also need a network round trip.
+    // Send messages before writing the WAL. The followers' writes take longer, as they include a network round trip.
     if (effects.messages.length > 0) peers.send(effects.messages);
     for (const append of effects.appends) this.#appends.add(append);
     // An append may have failed and stopped the member.
@@ -259,7 +260,7 @@ export class MemberHost<B extends HostBackend, I> {
     this.#ports.log.read(lo, hi, (batch) => this.#events.pushReply({ kind: "logRead", lo, batch }));
   }
 
-  /** Saves a local snapshot after the appends that it covers. Then the log may release what precedes it. */
+  /** Saves a local snapshot once all pending appends are durable. Then releases the WAL before the snapshot. */
   #saveSnapshot(snapshot: Snapshot): void {
     const { log, logger } = this.#ports;
     const { metadata } = snapshot;
@@ -291,8 +292,8 @@ export class MemberHost<B extends HostBackend, I> {
   }
 
   /**
-   * Saves a checkpoint of the in-memory key index, and then sends the snapshot with it. The checkpoint must not be
-   * newer than the snapshot, because the receiver can add missing rows to the index but cannot remove rows.
+   * Saves a checkpoint (a copy of the in-memory key index), and then sends the snapshot together with the checkpoint.
+   * The order matters: the receiver can bring an older checkpoint up to date, but cannot roll back a newer checkpoint.
    */
   #prepareSnapshot(m: Message): void {
     const { backends } = this.#ports;

@@ -29,7 +29,7 @@ export type Peers<I> = {
   readonly updatePeer: (id: bigint, urls: readonly string[]) => void;
   readonly removePeer: (id: bigint) => void;
   readonly removeAllPeers: () => void;
-  /** When the connection came up, on the clock of `now`; undefined while there is none. */
+  /** Returns the value of `now()` when the connection to the peer was established, or undefined if disconnected. */
   readonly activeSince: (id: bigint) => number | undefined;
 };
 
@@ -65,7 +65,10 @@ export type Backends<B, I> = {
 export type HostEvents = {
   /** Called when an append is durable. Its acknowledgements are delivered in the next `Member.step`. */
   readonly appended?: (append: Append) => void;
-  /** Returns true while the listener measures when events arrive. Every event then triggers `Member.step` at once. */
+  /**
+   * Returns true while the listener is recording the arrival times of events. No event may then be delayed, so every
+   * event schedules a `Member.step`.
+   */
   readonly isTiming?: () => boolean;
   /** Called before each `Member.step`, with its events. */
   readonly stepping?: (events: readonly MemberEvent<Waiter>[]) => void;
@@ -82,8 +85,8 @@ export type HostEvents = {
    */
   readonly removed: () => void;
   /**
-   * Called when the backend is found damaged. Return true to keep raft running until you stop the member. Otherwise
-   * fatal damage stops the member at once, and is reported to `failed`.
+   * Called when the backend is found to be damaged. If the listener returns true, raft keeps running, and the listener
+   * must stop the member later. Otherwise, if `isFatal` is set, the member stops at once and `failed` is called.
    */
   readonly damaged?: (error: unknown, isFatal: boolean) => boolean;
   /** A fatal error: a disk failed, or an invariant broke. Called once. */

@@ -21,7 +21,8 @@ import type { Waiter } from "./ports.ts";
 import { encodePutProposal, encodeTxnProposal } from "./put-proposal.ts";
 
 /**
- * Encoded proposals share blocks of this size. That wastes little, since consecutive entries are compacted together.
+ * Encoded proposals are allocated from shared blocks of this size. Sharing wastes little memory, because a block holds
+ * consecutive log entries, which are discarded at about the same time.
  */
 const PROPOSAL_BLOCK_BYTES = 256 * 1024;
 
@@ -86,7 +87,7 @@ export class ServedMember<B extends HostBackend, I> {
     return settle;
   }
 
-  /** Returns true if this request should be admitted even when others are refused because applying lags. */
+  /** Returns true if this request should be admitted even when an apply backlog makes the member refuse others. */
   protected isUrgent(_body: InternalRaftRequestBody): boolean {
     return false;
   }

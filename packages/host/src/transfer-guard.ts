@@ -1,14 +1,15 @@
 /**
- * Decides when a snapshot transfer to a read replica may start, and when to abort it. While an image is being sent, the
- * backend cannot reuse the pages that it frees, and other replicas wait. So a slow transfer could grow the sender's
- * file up to its quota.
+ * Decides when a snapshot transfer to a read replica may start, and when to abort the transfer. A slow transfer does
+ * harm in two ways. Other replicas have to wait for it. And the sender's backend cannot reuse freed pages during a
+ * transfer, so the backend's file could grow until it reaches the quota.
  *
- * Limiting the growth of each transfer would not be enough, because a retry starts with the file that the last attempt
- * has grown. So all transfers share one ceiling for the file's size, which rises with the data in use but not with the
- * growth that transfers cause. Above the ceiling, any growth aborts a transfer.
+ * A limit on the growth per transfer would not be enough, because each retry would add to the growth of the previous
+ * attempt. So all transfers share one ceiling for the file's size. The ceiling rises when more data is in use, but not
+ * when transfers enlarge the file. Once the file is above the ceiling, any further growth aborts a transfer.
  *
- * Growth is noticed only afterwards, so each aborted transfer still adds a little. Retries therefore stop when the file
- * is halfway between the ceiling and the quota. They resume after a defragmentation, or when writes pause.
+ * The size is checked only periodically, so even an aborted transfer enlarges the file a little. Retries therefore stop
+ * when the size is halfway between the ceiling and the quota. They resume after a defragmentation, or when writes
+ * pause.
  */
 
 /** How often to call a `TransferGuard`. */
@@ -16,8 +17,8 @@ export const GUARD_POLL_MS = 100;
 /** A transfer ends once the replica has shown no sign of life for this long. */
 const MAX_SILENCE_MS = 15_000;
 /**
- * Sending a snapshot keeps free pages from being reused, so the backend's file grows. It may grow to this fraction of
- * the quota, or by `HEADROOM_SHARE` of the unused quota if that is more.
+ * These fractions set the ceiling for the backend's size during transfers. The ceiling is the larger of two values:
+ * `QUOTA_SHARE` of the quota, and the backend's normal size plus `HEADROOM_SHARE` of the remaining quota.
  */
 const QUOTA_SHARE = 0.8;
 const HEADROOM_SHARE = 0.25;
