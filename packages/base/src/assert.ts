@@ -1,6 +1,6 @@
 /**
- * Assertions, always on. A broken invariant is a bug, never bad input: it throws `InvariantViolation`, which must not
- * be caught in order to continue. The process that owns the state machine stops.
+ * Assertions that are always enabled. A broken invariant means a bug, never bad input. A failed assertion throws
+ * `InvariantViolation`. No code may catch that error and continue: the process that owns the state machine must stop.
  */
 
 /** Thrown when an invariant of the program does not hold. Its message names the invariant. */

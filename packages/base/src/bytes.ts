@@ -38,7 +38,10 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   return out;
 }
 
-/** The range end of `prefix`: the first key after all that begin with it; "\0" if there is none. */
+/**
+ * Returns the range end of `prefix`: the first key that sorts after all keys with that prefix. Returns "\0" if no such
+ * key exists.
+ */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   const last = prefix.findLastIndex((byte) => byte < 0xff);
   if (last < 0) return new Uint8Array(1);
@@ -48,8 +51,9 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
 }
 
 /**
- * Frees `bytes` at once if they are a whole buffer; they must not be used afterwards. The garbage collector would let
- * 64 MB of such buffers pile up and then run a full collection. Does nothing on Node 20, which has no API for it.
+ * Frees the buffer of `bytes` at once, provided that `bytes` covers the whole buffer. The caller must not use `bytes`
+ * afterwards. Without this call, 64 MB of unused buffers would pile up and then trigger a full garbage collection. The
+ * function does nothing on Node 20, which cannot free a buffer on demand.
  */
 export function freeBytes(bytes: Uint8Array): void {
   if (bytes.length < LEAST_FREED_BYTES || bytes.length < bytes.buffer.byteLength) return;

@@ -4,7 +4,7 @@
  */
 
 const POLYNOMIAL_REFLECTED = 0x82f63b78;
-/** Sixteen consecutive tables of 256 numbers: table k advances a byte through k more zero bytes. */
+/** Sixteen consecutive tables of 256 numbers. Table k holds the CRC of each byte followed by k zero bytes. */
 const TABLES: Int32Array = buildTables();
 
 /** Inputs of at least this length are read in 32-bit words. For shorter inputs, creating a DataView costs too much. */
@@ -15,7 +15,10 @@ export type Crc32c = (bytes: Uint8Array, previous: number) => number;
 let loadAccelerated = (): Crc32c | undefined => undefined;
 let longCrc32c: Crc32c | undefined;
 
-/** Installs a faster implementation for long inputs. `load` runs once, on first use; undefined means there is none. */
+/**
+ * Installs a faster implementation for long inputs.
+ * @param load is called once, for the first long input. It returns undefined if no faster implementation is available.
+ */
 export function accelerateCrc32c(load: () => Crc32c | undefined): void {
   loadAccelerated = load;
   longCrc32c = undefined;
@@ -97,7 +100,10 @@ function buildTables(): Int32Array {
   return tables;
 }
 
-/** Scrambles a CRC before it is added to other CRCs. CRCs are linear, so those of similar rows could cancel out. */
+/**
+ * Scrambles a CRC before it is added to a sum of CRCs. A CRC is a linear function, so without scrambling, changes to
+ * similar rows could cancel each other out in the sum.
+ */
 export function mixHash(hash: number): number {
   const first = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
   const second = Math.imul(first ^ (first >>> 13), 0xc2b2ae35);

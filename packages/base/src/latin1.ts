@@ -1,6 +1,7 @@
 /**
- * Byte strings as latin1 strings, one character per byte. They compare with `<` exactly as the bytes do, and far
- * faster, so ordered indexes use them as keys. Such a string never leaves its index.
+ * Represents byte strings as latin1 strings, with one character per byte. The `<` operator orders such strings exactly
+ * like their bytes, and is much faster than comparing byte arrays. Ordered indexes therefore use these strings as keys,
+ * but only internally.
  */
 
 /** More arguments than this in one call could overflow the stack of a small thread. */

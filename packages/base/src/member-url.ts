@@ -1,7 +1,7 @@
 /**
- * The URL of a member as etcd reads it, by the rules of Go's net/url. The WHATWG parser of JavaScript differs: it has
- * no IPv6 zones, drops default ports, and rewrites hosts that look like numbers. Member ids are hashes of these texts,
- * so they must come out as etcd prints them.
+ * Parses a member's URL as etcd does, by the rules of Go's net/url. Member ids are hashes of URLs, so a URL must be
+ * printed exactly as etcd prints it. JavaScript's WHATWG parser cannot do that: it rejects IPv6 zones, drops default
+ * ports, and rewrites hosts that look like numbers.
  */
 
 export type MemberUrl = {
@@ -54,7 +54,10 @@ export function parseMemberUrl(text: string): Parsed<MemberUrl> {
   return { value: { ...parsed.value, text: printed, secure: scheme.endsWith("s") } };
 }
 
-/** The path begins right after the slashes: unix:///run/a.sock, and unix://a.sock in the working directory. */
+/**
+ * Parses the URL of a Unix socket. The path begins after the first two slashes. So unix:///run/a.sock has an absolute
+ * path, and unix://a.sock has a path relative to the working directory.
+ */
 function parseSocket(rest: string, text: string): Parsed<Omit<MemberUrl, "secure">> {
   const path = rest.replace(/^\/\//, "");
   if (path === "" || !rest.startsWith("/")) return { problem: `URL of a unix socket has no path: ${text}` };

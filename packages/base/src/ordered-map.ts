@@ -1,7 +1,7 @@
 /**
- * A map ordered by string keys: a B+tree whose leaves are chained. It compares strings directly, which no general tree
- * with a comparator can, and every node is small, so no insertion moves more than a few hundred words and nothing is
- * ever rehashed.
+ * A map ordered by string keys, implemented as a B+tree with linked leaves. It compares strings directly, whereas a
+ * general-purpose tree would have to call a comparator. Every node is small, so an insertion moves at most a few
+ * hundred words. Unlike a hash table, the map never pauses to rehash.
  *
  *            [ f | m ]                 an inner node: child i holds keys below keys[i], child i+1 those at or above it
  *           /    |    \
@@ -11,7 +11,8 @@
  *
  * The path to the last leaf visited (the "finger") is cached, so an access to the same leaf needs no descent.
  *
- * If entries have weights, every node has the sum of those below it, so the weight of a range costs two descents.
+ * Entries can have numeric weights. Each node stores the total weight of the entries below it, so two descents from the
+ * root are enough to compute the weight of any key range.
  */
 import { assert } from "./assert.ts";
 

@@ -20,9 +20,15 @@ export type Platform = {
   readonly shell: "sh" | "cmd";
   /** Mode bits control access. Windows has access control lists, and Node reports 666 for every directory. */
   readonly hasFileModes: boolean;
-  /** Directories, and files open for reading, can be synced. Windows' file systems journal names themselves. */
+  /**
+   * A directory or a read-only file handle can be synced. Windows allows neither. It needs no directory syncs, because
+   * its file systems journal changes to file names.
+   */
   readonly syncsReadHandles: boolean;
-  /** A file can be renamed or replaced while it is open. On Windows an open target, or LMDB's handle, prevents it. */
+  /**
+   * A file can be renamed or replaced while it is open. On Windows a rename fails if the target is open, or if LMDB has
+   * the source open.
+   */
   readonly renamesOpenFiles: boolean;
   /** The system has Unix domain sockets. On Windows, Node uses named pipes instead. */
   readonly hasUnixSockets: boolean;

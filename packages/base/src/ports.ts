@@ -87,9 +87,11 @@ export interface DiskFile {
 }
 
 /**
- * Files and directories. Paths use "/" and are joined by the caller. A created, renamed or removed name is durable only
- * after `syncDir` of its directory. Missing files throw a `CodedError` with code `NotFound`, existing names `Exists`;
- * other failures carry code `IoFailed`.
+ * Access to files and directories. The caller joins paths with "/". Creating, renaming or removing a file is durable
+ * only after `syncDir` of the file's directory.
+ *
+ * A failed call throws a `CodedError`. The code is `NotFound` for a missing file, `Exists` for a name that is already
+ * taken, and `IoFailed` for any other failure.
  */
 export interface Disk {
   open(path: string, mode: OpenMode): DiskFile;
@@ -105,8 +107,8 @@ export interface Disk {
 }
 
 /**
- * etcd's buckets, in the order in which files and whole-backend hashes hold them. A bucket is an ordered map from byte
- * strings to byte strings; what the rows of each mean is etcd's schema.
+ * The names of etcd's buckets. Database files and hashes of the whole backend use this order. A bucket is an ordered
+ * map from byte strings to byte strings, and its rows follow etcd's schema.
  */
 export const BUCKETS = [
   "alarm",
@@ -124,8 +126,8 @@ export const BUCKETS = [
 export type BucketName = (typeof BUCKETS)[number];
 
 /**
- * Whether ordinary traffic writes to this bucket. The other buckets change rarely, and snapshots and tools depend on
- * them.
+ * Returns true for the buckets that ordinary client requests write to. A commit of such writes may be deferred. The
+ * other buckets change rarely, and are committed promptly because snapshots and tools read them.
  */
 export function isDataBucket(bucket: BucketName): boolean {
   return bucket === "key" || bucket === "lease";
@@ -180,8 +182,8 @@ export interface HostBackend extends Backend {
   /** The size of those changes, if the backend tracks it. */
   readonly bufferedBytes?: number;
   /**
-   * Whether the next commit must not be deferred, because it was requested or changes a bucket other than `key` and
-   * `lease`.
+   * True if the next commit must not be deferred. It becomes true when `requestCommit` is called, or when a bucket
+   * other than `key` and `lease` changes.
    */
   readonly isCommitRequested: boolean;
   /** Asks for uncommitted changes to be committed within the batch interval, even if they are few. */
@@ -189,9 +191,10 @@ export interface HostBackend extends Backend {
   /** The applied position of the last finished commit. */
   readonly committed: AppliedPosition;
   /**
-   * Starts writing the buffered changes in one transaction, together with `applied`, the last entry that they include.
-   * Reads still see everything. Returns false, and does nothing, if the previous commit is in progress. A failed commit
-   * is never retried: the process exits, and the state is rebuilt from the log.
+   * Starts writing the buffered changes in one transaction. Reads continue to see those changes meanwhile. A failed
+   * commit is never retried: the process exits, and the state is rebuilt from the log.
+   * @param applied the last log entry that the changes include. It is stored in the same transaction.
+   * @returns false if no commit was started, because the previous commit is still running.
    */
   startCommit(applied: AppliedPosition): boolean;
   /** The rows of the last finished commit. */

@@ -1,6 +1,6 @@
 /**
- * The only source of randomness in pure code: a seeded generator (sfc32) whose streams can be forked by label, so that
- * one more draw in one subsystem does not shift the draws of another.
+ * A seeded random number generator (sfc32), which is the only source of randomness in pure code. Each subsystem can
+ * fork its own generator. An extra draw in one subsystem then does not change the numbers that another subsystem gets.
  */
 import type { Random } from "./ports.ts";
 

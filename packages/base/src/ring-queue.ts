@@ -1,6 +1,6 @@
 /**
- * A bounded FIFO queue without the cost of `Array.shift`. A full queue refuses new items, and its owner decides what
- * that means (drop and count, or respond "busy"), so nothing can grow without a bound.
+ * A bounded FIFO queue that avoids the cost of `Array.shift`. A full queue refuses new items. The caller then decides
+ * what to do, such as dropping the item or responding "busy".
  *
  *     head          tail
  *      v             v

@@ -1,7 +1,7 @@
 /**
- * Allocates many small byte strings from few large arrays. Allocating an array costs more than filling it; with small
- * values that is most of the cost of a write. A block is freed once no string from it is alive, so the block size
- * bounds what one survivor can retain.
+ * Allocates many small byte strings from a few large blocks. Allocating an array costs more than filling it, and would
+ * be most of the cost of writing a small value. A block is freed only when all of its strings are unreachable, so one
+ * surviving string retains a whole block.
  */
 
 /** A string that is longer than the block size divided by this number gets its own array. */
@@ -12,7 +12,7 @@ export class Slab {
   #block: ArrayBuffer;
   #used = 0;
 
-  /** @param blockBytes small if the strings' lifetimes differ, large if they are freed together. */
+  /** @param blockBytes the size of a block. Choose small blocks if some strings live much longer than others. */
   constructor(blockBytes: number) {
     this.#blockBytes = blockBytes;
     this.#block = new ArrayBuffer(0);

@@ -18,12 +18,18 @@ export type StartErrorCode =
   | "DiskFull"
   /** This member's log lacks entries that it has acknowledged to its peers. */
   | "Forgetful"
-  /** The data directory comes from a different bootstrap or restore than the peers' data, or than the WAL. */
+  /**
+   * The data comes from a different bootstrap or restore of the cluster than the peers' data does. The code is also
+   * used if this member's own backend and WAL differ in that way.
+   */
   | "OtherHistory"
   /** This member was removed from the cluster before. */
   | "Removed";
 
-/** The advice for an unusable data directory. It keeps the directory, which may hold the only copy of some data. */
+/**
+ * The advice for an unusable data directory. The operator is told to keep the directory, because it may hold the only
+ * copy of some data.
+ */
 export const REPLACE_MEMBER: string =
   "replace this member: move its data directory aside, and start it with --join ENDPOINTS --replace; " +
   "keep the old directory until you have seen that the cluster has all data";

@@ -1,7 +1,8 @@
 /**
- * Runs procedures of several steps. The simulator must control the order of all events, which rules out promises, and
- * nested callbacks hide the order of the steps. So a procedure is a task: a generator that yields operations, each of
- * which ends with a callback. It reads like an async function, but continues inside that callback:
+ * Runs asynchronous procedures that have several steps. Promises are unsuitable, because the simulator must control the
+ * order of all events. Nested callbacks would hide the order of the steps. So a procedure is written as a task: a
+ * generator that yields operations. Each operation calls back when it has finished, and the task resumes synchronously
+ * inside that callback. A task reads like an async function:
  *
  *     const reply = yield* wait<Reply>((done) => send(request, done));
  *
@@ -18,7 +19,10 @@ type Operation<T, E> = (done: (result: Result<T, E>) => void) => Cancel;
 /** A procedure that returns a `T`. Its operations can fail with an `E`; by default they report failures as values. */
 export type Task<T, E = never> = Generator<Operation<unknown, E>, T, Result<unknown, E>>;
 
-/** Calls `start`, and returns the value that it calls back with. After a cancellation that callback is ignored. */
+/**
+ * Calls `start` with a callback, and suspends the task until that callback is called. Returns the callback's argument.
+ * The callback does nothing if the task has been cancelled.
+ */
 export function* wait<T = void>(start: (done: (value: T) => void) => void): Task<T> {
   const result = yield (done) => {
     start((value) => done({ value }));
@@ -47,9 +51,12 @@ export class TaskRun<T, E> {
   readonly #toError: (cause: unknown) => E;
   /** Cancels the operation that the task is waiting for. */
   #cancelCurrent: Cancel = ignore;
-  /** The result that the task has yet to receive. A loop delivers it, so that synchronous results use no stack. */
+  /**
+   * The next result to pass to the task. `#advance` passes results in a loop instead of recursively, so a series of
+   * synchronous operations cannot overflow the stack.
+   */
   #input: Result<unknown, E> | undefined;
-  /** The task is on the call stack, where a generator can be neither resumed nor closed. */
+  /** True while the generator is executing. JavaScript cannot resume or close a generator during that time. */
   #isRunning = false;
   /** The task has delivered its result or was cancelled. It takes no further step. */
   #isOver = false;

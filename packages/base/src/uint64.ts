@@ -1,6 +1,6 @@
 /**
- * 64-bit numbers as this project holds them: index-like values (index, term, revision, size) are `number`s checked to
- * be safe integers, identities (member, cluster, lease, request ids) are unsigned `bigint`s.
+ * Helpers for 64-bit integers, which this project represents in two ways. Indexes, terms, revisions and sizes are
+ * `number`s, and are checked to be safe integers. Member, cluster, lease and request ids are unsigned `bigint`s.
  */
 
 const TWO_32 = 2 ** 32;
@@ -9,7 +9,7 @@ const MAX_UINT64 = 0xffff_ffff_ffff_ffffn;
 /** The largest unsigned 64-bit identity. */
 export const UINT64_MAX: bigint = MAX_UINT64;
 
-/** hi * 2^32 + lo of an unsigned 64-bit value, or undefined where a number cannot hold it exactly. */
+/** Joins two unsigned 32-bit halves into a number. Returns undefined if the result is not a safe integer. */
 export function safeFromHalves(hi: number, lo: number): number | undefined {
   const value = hi * TWO_32 + lo;
   return Number.isSafeInteger(value) ? value : undefined;
