@@ -16,7 +16,10 @@ export async function renameDurably(from: string, to: string, dir: string): Prom
   await syncPath(dir);
 }
 
-/** Renames a closed file. On Windows it retries for a while, since a virus scanner, say, may have the file open. */
+/**
+ * Renames a file that this process has closed. On Windows the rename fails while another program, such as a virus
+ * scanner, has the file open. So on Windows this function retries for a while.
+ */
 export async function renameClosed(from: string, to: string): Promise<void> {
   for (const pauseMs of platformOf(process.platform).renamesOpenFiles ? [] : RENAME_PAUSES_MS) {
     try {
