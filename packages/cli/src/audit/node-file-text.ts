@@ -18,6 +18,8 @@ const PROGRAMS = [
  */
 export async function* readText(path: string): AsyncGenerator<string> {
   const { magic, bytes } = await peek(path === "-" ? process.stdin : createReadStream(path));
+  // Even an empty log has a header once it is compressed. A power cut could leave such a file before release 0.4.0.
+  if (magic === "" && /\.(gz|zst|xz|bz2)$/.test(path)) throw new Error("the file is empty, so its records are lost");
   const program = PROGRAMS.find(([start]) => magic.startsWith(start))?.[1];
   if (program !== undefined) yield* decompress(program, bytes);
   // The callback can ignore errors, because an error of either stream also makes the iteration throw.
