@@ -48,16 +48,24 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   survivor,
 };
 
-const { values, positionals } = parseArgs({
-  options: { seed: { type: "string" }, count: { type: "string", default: "300" } },
-  allowPositionals: true,
-});
+const USAGE = "usage: npm run suite -- power [--count N] [--seed N] [SCENARIO...]";
+
+const { values, positionals } = readArguments();
 const [seed, count] = [Number(values.seed ?? drawSeed()), Number(values.count)];
 const names = positionals.length > 0 ? positionals : Object.keys(SCENARIOS);
 if (!Number.isSafeInteger(seed) || !Number.isSafeInteger(count) || count < 1)
   refuse("--seed and --count must be whole numbers, and --count at least 1");
 for (const name of names)
   if (!Object.hasOwn(SCENARIOS, name)) refuse(`there is no scenario ${name}: use ${Object.keys(SCENARIOS).join(", ")}`);
+
+function readArguments(): { values: { seed?: string; count: string }; positionals: string[] } {
+  const options = { seed: { type: "string" }, count: { type: "string", default: "300" } } as const;
+  try {
+    return parseArgs({ options, allowPositionals: true });
+  } catch {
+    return refuse(`${USAGE}\nThe scenarios are ${Object.keys(SCENARIOS).join(", ")}.`);
+  }
+}
 
 function refuse(message: string): never {
   console.error(message);

@@ -4,7 +4,7 @@
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readlinkSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { assert } from "@quorate/base";
 import { findOnPath, tempFolder } from "@quorate/testkit";
 
@@ -30,7 +30,23 @@ export async function enterMountNamespace(): Promise<void> {
   const child = spawn("unshare", [...UNSHARE, process.execPath, ...process.argv.slice(1)], { env, stdio: "inherit" });
   for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => child.kill("SIGTERM"));
   await once(child, "exit");
+  killLeftovers(env[FOLDER]);
   process.exit(child.exitCode ?? 1);
+}
+
+/**
+ * Kills the processes that an interrupted suite has left, which would keep its loop devices in use. Only the suite's
+ * own descendants are in its private namespace, so no other process has a mount below `folder`.
+ */
+function killLeftovers(folder: string): void {
+  assert(!readFileSync("/proc/self/mountinfo", "utf8").includes(folder), "the suite's mounts are private");
+  for (const pid of readdirSync("/proc").map(Number).filter(Number.isInteger)) {
+    try {
+      if (readFileSync(`/proc/${pid}/mountinfo`, "utf8").includes(` ${folder}/`)) process.kill(pid, "SIGKILL");
+    } catch {
+      // The process has exited.
+    }
+  }
 }
 
 /** The folder for images and mount points. The first process, which sees no mounts in it, removes it at its exit. */

@@ -99,7 +99,7 @@ function readOptions(): Options {
     );
     return { seed, rounds, keep: values.keep === true, kinds: kinds.length > 0 ? kinds : [...KINDS] };
   } catch (error) {
-    return refuse(messageOf(error));
+    return refuse(`${messageOf(error)}\nusage: npm run suite -- robustness [--rounds N] [--seed N] [--keep] [KIND...]`);
   }
 }
 
