@@ -73,7 +73,7 @@ export class Scope {
 
   /**
    * Sends a transaction, which may include job operations and puts with a `ttl`.
-   * @param doubts an earlier value of `history.doubts`. The call fails if the cluster may have been restored since.
+   * @param doubts the client's count of suspected restores at an earlier time. The call fails if the count has grown.
    */
   txn(request: TxnRequest, { signal, timeoutMs }: CallOptions, doubts?: number): Promise<TxnResponse> {
     const { rpc } = this;

@@ -1,5 +1,6 @@
 /**
- * The Auth service: enabling, users, roles, tokens. Field-compatible with etcdserverpb.
+ * The Auth service turns auth on and off, manages users and roles, and issues tokens. It is field-compatible with
+ * etcdserverpb.
  * Generated from proto/auth.proto by `npm run protogen`; do not edit.
  */
 import { EMPTY_BYTES } from "@quorate/base";
@@ -397,7 +398,7 @@ export type AuthUserAddRequest = {
   name: string;
   password: string;
   options: UserAddOptions | undefined;
-  /** Base64 of the bcrypt hash, which is logged instead of the password. */
+  /** The password's bcrypt hash, in base64. The raft log stores this hash instead of the password. */
   hashedPassword: string;
 };
 
@@ -675,7 +676,7 @@ export const decodeAuthUserDeleteResponse: typeof decodeAuthEnableResponse = dec
 export type AuthUserChangePasswordRequest = {
   name: string;
   password: string;
-  /** As in AuthUserAddRequest. */
+  /** The new password's bcrypt hash, in base64. The raft log stores this hash instead of the password. */
   hashedPassword: string;
 };
 

@@ -1,5 +1,5 @@
 /**
- * The Cluster service: membership. Field-compatible with etcdserverpb.
+ * The Cluster service lists and changes the cluster's members. It is field-compatible with etcdserverpb.
  * Generated from proto/cluster.proto by `npm run protogen`; do not edit.
  */
 import { type ResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader, type HistoryQuery, readHistoryQuery, sizeHistoryQuery, writeHistoryQuery } from "./header.ts";
@@ -14,7 +14,7 @@ export type Member = {
   peerURLs: string[];
   clientURLs: string[];
   isLearner: boolean;
-  /** Ours: set only for a read replica, which is also a learner. */
+  /** Quorate extension. True if the member is a read replica. A read replica also has `isLearner` set. */
   isReplica: boolean;
 };
 
@@ -135,7 +135,7 @@ export function decodeMember(bytes: Uint8Array): Member {
 export type MemberAddRequest = {
   peerURLs: string[];
   isLearner: boolean;
-  /** Ours: adds a read replica. `peerURLs` stays empty, so a member that does not know this field rejects the request. */
+  /** Quorate extension. Adds a read replica. Leave the request's own `peerURLs` empty. A member that does not know this field then rejects the request, instead of adding an ordinary member. */
   replica?: ReplicaAddition | undefined;
 };
 
@@ -227,7 +227,7 @@ export function decodeMemberAddRequest(bytes: Uint8Array): MemberAddRequest {
   return readMemberAddRequest(new Reader(bytes));
 }
 
-/** Ours: describes the read replica that a MemberAddRequest adds. */
+/** Quorate extension. Describes the read replica that a MemberAddRequest adds. */
 export type ReplicaAddition = {
   peerURLs: string[];
 };
@@ -630,7 +630,7 @@ export const decodeMemberUpdateResponse: typeof decodeMemberRemoveResponse = dec
 
 export type MemberListRequest = {
   linearizable: boolean;
-  /** Ours: asks only who the member is. The response lists no members and needs neither a login nor a quorum. Without `linearizable`, a gRPC proxy responds with what it knows. */
+  /** Quorate extension. Asks for the responding member's history ID and state instead of the member list. Such a request needs neither a login nor a quorum. A gRPC proxy responds from its cache unless `linearizable` is set. */
   history?: HistoryQuery | undefined;
 };
 
@@ -714,15 +714,15 @@ export function decodeMemberListRequest(bytes: Uint8Array): MemberListRequest {
 export type MemberListResponse = {
   header: ResponseHeader | undefined;
   members: Member[];
-  /** Ours: only if the request has `history`. */
+  /** Quorate extension. The cluster's history ID (see HistoryQuery). It is set only if the request has `history`. */
   historyId: bigint;
-  /** Ours: `history_id` is 0, but the member is about to get one. */
+  /** Quorate extension. True if `history_id` is 0 only because the server has not learned the ID yet. */
   isHistoryPending: boolean;
-  /** Ours, like `history_id`: the responding member is a read replica. */
+  /** Quorate extension. True if the responding member is a read replica. It is set only if the request has `history`. */
   isReplica: boolean;
-  /** Ours: the member was removed, is catching up, or is a read replica that has no leader. */
+  /** Quorate extension. True if the responding member was removed, is catching up, or is a read replica without a leader. */
   isStale: boolean;
-  /** Ours: an upgrade drew `history_id` for data that was not restored, so a change of the ID proves no restore. */
+  /** Quorate extension. True if `history_id` was generated during an upgrade, for data that was not restored. A client that knew a different ID must not take the change as proof of a restore. */
   isHistoryContinued: boolean;
 };
 

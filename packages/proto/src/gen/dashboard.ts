@@ -1,6 +1,7 @@
 /**
- * What the dashboard needs besides etcd's API. Only Quorate serves it. A page reaches only the member that served it,
- * so that member asks its peers. No message contains a stored key or value.
+ * The Dashboard service provides the calls that the web dashboard needs beyond etcd's API. Only Quorate has this
+ * service. The browser talks only to the member that served the page, so that member collects the data from its peers.
+ * No message contains a user's keys or values.
  * Generated from proto/dashboard.proto by `npm run protogen`; do not edit.
  */
 import { type ResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader } from "./header.ts";
@@ -10,7 +11,7 @@ import { Reader } from "../wire/reader.ts";
 import { sizeId, sizeInt, sizeNumber, sizeString, Writer } from "../wire/writer.ts";
 
 export type ReportRequest = {
-  /** Adds each member's LoadHistory. */
+  /** If set, the report includes each member's LoadHistory. */
   history?: LoadHistoryRequest | undefined;
 };
 
@@ -325,14 +326,14 @@ export function decodeDefragmentMemberRequest(bytes: Uint8Array): DefragmentMemb
 }
 
 export type ClusterReport = {
-  /** Of the member that gathered the report. The members and alarms are as that member knows them. */
+  /** Identifies the member that gathered the report. `members` and `alarms` show that member's view of the cluster. */
   header: ResponseHeader | undefined;
   /** Ordered by name. */
   members: ReportedMember[];
   alarms: AlarmMember[];
-  /** Empty until the cluster has decided. */
+  /** Empty until the cluster has agreed on a version. */
   clusterVersion: string;
-  /** Since 1970. */
+  /** The time of the report, in milliseconds since the Unix epoch. */
   nowMs: number;
 };
 
@@ -481,21 +482,21 @@ export function contactName(value: number): string {
 
 export type ReportedMember = {
   ID: bigint;
-  /** Empty until it has started. */
+  /** Empty until the member has started. */
   name: string;
   peerURLs: string[];
   clientURLs: string[];
   isLearner: boolean;
   contact: Contact;
-  /** Why it has no report. */
+  /** The reason why `report` is absent. */
   error: string;
-  /** The etcd version that it advertises. Empty if it is UNREACHABLE. */
+  /** The etcd version that the member advertises. Empty if `contact` is UNREACHABLE. */
   version: string;
-  /** Only if it is REPORTING. */
+  /** Set only if `contact` is REPORTING. */
   report: MemberReport | undefined;
-  /** It is UNREACHABLE because it has stopped to repair its backend. */
+  /** True if the member is UNREACHABLE because it has stopped to repair its backend. */
   isRepairing: boolean;
-  /** A read replica is also a learner. */
+  /** True if the member is a read replica. A read replica also has `isLearner` set. */
   isReplica: boolean;
 };
 
@@ -675,28 +676,28 @@ export function decodeReportedMember(bytes: Uint8Array): ReportedMember {
 
 export type MemberReport = {
   version: string;
-  /** On a monotonic clock, so it is the time base for rates. It falls when the member restarts. */
+  /** The time since the member last started. It comes from a monotonic clock, so use it to compute rates. */
   uptimeMs: number;
   raft: RaftReport | undefined;
   store: StoreReport | undefined;
   load: LoadReport | undefined;
   certificates: CertificateReport[];
   repair: RepairReport | undefined;
-  /** Only while the member is much slower than its peers. */
+  /** Set only while the member is much slower than its peers. */
   slowness: SlownessReport | undefined;
-  /** Its --leader-priority; 0 by default. */
+  /** The member's --leader-priority, which is 0 by default. */
   leaderPriority: number;
-  /** Only on request, and only from a member that keeps one. */
+  /** Set only if the request has `history` and the member records its load history. */
   history?: LoadHistory | undefined;
-  /** It runs with --dashboard=off. */
+  /** True if the member runs with --dashboard=off. */
   isDashboardOff: boolean;
-  /** The release of Quorate that the member runs. It is empty if that release does not report it. */
+  /** The release of Quorate that the member runs. Older releases leave this field empty. */
   quorateVersion: string;
-  /** It serves no keys, because its data may be old. */
+  /** True while the member refuses to serve keys because its data may be stale. */
   isCatchingUp: boolean;
-  /** The audit log is "off", "ok", "blocked", or "refusing" changes. It is empty if the release does not report it. */
+  /** The state of the audit log: "off", "ok", "blocked" or "refusing". In the last state the member refuses changes. Older releases leave this field empty. */
   auditLog: string;
-  /** Releases before 0.4.0 lack it. */
+  /** Absent if the member runs a release before 0.4.0. */
   health?: HealthReport | undefined;
 };
 
@@ -967,23 +968,23 @@ export function decodeMemberReport(bytes: Uint8Array): MemberReport {
   return readMemberReport(new Reader(bytes));
 }
 
-/** Whether a member's work gets done. All texts are fixed words, and a later release may have more of them. */
+/** Shows whether a member is making progress. Each string field holds a value from a fixed set, which later releases may extend. */
 export type HealthReport = {
-  /** What has made no progress for a while: "disk", "commit", "append", "apply", "read" or "write". Empty if nothing. */
+  /** The activity that has stalled: "disk", "commit", "append", "apply", "read" or "write". Empty if nothing has stalled. */
   stall: string;
   stallMs: number;
-  /** Its free space: "enough", "low", "full", or "away" if it has left its clients and peers for lack of space. */
+  /** The state of the member's disk space: "enough", "low", "full" or "away". "away" means that the member has disconnected from its clients and peers for lack of space. */
   disk: string;
-  /** Parts of a large message have arrived from the leader lately. */
+  /** True if the member has recently received part of a large message from the leader. */
   isReceiving: boolean;
-  /** It has just started, so what its peers say of it may be about its last process. */
+  /** True if the member has just started. Its peers' reports may then still describe it as it was before the restart. */
   hasJustStarted: boolean;
-  /** It has given up its leadership in the last ten minutes, because it could not commit. */
+  /** True if the member stepped down as leader in the last ten minutes because it could not commit. */
   hasSteppedDown: boolean;
   peers: PeerHealth[];
-  /** It closes new connections of clients, because it has reached its limit of open files. */
+  /** True if the member is closing new client connections because it has reached its limit of open files. */
   isOutOfFiles: boolean;
-  /** The system's code, such as "ENOSPC", while the audit log fails with one. */
+  /** The system error code, such as "ENOSPC", while a system error makes the audit log fail. */
   auditError: string;
 };
 
@@ -1139,13 +1140,13 @@ export function decodeHealthReport(bytes: Uint8Array): HealthReport {
   return readHealthReport(new Reader(bytes));
 }
 
-/** What one member knows of another. */
+/** The reporting member's view of one peer. */
 export type PeerHealth = {
   ID: bigint;
   isConnected: boolean;
-  /** Why it has been unable to dial that peer for a while: "refused", "timeout", "silent", "name", "usage", "their_certificate", "own_certificate", "tls", "rejected" or "other". Empty if it can. */
+  /** Why attempts to connect to the peer keep failing: "refused", "timeout", "silent", "name", "usage", "their_certificate", "own_certificate", "tls", "rejected" or "other". Empty if the member can connect. */
   dialFailure: string;
-  /** Only on the leader. For a while the peer has been "silent", or "stuck" if it responds but accepts no entries. It is "snapshot" while the peer needs one. Empty otherwise. */
+  /** The problem with replication to the peer, or empty if there is none. Only the leader sets this field. "silent" means that the peer has not responded for a while. "stuck" means that the peer responds but has accepted no entries for a while. "snapshot" means that the peer needs a snapshot. */
   replication: string;
 };
 
@@ -1242,8 +1243,9 @@ export function decodePeerHealth(bytes: Uint8Array): PeerHealth {
 export type SlownessReport = {
   /** "disk", "event_loop" or "apply". */
   cause: string;
-  /** The delay from this cause, at the member and at its peers. */
+  /** The member's own delay from this cause. */
   ownMs: number;
+  /** The median of the same delay among the member's peers. */
   peersMs: number;
 };
 
@@ -1326,13 +1328,14 @@ export function decodeSlownessReport(bytes: Uint8Array): SlownessReport {
   return readSlownessReport(new Reader(bytes));
 }
 
-/** Of this member's data, by the member itself. */
+/** Describes the repairs that a member has made to its own backend. */
 export type RepairReport = {
   isInProgress: boolean;
-  /** Finished in the last 24 hours, and ever. */
+  /** The number of repairs that finished in the last 24 hours. */
   recent: number;
+  /** The number of all finished repairs. */
   total: number;
-  /** Since 1970; 0 for never. */
+  /** When the last repair ended, in milliseconds since the Unix epoch. It is 0 if no repair has ended. */
   lastEndedMs: number;
 };
 
@@ -1450,10 +1453,10 @@ export function raftRoleName(value: number): string {
 export type RaftReport = {
   role: RaftRole;
   term: number;
-  /** 0 for none. */
+  /** The leader's member ID, or 0 if no leader is known. */
   leader: bigint;
   vote: bigint;
-  /** The first entry in memory. Earlier ones are covered by a snapshot. */
+  /** The index of the first log entry in memory. A snapshot covers the earlier entries. */
   firstIndex: number;
   /** The last entry that is synced to this member's disk. */
   storedIndex: number;
@@ -1461,7 +1464,7 @@ export type RaftReport = {
   appliedIndex: number;
   /** The last stored entries. */
   entries: EntrySummary[];
-  /** Only on the leader: one for each other member. */
+  /** The replication progress of every other member. Only the leader reports it. */
   progress: ProgressReport[];
   /** The latest changes of role or leader since the member started, oldest first. */
   changes: RoleChange[];
@@ -1660,7 +1663,7 @@ export type EntrySummary = {
   term: number;
   /** Such as "put", "txn" or "auth". */
   kind: string;
-  /** 0 for the kind "auth", whose size would tell the length of a name or password. */
+  /** The entry's size in bytes. It is 0 for an "auth" entry, whose size would reveal the length of a name or password. */
   size: number;
 };
 
@@ -1778,7 +1781,7 @@ export type ProgressReport = {
   state: ProgressMode;
   match: number;
   next: number;
-  /** Appends that are not acknowledged. */
+  /** The number of append messages that the follower has not acknowledged yet. */
   inflight: number;
   isPaused: boolean;
   isConnected: boolean;
@@ -1908,7 +1911,7 @@ export function decodeProgressReport(bytes: Uint8Array): ProgressReport {
 }
 
 export type RoleChange = {
-  /** How long before this report. */
+  /** The time from the change to this report. */
   ageMs: number;
   term: number;
   role: RaftRole;
@@ -2024,11 +2027,11 @@ export type StoreReport = {
   watchers: number;
   dbSize: number;
   dbSizeInUse: number;
-  /** 0 for none. */
+  /** The backend quota in bytes, or 0 if there is no quota. */
   quota: number;
   /** "ok", "high" or "exhausted". */
   memory: string;
-  /** Old revisions are filling the quota, and nobody compacts them. */
+  /** True if old revisions are filling the quota and are not being compacted. */
   needsRetention: boolean;
 };
 
@@ -2177,13 +2180,13 @@ export function decodeStoreReport(bytes: Uint8Array): StoreReport {
   return readStoreReport(new Reader(bytes));
 }
 
-/** Totals since the member started. The requests are those of its own clients. */
+/** Totals since the member started. A member counts only the requests that clients sent directly to it. */
 export type LoadReport = {
   /** Ranges and read-only transactions. */
   reads: DurationHistogram | undefined;
   /** Puts, deletions and other transactions. */
   writes: DurationHistogram | undefined;
-  /** Those of the reads and writes that failed. */
+  /** The number of reads and writes that failed. */
   failures: number;
   walFsyncs: DurationHistogram | undefined;
   backendCommits: DurationHistogram | undefined;
@@ -2318,9 +2321,9 @@ export function decodeLoadReport(bytes: Uint8Array): LoadReport {
   return readLoadReport(new Reader(bytes));
 }
 
-/** The last 15 minutes, or the time since the member started. */
+/** A member's load over the last 15 minutes, or since it started if that was more recent. */
 export type LoadHistory = {
-  /** Oldest first and without gaps. The last one ends with the report. */
+  /** Consecutive intervals, oldest first. The last interval ends at the time of the report. */
   intervals: LoadInterval[];
 };
 
@@ -2388,7 +2391,7 @@ export function decodeLoadHistory(bytes: Uint8Array): LoadHistory {
   return readLoadHistory(new Reader(bytes));
 }
 
-/** What the totals of a LoadReport have grown by. The lists are the counts of its histograms, without final zeros. */
+/** The increase in a LoadReport's totals during one interval. Each list holds the bucket counts of the histogram with the same name. Trailing zeros are omitted. */
 export type LoadInterval = {
   durationMs: number;
   reads: number[];
@@ -2538,9 +2541,9 @@ export function decodeLoadInterval(bytes: Uint8Array): LoadInterval {
 }
 
 export type DurationHistogram = {
-  /** Inclusive upper bounds. */
+  /** The inclusive upper bound of each bucket, in microseconds. */
   boundsUs: number[];
-  /** For each bucket, not cumulative. The last one has no bound. */
+  /** The number of samples in each bucket. The counts are not cumulative. The last bucket has no upper bound. */
   counts: number[];
   sumUs: number;
 };
@@ -2758,7 +2761,7 @@ export const encodeTraceWriteRequest: typeof encodeLoadHistoryRequest = encodeLo
 export const decodeTraceWriteRequest: typeof decodeLoadHistoryRequest = decodeLoadHistoryRequest;
 
 export type WriteTrace = {
-  /** Of the member that made the put, with the put's revision. */
+  /** Identifies the member that made the put, and holds the put's revision. */
   header: ResponseHeader | undefined;
   key: string;
   /** False if the deletion failed. The key then expires with its lease. */
@@ -2886,11 +2889,11 @@ export function decodeWriteTrace(bytes: Uint8Array): WriteTrace {
 export type MemberTrace = {
   ID: bigint;
   name: string;
-  /** Why it has no events. */
+  /** The reason why `events` is empty. */
   error: string;
-  /** In the order of their times, which count from PROPOSED on the clock of the member that made the put. */
+  /** The events in time order. Each time is relative to the PROPOSED event, and has been converted to the clock of the member that made the put. */
   events: TraceEvent[];
-  /** All of this member's times may be too early or too late by this much. The intervals between them are exact. */
+  /** Converting between clocks may have shifted all of this member's times by up to this much, in either direction. The intervals between the member's events are exact. */
   uncertaintyUs: number;
 };
 
@@ -3046,7 +3049,7 @@ export function tracePointName(value: number): string {
 export type TraceEvent = {
   point: TracePoint;
   atUs: number;
-  /** The other end of a message. */
+  /** If the event is about a message, this is the ID of the peer that the message went to or came from. */
   peer: bigint;
 };
 
@@ -3129,7 +3132,7 @@ export function decodeTraceEvent(bytes: Uint8Array): TraceEvent {
   return readTraceEvent(new Reader(bytes));
 }
 
-/** What a member has recorded of a trace, for the member that made the put. The times are on its own clock. */
+/** The events that one member recorded during a trace. They are sent to the member that made the put. The times are on the recording member's clock. */
 export type TraceRecording = {
   events: TraceEvent[];
   index: number;
@@ -3225,14 +3228,15 @@ export function decodeTraceRecording(bytes: Uint8Array): TraceRecording {
 
 /** The methods of Dashboard. */
 export const DashboardService: {
-  /** Needs no quorum. */
+  /** Reports the state of every member. The call needs no quorum. */
   readonly report: Method<ReportRequest, ClusterReport>;
-  /** For root, on a member without a leader, where a login cannot succeed. */
+  /** Like Report, but takes the name and password of a user with the root role. Logging in needs a leader, so this call exists for a member that has no leader. A member that has a leader refuses the call. */
   readonly reportByPassword: Method<ReportByPasswordRequest, ClusterReport>;
-  /** Puts one new key, measures the path of its entry on every member, and deletes the key. */
+  /** Puts a new key, records when its log entry reaches each stage on every member, and then deletes the key. */
   readonly traceWrite: Method<TraceWriteRequest, WriteTrace>;
-  /** The calls of Maintenance, passed on to the member that must serve them. */
+  /** Forwards a Maintenance.MoveLeader call to the leader. */
   readonly moveLeader: Method<MoveLeaderToRequest, PassedOnResponse>;
+  /** Forwards a Maintenance.Defragment call to the given member. */
   readonly defragment: Method<DefragmentMemberRequest, PassedOnResponse>;
 } = {
   report: {

@@ -181,7 +181,7 @@ export function decodeCampaignResponse(bytes: Uint8Array): CampaignResponse {
   return readCampaignResponse(new Reader(bytes));
 }
 
-/** The proof of leadership. */
+/** Identifies a campaign that has won an election. The winner passes it to Proclaim and Resign as proof of leadership. */
 export type LeaderKey = {
   name: Uint8Array;
   key: Uint8Array;

@@ -5,7 +5,7 @@
 import { Reader } from "../wire/reader.ts";
 import { sizeId, sizeInt, sizeNumber, Writer } from "../wire/writer.ts";
 
-/** The responding member, and its revision. */
+/** Identifies the responding member, and gives its revision and raft term. */
 export type ResponseHeader = {
   clusterId: bigint;
   memberId: bigint;
@@ -103,9 +103,9 @@ export function decodeResponseHeader(bytes: Uint8Array): ResponseHeader {
   return readResponseHeader(new Reader(bytes));
 }
 
-/** Ours: asks for the ID of the cluster's history, which every bootstrap, restore and forced cluster changes. etcd ignores it. The response's `history_id` is 0 if the cluster has no ID, as with members of etcd or Quorate 0.1. */
+/** Quorate extension. Asks for the cluster's history ID, which lets a client detect that the data was replaced. Every bootstrap, restore and --force-new-cluster generates a new ID. etcd ignores this query. The response's `history_id` is 0 if the cluster has no ID, for example because members run etcd or Quorate 0.1. */
 export type HistoryQuery = {
-  /** The ID that the caller saw last, if any. A member that is about to get its ID then fails with Unavailable. */
+  /** The history ID that the caller saw last, or 0. If this field is nonzero, a member that is still waiting for its ID fails the call with Unavailable. A response without an ID could make the caller miss a restore. */
   knownId: bigint;
 };
 

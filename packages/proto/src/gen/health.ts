@@ -7,7 +7,7 @@ import { Reader } from "../wire/reader.ts";
 import { entrySize, sizeInt, sizeNumber, sizeString, Writer } from "../wire/writer.ts";
 
 export type HealthCheckRequest = {
-  /** Empty: the server as a whole. */
+  /** The service to check. An empty name checks the whole server. */
   service: string;
 };
 

@@ -54,15 +54,15 @@ export function sortTargetName(value: number): string {
 /** Reads keys at one revision. */
 export type RangeRequest = {
   key: Uint8Array;
-  /** The end of the range; absent for a single key. etcd 3.5 reads an empty one on the wire as "to the end" if it serves the request directly. A request that goes through the log is encoded again without it, and means a single key. */
+  /** The exclusive end of the range. Omit it to read a single key. A field that is present but empty is a special case. If etcd 3.5 serves the request directly, the range covers all keys from `key` on. If the request goes through the raft log, re-encoding drops the empty field, so the range is a single key. */
   rangeEnd: Uint8Array | undefined;
-  /** The maximum number of keys; 0: all. */
+  /** The maximum number of keys to return. 0 returns all keys in the range. */
   limit: number;
-  /** The revision to read at; 0 and less: the latest. */
+  /** The revision to read at. 0 or a negative number selects the latest revision. */
   revision: number;
   sortOrder: SortOrder;
   sortTarget: SortTarget;
-  /** Served from this member's state, without consensus. */
+  /** If true, the member reads its local state without contacting a quorum, so the result may be stale. */
   serializable: boolean;
   keysOnly: boolean;
   countOnly: boolean;
@@ -264,7 +264,7 @@ export function decodeRangeRequest(bytes: Uint8Array): RangeRequest {
 export type RangeResponse = {
   header: ResponseHeader | undefined;
   kvs: KeyValue[];
-  /** There are keys beyond the limit. */
+  /** True if the request's `limit` cut the result short. */
   more: boolean;
   /** The number of keys in the range, regardless of the limit. */
   count: number;
@@ -374,7 +374,7 @@ export function decodeRangeResponse(bytes: Uint8Array): RangeResponse {
   return readRangeResponse(new Reader(bytes));
 }
 
-/** A part of a RangeResponse: all parts merged are one. */
+/** One part of a streamed range. Merging all the parts gives the complete RangeResponse. */
 export type RangeStreamResponse = {
   rangeResponse: RangeResponse | undefined;
 };
@@ -656,7 +656,7 @@ export function decodePutResponse(bytes: Uint8Array): PutResponse {
 
 export type DeleteRangeRequest = {
   key: Uint8Array;
-  /** As in RangeRequest. */
+  /** The exclusive end of the range. Omit it to delete a single key. See also `range_end` in RangeRequest. */
   rangeEnd: Uint8Array | undefined;
   prevKv: boolean;
 };
@@ -1168,13 +1168,13 @@ export type CompareTargetUnion =
   | { readonly kind: "value"; readonly value: Uint8Array }
   | { readonly kind: "lease"; readonly value: bigint };
 
-/** A condition of a transaction: compares `target` of the keys with target_union by `result`. */
+/** A condition of a transaction. `target` selects a property of the key, `result` is the comparison operator, and `target_union` holds the value to compare with. */
 export type Compare = {
   result: CompareResult;
   target: CompareTarget;
   key: Uint8Array;
   targetUnion: CompareTargetUnion | undefined;
-  /** As in RangeRequest: every key of the interval must satisfy the comparison. */
+  /** The exclusive end of a range, as in RangeRequest. Every key in the range must satisfy the comparison. */
   rangeEnd: Uint8Array | undefined;
 };
 
@@ -1343,7 +1343,7 @@ export function decodeCompare(bytes: Uint8Array): Compare {
   return readCompare(new Reader(bytes));
 }
 
-/** Runs the success operations if all comparisons hold, otherwise the failure operations, as one revision. */
+/** Runs the `success` operations if all comparisons hold, and the `failure` operations otherwise. All writes of a transaction share one revision. */
 export type TxnRequest = {
   compare: Compare[];
   success: RequestOp[];
@@ -1552,7 +1552,7 @@ export function decodeTxnResponse(bytes: Uint8Array): TxnResponse {
 export type CompactionRequest = {
   /** The oldest revision that stays readable. */
   revision: number;
-  /** Responds once the space is freed. */
+  /** If true, the member responds only after it has deleted the compacted revisions from its backend. */
   physical: boolean;
 };
 

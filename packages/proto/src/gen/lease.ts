@@ -1,6 +1,6 @@
 /**
- * The Lease service. A lease id is a signed 64-bit number on the wire and a signed bigint here; times to live are
- * seconds. Field-compatible with etcdserverpb.
+ * The Lease service, field-compatible with etcdserverpb. A lease ID is a signed 64-bit integer on the wire, and a
+ * bigint in TypeScript. All TTLs are in seconds.
  * Generated from proto/lease.proto by `npm run protogen`; do not edit.
  */
 import { type ResponseHeader, readResponseHeader, sizeResponseHeader, writeResponseHeader } from "./header.ts";
@@ -10,7 +10,7 @@ import { sizeId, sizeInt, sizeNumber, sizeString, Writer } from "../wire/writer.
 
 export type LeaseGrantRequest = {
   TTL: number;
-  /** 0: the server chooses. */
+  /** The ID for the new lease. Pass 0 to let the server choose. */
   ID: bigint;
 };
 
@@ -481,7 +481,7 @@ export const decodeLeaseKeepAliveRequest: typeof decodeLeaseRevokeRequest = deco
 export type LeaseKeepAliveResponse = {
   header: ResponseHeader | undefined;
   ID: bigint;
-  /** 0: there is no such lease. */
+  /** The lease's TTL after the renewal, or 0 if the lease does not exist. */
   TTL: number;
 };
 
@@ -648,7 +648,7 @@ export function decodeLeaseTimeToLiveRequest(bytes: Uint8Array): LeaseTimeToLive
 export type LeaseTimeToLiveResponse = {
   header: ResponseHeader | undefined;
   ID: bigint;
-  /** The remaining TTL; -1: there is no such lease. */
+  /** The remaining TTL, or -1 if the lease does not exist. */
   TTL: number;
   grantedTTL: number;
   keys: Uint8Array[];

@@ -9,7 +9,7 @@ import { sizeId, sizeInt, sizeNumber, Writer } from "../wire/writer.ts";
 export type Lease = {
   ID: bigint;
   TTL: number;
-  /** As of the last checkpoint; 0: the whole TTL. */
+  /** The seconds that remained at the last checkpoint. 0 means that the full TTL applies. */
   RemainingTTL: number;
 };
 
@@ -228,12 +228,12 @@ export function decodeLeaseInternalResponse(bytes: Uint8Array): LeaseInternalRes
   return readLeaseInternalResponse(new Reader(bytes));
 }
 
-/** Renewals that a follower forwards together. etcd does not have this message. */
+/** Quorate extension. A batch of lease renewals that a follower forwards to the leader. */
 export type LeaseBatchRequest = {
   ids: bigint[];
   /** The follower's member ID. */
   sender: bigint;
-  /** The follower's term, read after all of the renewals had arrived there. */
+  /** The follower's raft term. The follower reads its term after it has received every renewal in the batch. */
   term: number;
 };
 
@@ -330,7 +330,7 @@ export function decodeLeaseBatchRequest(bytes: Uint8Array): LeaseBatchRequest {
 }
 
 export type LeaseBatchResponse = {
-  /** Each requested lease gets its TTL in seconds, 0 if it does not exist, or -1 if its renewal must be sent again. */
+  /** One result for each requested lease, in order. A result is the TTL in seconds, 0 if the lease does not exist, or -1 if the follower must send the renewal again. */
   ttls: number[];
 };
 

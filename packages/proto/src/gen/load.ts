@@ -1,6 +1,6 @@
 /**
- * Who causes the load on a member. Only Quorate serves it. Unlike the dashboard's reports these messages contain keys,
- * so every member checks for the root role before it reports.
+ * The Load service reports which clients and keys cause a member's load. Only Quorate has this service. The reports
+ * contain keys, so every member checks for itself that the caller has the root role.
  * Generated from proto/load.proto by `npm run protogen`; do not edit.
  */
 import { EMPTY_BYTES } from "@quorate/base";
@@ -10,9 +10,9 @@ import { Reader } from "../wire/reader.ts";
 import { sizeId, sizeInt, sizeNumber, sizeString, Writer } from "../wire/writer.ts";
 
 export type LoadRequest = {
-  /** Also ask the other members, with the caller's token. */
+  /** If true, the member also collects its peers' reports, using the caller's token. */
   cluster: boolean;
-  /** How many of the top names to list for each count, and how many slow requests and watchers. 0 means 20; at most 100. */
+  /** The length of each ranking: the top rows for each counter, the slow requests, and the lagging watchers. 0 means 20. The maximum is 100. */
   limit: number;
 };
 
@@ -177,7 +177,7 @@ export type LoadMember = {
   name: string;
   clientURLs: string[];
   load: MemberLoad | undefined;
-  /** Why it has no load, if it was asked. */
+  /** The reason why `load` is absent. Empty if the member was not asked for its load. */
   error: string;
 };
 
@@ -291,22 +291,22 @@ export function decodeLoadMember(bytes: Uint8Array): LoadMember {
 
 /** The requests that a member has received from its own clients. */
 export type MemberLoad = {
-  /** The time that the counts cover, up to now: at most a minute. */
+  /** The length of the period that the counts cover. The period ends now and lasts at most a minute. */
   windowMs: number;
   total: LoadCounts | undefined;
   users: LoadTable | undefined;
   addresses: LoadTable | undefined;
   prefixes: LoadTable | undefined;
   keys: LoadTable | undefined;
-  /** Some counts are estimates from a sample. */
+  /** True if some counts were estimated from a sample. */
   isSampled: boolean;
-  /** The slowest first. */
+  /** Ordered by duration, slowest first. */
   slow: SlowRequest[];
-  /** Those that lag most first. */
+  /** Ordered by lag, largest first. */
   watchers: LaggingWatcher[];
-  /** Absent without --limits, and in release 0.2.0. */
+  /** Absent if the member runs without --limits, or runs release 0.2.0. */
   limits: RuleFileReport | undefined;
-  /** Absent without --audit-policy, and in release 0.2.0. */
+  /** Absent if the member runs without --audit-policy, or runs release 0.2.0. */
   auditPolicy: RuleFileReport | undefined;
 };
 
@@ -545,7 +545,7 @@ export type RuleFileReport = {
   rules: RuleCounts[];
   /** Why the file cannot be reloaded; empty if it is valid. */
   error: string;
-  /** Each begins with the file and the line. */
+  /** Each warning begins with the file name and line number. */
   warnings: string[];
 };
 
@@ -635,9 +635,9 @@ export function decodeRuleFileReport(bytes: Uint8Array): RuleFileReport {
   return readRuleFileReport(new Reader(bytes));
 }
 
-/** Calls since the rule was loaded. */
+/** Counts the calls that a rule has matched, delayed and refused since it was loaded. */
 export type RuleCounts = {
-  /** A rule of the audit policy is named by its position, from 1. */
+  /** The rule's name. For an audit policy, this is the rule's position in the file, starting at 1. */
   name: string;
   /** "enforce" or "report" for a limit; "record" or "drop" in the audit policy. */
   action: string;
@@ -857,9 +857,9 @@ export function decodeLoadCounts(bytes: Uint8Array): LoadCounts {
 }
 
 export type LoadTable = {
-  /** In no order. */
+  /** The rows are not sorted. */
   rows: LoadRow[];
-  /** No name without a row has higher counts than these. */
+  /** An upper bound on the counts of any user, address, prefix or key that is missing from `rows`. */
   unlisted: LoadCounts | undefined;
 };
 
@@ -948,7 +948,7 @@ export function decodeLoadTable(bytes: Uint8Array): LoadTable {
 export type LoadRow = {
   name: LoadName | undefined;
   counts: LoadCounts | undefined;
-  /** The true counts may be higher by this much. */
+  /** The true counts may exceed `counts` by up to this much. */
   error: LoadCounts | undefined;
 };
 
@@ -1055,9 +1055,9 @@ export function decodeLoadRow(bytes: Uint8Array): LoadRow {
 /** A user, an address, a prefix or a key. */
 export type LoadName = {
   text: Uint8Array;
-  /** It is the first key of a range. */
+  /** True if `text` is the first key of a range. */
   isRange: boolean;
-  /** Only its beginning was kept. */
+  /** True if `text` was truncated. */
   isCut: boolean;
 };
 
@@ -1149,11 +1149,11 @@ export type SlowRequest = {
   key: LoadName | undefined;
   durationMs: number;
   rowsScanned: number;
-  /** Read and written. */
+  /** The sum of the bytes read and written. */
   bytes: number;
-  /** How long before this report it ended. */
+  /** The time from the end of the request to this report. */
   ageMs: number;
-  /** Empty if it succeeded. */
+  /** Empty if the request succeeded. */
   error: string;
 };
 
@@ -1313,9 +1313,9 @@ export type LaggingWatcher = {
   user: string;
   address: string;
   key: LoadName | undefined;
-  /** From the first revision that it has not been sent up to the current one. */
+  /** The number of revisions from the watcher's first unsent event to the current revision. */
   revisionsBehind: number;
-  /** Its client does not read as fast as the member sends, or is over a limit. */
+  /** True if the watcher's client reads more slowly than the member sends, or has exceeded a limit. */
   isBlocked: boolean;
 };
 
@@ -1429,7 +1429,7 @@ export function decodeLaggingWatcher(bytes: Uint8Array): LaggingWatcher {
 
 /** The methods of Load. */
 export const LoadService: {
-  /** Needs no quorum. */
+  /** Reports the recent load on one member or on all members. The call needs no quorum. */
   readonly report: Method<LoadRequest, LoadResponse>;
 } = {
   report: {

@@ -84,7 +84,7 @@ export function decodeLockRequest(bytes: Uint8Array): LockRequest {
 
 export type LockResponse = {
   header: ResponseHeader | undefined;
-  /** Exists as long as the lock is held; a transaction may check it. */
+  /** This key exists for as long as the lock is held. A transaction can check the key to write only under the lock. */
   key: Uint8Array;
 };
 

@@ -48,7 +48,7 @@ export function alarmActionName(value: number): string {
 
 export type AlarmRequest = {
   action: AlarmAction;
-  /** 0: of every member. */
+  /** The member whose alarm is activated or deactivated. GET ignores this field and lists the alarms of all members. */
   memberID: bigint;
   alarm: AlarmType;
 };
@@ -671,7 +671,7 @@ export function decodeStatusRequest(bytes: Uint8Array): StatusRequest {
 export type StatusResponse = {
   header: ResponseHeader | undefined;
   version: string;
-  /** Bytes of the backend, free pages included. */
+  /** The size of the backend in bytes, including free pages. */
   dbSize: number;
   leader: bigint;
   raftIndex: number;
@@ -683,13 +683,13 @@ export type StatusResponse = {
   storageVersion: string;
   dbSizeQuota: number;
   downgradeInfo: DowngradeInfo | undefined;
-  /** Ours: only if the request has `history`. */
+  /** Quorate extension. The cluster's history ID (see HistoryQuery). It is set only if the request has `history`. */
   historyId: bigint;
-  /** Ours, like `history_id`: the history began with a bootstrap, not with a restore or a forced cluster. */
+  /** Quorate extension. True if the cluster was bootstrapped empty, rather than created by a restore or --force-new-cluster. It is set only if `history_id` is set. */
   hasStartedEmpty: boolean;
-  /** Ours, like `history_id`: set if the history began with a restore or a forced cluster. */
+  /** Quorate extension. Describes the restore or --force-new-cluster that created the cluster, if any. It is set only if `history_id` is set. */
   historyCopy: HistoryCopy | undefined;
-  /** Ours: set only by a read replica. It is also a learner, but serves every request. */
+  /** Quorate extension. True if the member is a read replica. A read replica is a learner that serves every kind of request. */
   isReplica: boolean;
 };
 
@@ -949,15 +949,15 @@ export function decodeStatusResponse(bytes: Uint8Array): StatusResponse {
   return readStatusResponse(new Reader(bytes));
 }
 
-/** Ours: says when a cluster was made from the data of another, so that a backup can recognize a fork. */
+/** Quorate extension. Records when a cluster was created from another cluster's data. The backup process uses this record to detect that the original cluster kept running after the copy was made. */
 export type HistoryCopy = {
-  /** The time is in ISO 8601. */
+  /** When the copy was made, in ISO 8601 format. */
   since: string;
-  /** After a restore from a backup, this names the history that was current there. */
+  /** A backup stores a separate series of files, called a history, for each incarnation of a cluster. If the cluster was restored from a backup, this field names the history that was current at the time. */
   history: string;
-  /** The log of that history ended at this time, by the clock of its writer. */
+  /** The end time of the backed-up log in `history`, as the restore saw it. The time is on the backup writer's clock. */
   answeredMs: number;
-  /** The restore listed the backup at this time, by its own clock. */
+  /** When the restore listed the backup's files, by the clock of the restoring process. */
   seenMs: number;
 };
 
@@ -1323,7 +1323,7 @@ export function decodeHashResponse(bytes: Uint8Array): HashResponse {
 }
 
 export type HashKVRequest = {
-  /** Hash the history up to here; 0: all of it. */
+  /** The last revision to include in the hash. 0 selects the current revision. */
   revision: number;
 };
 

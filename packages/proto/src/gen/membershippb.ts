@@ -153,7 +153,7 @@ export function decodeAttributes(bytes: Uint8Array): Attributes {
   return readAttributes(new Reader(bytes));
 }
 
-/** etcd's membershippb.Member, renamed because message names are unique here. */
+/** This is etcd's membershippb.Member. It is renamed because the generated code needs message names that are unique across all packages. */
 export type StoredMember = {
   ID: bigint;
   raftAttributes: RaftAttributes | undefined;

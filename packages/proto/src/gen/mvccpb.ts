@@ -9,13 +9,13 @@ import { sizeId, sizeInt, sizeNumber, Writer } from "../wire/writer.ts";
 /** One key at one revision. */
 export type KeyValue = {
   key: Uint8Array;
-  /** Revision at which the key was created, after its last deletion. */
+  /** The revision that created the key. A key that is deleted and put again gets a new create revision. */
   createRevision: number;
   modRevision: number;
-  /** How many times it was put since it was created. */
+  /** The number of puts to the key, counting from the put that created it. */
   version: number;
   value: Uint8Array;
-  /** The lease that it is attached to, or 0. */
+  /** The ID of the key's lease, or 0 if the key has no lease. */
   lease: bigint;
 };
 
@@ -151,9 +151,9 @@ export function eventTypeName(value: number): string {
 /** A change of one key, as watchers see it. */
 export type Event = {
   type: EventType;
-  /** The state after the change; for a deletion only key and mod_revision. */
+  /** The key-value pair after the change. For a deletion, only `key` and `mod_revision` are set. */
   kv: KeyValue | undefined;
-  /** Before the change. */
+  /** The key-value pair before the change, if the watcher asked for it. */
   prevKv: KeyValue | undefined;
 };
 

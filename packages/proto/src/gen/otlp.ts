@@ -1,5 +1,6 @@
 /**
- * OTLP's traces, field-compatible with opentelemetry.proto.collector.trace.v1. Fields that are not sent are left out.
+ * The trace export service of the OpenTelemetry protocol (OTLP), field-compatible with
+ * opentelemetry.proto.collector.trace.v1. Fields that Quorate does not use are omitted.
  * Generated from proto/otlp.proto by `npm run protogen`; do not edit.
  */
 import { EMPTY_BYTES } from "@quorate/base";
@@ -76,7 +77,7 @@ export function decodeExportTraceServiceRequest(bytes: Uint8Array): ExportTraceS
 }
 
 export type ExportTraceServiceResponse = {
-  /** What was not taken. */
+  /** Reports how many spans the collector rejected, and why. */
   partialSuccess: ExportTracePartialSuccess | undefined;
 };
 
@@ -217,7 +218,7 @@ export function decodeExportTracePartialSuccess(bytes: Uint8Array): ExportTraceP
   return readExportTracePartialSuccess(new Reader(bytes));
 }
 
-/** The spans and their source. */
+/** A group of spans, with a description of the process that produced them. */
 export type ResourceSpans = {
   resource: TracedResource | undefined;
   scopeSpans: ScopeSpans[];
@@ -539,7 +540,7 @@ export type TraceSpan = {
   /** 8 bytes. */
   spanId: Uint8Array;
   traceState: string;
-  /** Empty: the first span of its trace. */
+  /** Empty for the root span of a trace. */
   parentSpanId: Uint8Array;
   name: string;
   kind: SpanKind;
@@ -742,7 +743,7 @@ export function spanKindName(value: number): string {
 
 export type SpanStatus = {
   message: string;
-  /** 0 unset, 1 ok, 2 error. */
+  /** 0 means unset, 1 means OK, and 2 means an error. */
   code: number;
 };
 

@@ -1,5 +1,5 @@
 /**
- * What the log holds: the payload of an entry. Field-compatible with etcdserverpb.
+ * The payloads of raft log entries, field-compatible with etcdserverpb.
  * Generated from proto/raft-internal.proto by `npm run protogen`; do not edit.
  */
 import { type AuthEnableRequest, readAuthEnableRequest, sizeAuthEnableRequest, writeAuthEnableRequest, type AuthDisableRequest, readAuthDisableRequest, sizeAuthDisableRequest, writeAuthDisableRequest, type AuthStatusRequest, readAuthStatusRequest, sizeAuthStatusRequest, writeAuthStatusRequest, type AuthUserAddRequest, readAuthUserAddRequest, sizeAuthUserAddRequest, writeAuthUserAddRequest, type AuthUserGetRequest, readAuthUserGetRequest, sizeAuthUserGetRequest, writeAuthUserGetRequest, type AuthUserDeleteRequest, readAuthUserDeleteRequest, sizeAuthUserDeleteRequest, writeAuthUserDeleteRequest, type AuthUserChangePasswordRequest, readAuthUserChangePasswordRequest, sizeAuthUserChangePasswordRequest, writeAuthUserChangePasswordRequest, type AuthUserGrantRoleRequest, readAuthUserGrantRoleRequest, sizeAuthUserGrantRoleRequest, writeAuthUserGrantRoleRequest, type AuthUserRevokeRoleRequest, readAuthUserRevokeRoleRequest, sizeAuthUserRevokeRoleRequest, writeAuthUserRevokeRoleRequest, type AuthUserListRequest, readAuthUserListRequest, sizeAuthUserListRequest, writeAuthUserListRequest, type AuthRoleAddRequest, readAuthRoleAddRequest, sizeAuthRoleAddRequest, writeAuthRoleAddRequest, type AuthRoleGetRequest, readAuthRoleGetRequest, sizeAuthRoleGetRequest, writeAuthRoleGetRequest, type AuthRoleListRequest, readAuthRoleListRequest, sizeAuthRoleListRequest, writeAuthRoleListRequest, type AuthRoleDeleteRequest, readAuthRoleDeleteRequest, sizeAuthRoleDeleteRequest, writeAuthRoleDeleteRequest, type AuthRoleGrantPermissionRequest, readAuthRoleGrantPermissionRequest, sizeAuthRoleGrantPermissionRequest, writeAuthRoleGrantPermissionRequest, type AuthRoleRevokePermissionRequest, readAuthRoleRevokePermissionRequest, sizeAuthRoleRevokePermissionRequest, writeAuthRoleRevokePermissionRequest } from "./auth.ts";
@@ -11,7 +11,7 @@ import { Reader } from "../wire/reader.ts";
 import { sizeId, sizeNumber, sizeString, Writer } from "../wire/writer.ts";
 
 export type RequestHeader = {
-  /** Identifies a proposal; the proposer waits for it. */
+  /** Identifies the proposal, so that the proposing member can match the applied entry to the waiting call. */
   ID: bigint;
   /** The caller, if auth is enabled. */
   username: string;
@@ -140,7 +140,7 @@ export function decodeEmptyResponse(bytes: Uint8Array): EmptyResponse {
   return readEmptyResponse(new Reader(bytes));
 }
 
-/** As AuthenticateRequest; the password stays out of the log. */
+/** The form of an AuthenticateRequest in the raft log. `password` is left empty, so that the log never stores it. */
 export type InternalAuthenticateRequest = {
   name: string;
   password: string;
@@ -259,10 +259,10 @@ export type InternalRaftRequestBody =
   | { readonly kind: "downgradeInfoSet"; readonly value: DowngradeInfoSetRequest }
   | { readonly kind: "downgradeVersionTest"; readonly value: DowngradeVersionTestRequest };
 
-/** One request for all members to apply. etcd has no oneof here; on the wire it is the same, and exactly one is set. */
+/** A request that every member applies. etcd declares the alternatives of `body` as separate fields and sets exactly one of them. The oneof has the same encoding. */
 export type InternalRaftRequest = {
   header: RequestHeader | undefined;
-  /** Used by requests that have no header. */
+  /** The proposal's ID, if the request has no `header`. */
   ID: bigint;
   body: InternalRaftRequestBody | undefined;
 };

@@ -1,5 +1,5 @@
 /**
- * The messages of raft, field-compatible with etcd's raftpb. Numbers and types are the protocol; the comments are ours.
+ * The messages of raft. Their field numbers and types match etcd's raftpb.
  * Generated from proto/raftpb.proto by `npm run protogen`; do not edit.
  */
 import { Reader } from "../wire/reader.ts";
@@ -138,13 +138,13 @@ export function decodeEntry(bytes: Uint8Array): Entry {
   return readEntry(new Reader(bytes));
 }
 
-/** A configuration by ids. */
+/** A cluster configuration, which lists the IDs of the voters and learners. */
 export type ConfState = {
   voters: bigint[];
   learners: bigint[];
-  /** Voters of the outgoing half of a joint configuration. */
+  /** During joint consensus, these are the voters of the old configuration. */
   votersOutgoing: bigint[];
-  /** Outgoing voters that become learners when the joint configuration is left. */
+  /** The voters of the old configuration that become learners when joint consensus ends. */
   learnersNext: bigint[];
   autoLeave: boolean;
   /** Scalars that are written although they hold their default: bits of the Zeros constant. */
@@ -391,7 +391,7 @@ export function decodeSnapshotMetadata(bytes: Uint8Array): SnapshotMetadata {
   return readSnapshotMetadata(new Reader(bytes));
 }
 
-/** The state of an application at one index. */
+/** The application's state as of one log index. */
 export type Snapshot = {
   data: Uint8Array | undefined;
   metadata: SnapshotMetadata;
@@ -548,9 +548,9 @@ export type Message = {
   reject: boolean;
   rejectHint: number;
   context: Uint8Array | undefined;
-  /** Only to local storage. */
+  /** The vote to persist. It is set only in messages to the member's own storage. */
   vote: bigint;
-  /** Only to local storage: what to deliver once the work is done. */
+  /** The messages to deliver once storage has done the requested work. They are set only in messages to the member's own storage. */
   responses: Message[];
   /** Scalars that are written although they hold their default: bits of the Zeros constant. */
   explicitZeros: number;
@@ -945,7 +945,7 @@ export function confChangeTypeName(value: number): string {
   return confChangeTypeNames[value] ?? String(value);
 }
 
-/** A change of one member. */
+/** A configuration change that affects one member. */
 export type ConfChange = {
   id: bigint;
   type: ConfChangeType;
@@ -1145,7 +1145,7 @@ export function decodeConfChangeSingle(bytes: Uint8Array): ConfChangeSingle {
   return readConfChangeSingle(new Reader(bytes));
 }
 
-/** A change of any number of members. */
+/** A configuration change that can affect several members at once. */
 export type ConfChangeV2 = {
   transition: ConfChangeTransition;
   changes: ConfChangeSingle[];

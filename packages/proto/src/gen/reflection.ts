@@ -401,7 +401,7 @@ export function decodeServerReflectionResponse(bytes: Uint8Array): ServerReflect
 }
 
 export type FileDescriptorResponse = {
-  /** Each is an encoded google.protobuf.FileDescriptorProto: first the requested file, then those that it imports. */
+  /** Encoded google.protobuf.FileDescriptorProto messages. The requested file comes first, followed by its imports. */
   fileDescriptorProto: Uint8Array[];
 };
 

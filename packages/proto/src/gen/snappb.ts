@@ -5,7 +5,7 @@
 import { Reader } from "../wire/reader.ts";
 import { sizeNumber, Writer } from "../wire/writer.ts";
 
-/** `data` is a raftpb.Snapshot, `crc` its CRC-32C. */
+/** The contents of a snapshot file. `data` is an encoded raftpb.Snapshot, and `crc` is the CRC-32C of `data`. */
 export type SnapFile = {
   crc: number;
   data: Uint8Array | undefined;

@@ -1,12 +1,12 @@
 /**
- * The requests of the v2 API, which logs of etcd 3.4 and 3.5 hold bare as the payload of an entry. Field-compatible
- * with etcdserverpb.Request.
+ * The requests of the v2 API, field-compatible with etcdserverpb.Request. etcd 3.4 and 3.5 store them directly in log
+ * entries, without an enclosing InternalRaftRequest.
  * Generated from proto/v2.proto by `npm run protogen`; do not edit.
  */
 import { Reader } from "../wire/reader.ts";
 import { sizeId, sizeNumber, sizeString, Writer } from "../wire/writer.ts";
 
-/** A change of the v2 tree: members publish their names and the leader the cluster version with it. */
+/** A request to the v2 store. Members use it to publish their names, and the leader uses it to set the cluster version. */
 export type V2Request = {
   ID: bigint;
   /** PUT, POST, DELETE, QGET or SYNC. */
@@ -17,9 +17,9 @@ export type V2Request = {
   dir: boolean;
   prevValue: Uint8Array | undefined;
   prevIndex: bigint;
-  /** A condition only where it is on the wire: true, or false with its bit in explicitZeros. */
+  /** Requires that the key exists (true) or does not exist (false). An absent field sets no condition. To distinguish false from absent, check the field's bit in the decoded message's `explicitZeros`. */
   prevExist: boolean;
-  /** Nanoseconds since 1970, more than a number holds. */
+  /** The expiry time in nanoseconds since the Unix epoch. The value is too large for a JavaScript number. */
   expiration: bigint;
   wait: boolean;
   since: bigint;
@@ -28,7 +28,7 @@ export type V2Request = {
   quorum: boolean;
   time: bigint;
   stream: boolean;
-  /** As prev_exist. */
+  /** As with `prev_exist`, a bit in `explicitZeros` distinguishes false from absent. */
   refresh: boolean;
   /** Scalars that are written although they hold their default: bits of the Zeros constant. */
   explicitZeros: number;

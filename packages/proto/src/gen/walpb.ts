@@ -6,7 +6,7 @@ import { type ConfState, readConfState, sizeConfState, writeConfState } from "./
 import { Reader } from "../wire/reader.ts";
 import { sizeId, sizeInt, sizeNumber, Writer } from "../wire/writer.ts";
 
-/** One record of a segment; `crc` continues over all data since the start of the file. */
+/** One record of a WAL segment. `crc` is a running checksum over the data of this record and all earlier records. The checksum continues from one segment to the next. */
 export type Record = {
   type: number;
   crc: number;
@@ -105,7 +105,7 @@ export function decodeRecord(bytes: Uint8Array): Record {
   return readRecord(new Reader(bytes));
 }
 
-/** A snapshot was saved at this point of the log. */
+/** Records that a snapshot was saved at this index and term. */
 export type WalSnapshot = {
   index: number;
   term: number;
@@ -211,7 +211,7 @@ export function decodeWalSnapshot(bytes: Uint8Array): WalSnapshot {
   return readWalSnapshot(new Reader(bytes));
 }
 
-/** The member and cluster that own this log; the same in every segment. */
+/** Identifies the member and cluster that own the log. Every segment has the same metadata. */
 export type WalMetadata = {
   nodeId: bigint;
   clusterId: bigint;

@@ -148,21 +148,21 @@ export function filterTypeName(value: number): string {
 
 export type WatchCreateRequest = {
   key: Uint8Array;
-  /** Empty: the key alone. */
+  /** The exclusive end of the watched range. Leave it empty to watch a single key. */
   rangeEnd: Uint8Array;
-  /** First revision of interest; 0: from now on. */
+  /** The first revision whose events are sent. With 0, only future events are sent. */
   startRevision: number;
   /** Sends periodic progress notifications while there are no events. */
   progressNotify: boolean;
-  /** What not to tell. */
+  /** The kinds of events to leave out. */
   filters: FilterType[];
   prevKv: boolean;
-  /** An id that the client chose; 0: the server chooses. */
+  /** The ID for the new watcher. Pass 0 to let the server choose. */
   watchId: number;
-  /** Split large responses. */
+  /** If true, the server may split a large response into fragments. */
   fragment: boolean;
   history?: HistoryQuery | undefined;
-  /** Ours: asks for heartbeats on this stream, which show that its connection is alive. */
+  /** Quorate extension. Asks the member to send heartbeats on this stream, so that the client can detect a dead connection. */
   wantsHeartbeats: boolean;
 };
 
@@ -449,21 +449,21 @@ export function decodeWatchProgressRequest(bytes: Uint8Array): WatchProgressRequ
 
 export type WatchResponse = {
   header: ResponseHeader | undefined;
-  /** -1: not about one watcher. */
+  /** The watcher's ID, or -1 if the response does not belong to a particular watcher. */
   watchId: number;
   created: boolean;
   canceled: boolean;
-  /** If a compaction cancelled the watcher: the first revision that can still be watched. */
+  /** If a compaction cancelled the watcher, this is the first revision that can still be watched. */
   compactRevision: number;
   cancelReason: string;
-  /** More of this response follows. */
+  /** True if this message is part of a split response and more fragments follow. */
   fragment: boolean;
   events: Event[];
-  /** Ours: in `created` responses, once a request of the stream has had `history`. */
+  /** Quorate extension. The cluster's history ID (see HistoryQuery). After any request on the stream has set `history`, the `created` responses include the ID. */
   historyId: bigint;
-  /** Ours: as in MemberListResponse. */
+  /** Quorate extension. True if `history_id` was generated during an upgrade, for data that was not restored. A client that knew a different ID must not take the change as proof of a restore. */
   isHistoryContinued: boolean;
-  /** Ours: the interval of heartbeats, if the stream has asked for them. In a `created` response it is the member's agreement. Any other response that has it is a heartbeat, which says nothing about revisions. */
+  /** Quorate extension. The heartbeat interval, if the client has asked for heartbeats. In a `created` response, this field confirms that the member will send them. Any other response with this field is a heartbeat. Unlike a progress notification, a heartbeat says nothing about revisions. */
   heartbeatMs: number;
 };
 

@@ -1,5 +1,6 @@
 /**
- * Installs a received image (a bbolt copy of the leader's backend) in a running member. The steps are:
+ * Turns a received image (a bbolt copy of the leader's backend) into a backend. The server uses only `importImage`, and
+ * switches backends as node-backend-files.ts describes. A program that has a single backend file takes these steps:
  *
  * 1. `snapDbSink` stores the image durably as <index>.snap.db.
  * 2. The .snap file and its WAL record are saved. They come first, because the WAL must never be behind the backend.
