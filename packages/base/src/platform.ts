@@ -10,7 +10,7 @@ export type Platform = {
    * A process can handle a signal from another process. On Windows any signal kills, unless it comes from the console.
    */
   readonly hasSignals: boolean;
-  /** A process can replace its program with another, as with execve. */
+  /** A process can replace its program with another. */
   readonly hasExec: boolean;
   /**
    * Command-line arguments and environment variables are bytes, which need not be UTF-8. On Windows they are UTF-16.
