@@ -55,7 +55,7 @@ function retentionFlags(retention: string | undefined): string[] {
 
 /**
  * Returns the command that the user can type to run this program in another terminal. If npm started the program,
- * `quorate` may not be on the PATH, so the command uses a file path. We do not suggest `npx quorate`, because it could
+ * `quorate` may not be on the PATH, so the command uses a file path. We do not suggest npx, because it could
  * download an unrelated npm package with the same name.
  */
 function commandName(root: string): string {
