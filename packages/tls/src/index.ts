@@ -1,6 +1,6 @@
 /**
- * Public surface of tls: which connections a port accepts, which servers a client trusts, and name resolution. Start at
- * node-acceptor.ts and node-context.ts.
+ * Public surface of tls: which connections a port accepts, which servers a client trusts, how certificates are signed,
+ * and name resolution. Start at node-acceptor.ts, node-context.ts and node-ca.ts.
  */
 
 export { tlsReason } from "./certificate-errors.ts";
