@@ -8,6 +8,7 @@ import {
   newEcPair,
   type Purpose,
   pemOf,
+  privateKeyPem,
   signCertificate,
   signRevocationList,
 } from "@quorate/tls";
@@ -68,7 +69,7 @@ function authorityOf(name: string, pair: EcPair, signedBy: Signer, own: LeafTerm
     issue: (subject, names = LOOPBACK, terms = {}) => {
       const { publicKey: key, privateKey } = newEcPair();
       const cert = issue({ subject, key, isAuthority: false, names, terms });
-      return { cert, key: privateKey.export({ type: "pkcs8", format: "pem" }).toString() };
+      return { cert, key: privateKeyPem(privateKey) };
     },
     delegate: (subject) => authorityOf(subject, newEcPair(), issue),
     revoke: (...serials) => revocationList({ commonName: name }, pair, serials),
