@@ -128,13 +128,14 @@ async function lockLines(client: LabClient): Promise<string[]> {
   for (const id of [0x10n, 0x11n, 0x12n, -5n]) await grant(client, id);
   await lock("lock", 0x10n);
   await lock("lock again", 0x10n);
-  const waiting = lock("after a wait", 0x11n);
+  // The responses to an unlock and to the waiter arrive in either order, so the waiter's line is added afterwards.
+  const waiting = ask("after a wait", 0x11n);
   await appears(client, "job/11");
   // etcd reports this when the waiter's turn comes; we report it at once.
   const expiring = ask("with a lease that ends in line", 0x12n);
   await appears(client, "job/12");
   await unlock("job/10");
-  await waiting;
+  lines.push(await waiting);
   await client.ok(LeaseService.leaseRevoke, { ID: 0x12n });
   await unlock("job/11");
   lines.push(await expiring);
@@ -189,13 +190,13 @@ async function electionLines(client: LabClient): Promise<string[]> {
   await proclaim("proclaim without a key", { ...first, key: new Uint8Array(0) }, "x");
   await proclaim("proclaim without a lease that is there", { ...first, lease: 0x99n }, "x");
   await proclaim("proclaim for nobody", undefined, "x");
-  const next = campaign("campaign after a wait", 0x11n, "two");
+  const next = client.call(ElectionService.campaign, { name, lease: 0x11n, value: encodeUtf8("two") });
   await appears(client, "vote/11");
   await resign("resign from an earlier key", { ...first, rev: first.rev - 1 });
   await resign("resign from nothing", undefined);
   await resign("resign without a key", { ...first, key: new Uint8Array(0) });
   await resign("resign", first);
-  const second = await next;
+  const second = note("campaign after a wait", await next).response?.leader;
   await told(4);
   await resign("resign again", first);
   await resign("the last one resigns", second);
