@@ -29,7 +29,7 @@ export function launch(nodeFlags?: () => readonly string[]): void {
     return;
   }
   const main = join(import.meta.dirname, `${program}-main`);
-  // A client command sets its own process title, with passwords removed.
+  // A client command sets its own process title, because some of them take a password as a plain argument.
   if (program !== "ctl" && program !== "etcdctl") {
     if (nodeFlags !== undefined) relaunchWith(nodeFlags());
     nameProcess();

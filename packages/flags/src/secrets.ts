@@ -7,11 +7,13 @@ const REDACTED = "xxxxx";
 const URL_PASSWORD = /(:\/\/[^\s/:]*:)[^\s/]*@/g;
 /** Matches the secret in `--password=`, `--auth-jwt-token=` or `--user=NAME:`, which an error message may quote. */
 const FLAG_PASSWORD = /(-(?:password=|jwt-token=|user=[^\s:=]*:))\S+/g;
+/** Matches a JSON Web Token. Its first two parts are JSON objects in base64, so each begins with "eyJ". */
+const JWT = /(?<![\w-])eyJ[\w-]+\.eyJ[\w-]+\.[\w-]+/g;
 
-/** Redacts the passwords in free text, such as an error message. */
+/** Redacts the passwords and tokens in free text, such as an error message. */
 export function redactText(text: string): string {
   const withoutUrls = text.includes("@") ? text.replaceAll(URL_PASSWORD, `$1${REDACTED}@`) : text;
-  return withoutUrls.replaceAll(FLAG_PASSWORD, `$1${REDACTED}`);
+  return withoutUrls.replaceAll(FLAG_PASSWORD, `$1${REDACTED}`).replaceAll(JWT, REDACTED);
 }
 
 /** Whether the flag holds a password or a token, or may hold a password as NAME:PASSWORD. */

@@ -63,6 +63,9 @@ describe("cli/process-secrets", () => {
     assertClean(run(`--advertise-client-urls=ftp://bob:${SECRET}@localhost:1`), /bob:xxxxx@/);
     assertClean(run("migrate", `--password=${SECRET}`, "check"), /unknown flag/);
     assertClean(run("migrate", `--auth-jwt-token=${SECRET}`, "check"), /unknown flag/);
+    const stray = ["--auth-jwt-token", "Bearer", `eyJhbGci.eyJ1c2Vy.${SECRET}`];
+    assertClean(run("migrate", "check", ...stray), /is not a flag/);
+    assertClean(run(...stray, "user", "list"), /unknown command/);
     for (const value of [SECRET, `*${SECRET}`]) {
       writeFileSync(join(root, "etcd.yaml"), `discovery-config:\n  client:\n    auth:\n      password: ${value}\n`);
       assertClean(run("--config-file=etcd.yaml"), /etcd.yaml:4:.* quotes/);
