@@ -106,6 +106,10 @@ describe("cli/migrate", () => {
     const report = await passingReport(`127.0.0.1:${place.clientPort}`, `--auth-jwt-token=${token}`);
     assert.match(textOf(report, "data"), /^equal on m1 at/);
     assert.ok(!JSON.stringify(report).includes(token));
+    assert.match(report.steps[0].title, /ETCDCTL_USER.*ETCDCTL_AUTH_JWT_TOKEN/);
+    const refused = await check(`127.0.0.1:${place.clientPort}`, "--auth-jwt-token=garbage");
+    assert.equal(refused.exitCode, 2);
+    assert.match(refused.stderr, /^Error: the token is invalid or has expired/);
   });
 
   it("reports the error of each endpoint within the timeout", async (t) => {

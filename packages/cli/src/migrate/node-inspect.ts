@@ -95,6 +95,9 @@ class Inspector {
       if (errors.some((error) => NOT_ALLOWED.test(error))) {
         throw new Error("auth is enabled, and only root may inspect this cluster: add --user root:PASSWORD");
       }
+      if (errors.some((error) => INVALID_TOKEN.test(error))) {
+        throw new Error("the token is invalid or has expired: get a new one, or log in with --user");
+      }
       const lines = errors.map((error, i) => `${endpoints[i]?.text}: ${error}`);
       throw new Error(`no endpoint responds\n${lines.join("\n")}`);
     }
@@ -157,6 +160,7 @@ const NOT_ALLOWED: RegExp = /permission denied|user name is empty/;
 const HEALTH_KEY: Uint8Array = encodeUtf8("health");
 const AUTH_DISABLED = /authentication is not enabled/;
 const WRONG_USER = /authentication failed/;
+const INVALID_TOKEN = /invalid auth token/;
 const DOWNGRADE_IN_PROGRESS = /ongoing downgrade/;
 const LAST_WITH_V2 = /^3\.[0-5]\./;
 
@@ -179,7 +183,7 @@ async function login(
     if (WRONG_USER.test(result.error)) throw new Error(`the password of ${name} is wrong, or there is no such user`);
     errors.push(`${url.text}: ${result.error}`);
   }
-  throw new Error(`no endpoint responds\n${errors.join("\n")}`);
+  throw new Error(`cannot log in at any endpoint\n${errors.join("\n")}`);
 }
 
 /**

@@ -20,16 +20,23 @@ export type Report = {
   readonly steps: readonly Step[];
 };
 
-type ReportOptions = Pick<CheckRequest, "isBack" | "variables">;
+type ReportOptions = Pick<CheckRequest, "isBack" | "variables" | "user" | "token">;
 
-export function reportOn(cluster: ClusterView, { isBack, variables }: ReportOptions): Report {
+/** This step comes first after a check with a token, because the printed commands never contain that token. */
+const LOG_IN: Step = {
+  title: "Here: export ETCDCTL_USER and ETCDCTL_PASSWORD. With etcdctl 3.7, ETCDCTL_AUTH_JWT_TOKEN works instead",
+  commands: [],
+};
+
+export function reportOn(cluster: ClusterView, { isBack, variables, user, token }: ReportOptions): Report {
   const direction = directionOf(cluster, isBack);
   const findings = [...checkMembers(cluster), ...checkData(cluster)];
   const isCopied = bytesInUse(cluster) <= MAX_COPIED_BYTES;
   if (direction === "to-quorate" || !isCopied) findings.push(checkDisk(cluster));
   if (direction === "to-quorate") findings.push(...checkFlags(cluster));
   const canGo = findings.every(({ mark }) => mark !== "stop");
-  const steps = canGo ? stepsFor(cluster, direction, variables) : [];
+  const steps = canGo ? [...stepsFor(cluster, direction, variables)] : [];
+  if (steps.length > 0 && user === undefined && token !== undefined) steps.unshift(LOG_IN);
   const safeFindings = findings.map((finding) => ({ ...finding, text: sanitize(finding.text) }));
   return { canGo, direction, members: describeMembers(cluster), findings: safeFindings, steps };
 }
