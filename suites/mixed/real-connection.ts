@@ -13,7 +13,7 @@ import {
 import { StatusCode } from "@quorate/grpc";
 import { type WatchRequest, type WatchResponse, WatchService } from "@quorate/proto";
 import type { Connection, SimStream, StreamHandlers, UnaryCall } from "@quorate/sim";
-import { CancelledWatches } from "./cancelled-watches.ts";
+import { CancelledWatches, withoutOwnId } from "./cancelled-watches.ts";
 import { harmIn } from "./harmful.ts";
 import type { Side } from "./lines.ts";
 
@@ -85,7 +85,8 @@ export class RealConnection implements Connection {
     /** Opened with its first request. */
     let stream: Stream<Req> | undefined;
     return {
-      send: (request) => {
+      send: (given) => {
+        const request = isWatchOfEtcd ? (withoutOwnId(given as WatchRequest) as Req) : given;
         cancelled?.sent(request as WatchRequest);
         if (stream !== undefined) stream.write(request);
         else stream = channel?.stream(method, request, headers, { onMessage, onEnd });
