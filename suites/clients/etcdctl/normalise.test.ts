@@ -27,6 +27,7 @@ describe("suites/clients/etcdctl/normalise", () => {
 
   it("replaces no more than a rule is for", () => {
     assert.equal(ruled("took", "took = 1.5ms, revision 15"), "took = <duration>, revision 15");
+    assert.equal(ruled("took", '"took":"1 second ago"'), ruled("took", '"took":"now"'));
     assert.equal(ruled("size", "20 kB, 20 keys"), "<size>, 20 keys");
     assert.equal(ruled("ttl", "granted with TTL(600s), remaining(599s)"), "granted with TTL(600s), remaining(<ttl>s)");
     assert.equal(ruled("hash", '"hash":123,"hash_revision":4'), '"hash":<hash>,"hash_revision":4');

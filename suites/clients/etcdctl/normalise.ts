@@ -17,6 +17,7 @@ export const RULES: Readonly<Record<RuleName, Rule>> = {
     apply: (text) =>
       text
         .replaceAll(/\btook( = |: |:|=| )[\d.]+(ns|\u00b5s|ms|s)\b/g, "took$1<duration>")
+        .replaceAll(/("took":")(now|\d+ seconds? ago)/g, "$1<duration>")
         .replaceAll(/("[Tt]ook"(?: :|:) ?"?)[\d.]+(ns|\u00b5s|ms|s)\b/g, "$1<duration>")
         .replaceAll(/(\u2502 +)[\d.]+(ns|\u00b5s|ms|s) +\u2502/g, "$1<duration> \u2502"),
   },

@@ -162,7 +162,7 @@ get a --endpoints=127.0.0.1:1 --dial-timeout=100ms --command-timeout=500ms -w no
 # snapshot
 put s/1 1
 put s/2 2
-~size snapshot save $DIR/copy.db
+~size,took snapshot save $DIR/copy.db
 ~size snapshot save
 ~size snapshot save $DIR/no/such/folder/copy.db
 ~size,hash etcdutl snapshot status $DIR/copy.db
