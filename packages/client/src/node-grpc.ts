@@ -153,14 +153,15 @@ export class GrpcChannel implements Channel {
  */
 function laneOf(path: string, request: unknown): Lane {
   if (LONG.test(path)) return "long";
-  return URGENT.test(path) || (path.endsWith("/Txn") && isEmpty(request as TxnRequest | undefined))
+  return URGENT.test(path) || (path.endsWith("/Txn") && isEmpty(request as Partial<TxnRequest> | undefined))
     ? "urgent"
     : "short";
 }
 
 /** Recognizes the empty transaction that a probe sends to learn the cluster ID. */
-function isEmpty(txn: TxnRequest | undefined): boolean {
-  return txn !== undefined && txn.compare.length + txn.success.length + txn.failure.length === 0;
+function isEmpty(txn: Partial<TxnRequest> | undefined): boolean {
+  // These fields are missing if the caller has its own encoder, and passes the request as bytes.
+  return txn?.compare?.length === 0 && txn.success?.length === 0 && txn.failure?.length === 0;
 }
 
 function metadataOf(headers: CallHeaders): Metadata {
