@@ -55,38 +55,6 @@ lease revoke
 get l/ --prefix
 del l --prefix
 
-# lock and elect
-# A lock around a program leaves its lease behind. It outlasts the script, since the snapshot below counts leases among its keys.
-lock mutex --ttl=600 -- sh -c 'echo locked by $ETCD_LOCK_KEY | sed s,/.*,,; exit 7'
-lock mutex true --ttl=600
-lock mutex sh -c 'exit 0' --ttl=5
-lock mutex no-such-program --ttl=600
-lock
-bg LOCK lock held --ttl=20
-until LOCK 'held/' 1
-get held --prefix --count-only -w fields
-bg NEXT lock held --ttl=20
-lock held true --ttl=x
-bg ELECT elect race first
-until ELECT 'first\n' 1
-get race --prefix --print-value-only
-bg LISTEN elect -l race
-until LISTEN 'first\n' 1
-bg SECOND elect race second
-~session stop LOCK
-until NEXT 'held/' 1
-~session stop NEXT
-get held --prefix --keys-only
-~session stop ELECT
-until LISTEN 'second\n' 1
-until SECOND 'second\n' 1
-# The listener first, while it only watches: at the end of a leader it asks for the next, and logs a request that the signal cuts off.
-~session stop LISTEN
-~session stop SECOND
-elect
-elect race
-elect -l race proposal
-
 # leases expire
 lease grant 4 => LEASE7
 put expired 1 --lease=$LEASE7
@@ -172,4 +140,36 @@ put s/2 2
 etcdutl snapshot restore $DIR/copy.db --data-dir=$DIR/restored
 etcdutl snapshot status $DIR/nothing.db
 http NAMES /metrics
+
+# lock and elect
+# These come last, because they leave leases behind. A snapshot counts leases among its keys, so none may expire while it is taken.
+lock mutex --ttl=600 -- sh -c 'echo locked by $ETCD_LOCK_KEY | sed s,/.*,,; exit 7'
+lock mutex true --ttl=600
+lock mutex sh -c 'exit 0' --ttl=5
+lock mutex no-such-program --ttl=600
+lock
+bg LOCK lock held --ttl=20
+until LOCK 'held/' 1
+get held --prefix --count-only -w fields
+bg NEXT lock held --ttl=20
+lock held true --ttl=x
+bg ELECT elect race first
+until ELECT 'first\n' 1
+get race --prefix --print-value-only
+bg LISTEN elect -l race
+until LISTEN 'first\n' 1
+bg SECOND elect race second
+~session stop LOCK
+until NEXT 'held/' 1
+~session stop NEXT
+get held --prefix --keys-only
+~session stop ELECT
+until LISTEN 'second\n' 1
+until SECOND 'second\n' 1
+# The listener first, while it only watches: at the end of a leader it asks for the next, and logs a request that the signal cuts off.
+~session stop LISTEN
+~session stop SECOND
+elect
+elect race
+elect -l race proposal
 `;
