@@ -1,11 +1,12 @@
 /** Runs the rounds of a scenario, in which the systems take turns. A failure is reported, and the run continues. */
-import { mkdirSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "@quorate/base";
 import { removeFolder } from "@quorate/testkit";
 import type { Scenario } from "./catalogue.ts";
 import { memberLogs } from "./cluster.ts";
 import { type Entrant, isMeasuredOn } from "./sides.ts";
+import { stolenTimeWarning } from "./stolen-time.ts";
 import type { Turn } from "./turn.ts";
 
 /** What all turns of a run share. */
@@ -61,7 +62,10 @@ class Contender {
     log(`[${process.uptime().toFixed(0)} s] ${title}`);
     mkdirSync(folder, { recursive: true });
     try {
+      const before = readFileSync("/proc/stat", "utf8");
       await work();
+      const warning = stolenTimeWarning(before, readFileSync("/proc/stat", "utf8"));
+      if (warning !== undefined) log(`  ${warning}`);
     } catch (error) {
       this.#bench.failures.push(`${title}: ${messageOf(error)}`);
       log(`  failed: ${(error as Error).stack}`);
