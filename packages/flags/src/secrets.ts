@@ -1,4 +1,4 @@
-/** Redacts passwords in flags, environment variables and URLs before they are logged, served or printed. */
+/** Redacts passwords and tokens in flags, variables, URLs and messages before they are logged, served or printed. */
 
 /** The replacement for a password, which is the same as in Go's URL.Redacted. */
 const REDACTED = "xxxxx";
