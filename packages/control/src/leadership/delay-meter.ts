@@ -40,6 +40,11 @@ class Series {
   /** The average delay in each past slot (averaging interval), oldest first. There are at most `KEPT_VALUES`. */
   #values: { readonly slot: number; readonly ms: number }[] = [];
 
+  /** The newest average that has not expired, or 0. */
+  get latestMs(): number {
+    return this.#values.at(-1)?.ms ?? 0;
+  }
+
   add(ms: number, weight: number): void {
     this.#sum += ms * weight;
     this.#weight += weight;
@@ -92,6 +97,12 @@ export class DelayMeter {
 
   constructor(options: Pick<LeaderPolicyOptions, "tickMs" | "slotMs" | "floorsMs">) {
     this.#options = options;
+  }
+
+  /** The newest average of each kind of delay. A slowdown shows here seconds before it shows in `recent`. */
+  get latest(): Delays {
+    const { loop, wal, commit, apply } = this.#series;
+    return { loop: loop.latestMs, wal: wal.latestMs, commit: commit.latestMs, apply: apply.latestMs };
   }
 
   /** A sync of the WAL has finished. */

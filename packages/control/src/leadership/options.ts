@@ -37,6 +37,8 @@ export const DEFAULT_LEADER_TUNING: LeaderTuning = {
 export type LeaderPolicyOptions = LeaderTuning & {
   /** The interval at which `tick` is called. */
   readonly tickMs: number;
+  /** The election timeout. */
+  readonly electionMs: number;
   /** The value of `--leader-priority`. */
   readonly priority: number;
   /** If false, the member measures and reports its delays, but never gives up its leadership. */

@@ -114,7 +114,7 @@ class Scene {
       activeSince: (other: bigint) => (this.#links.has(`${id} ${other}`) ? this.#links.get(`${id} ${other}`) : 0),
     };
     return new LeaderPolicy(
-      { ...DEFAULT_LEADER_TUNING, tickMs: TICK_MS, priority, transfers },
+      { ...DEFAULT_LEADER_TUNING, tickMs: TICK_MS, electionMs: 10 * TICK_MS, priority, transfers },
       {
         member,
         requestStatus: (other, done) => {
@@ -311,6 +311,26 @@ describe("control/leadership: priority", () => {
     scene.after(30 * MINUTE);
     assert.deepEqual([scene.moves.map(({ to }) => to), scene.requests], [[3], requests]);
     assert.deepEqual(scene.policy(1).counts, { slow: 0, priority: 1, stall: 0 });
+  });
+
+  for (const [name, condition] of [
+    ["slow disks", { syncMs: 375 }],
+    ["little CPU time", { runsEvery: 4 }],
+  ])
+    for (const fromSeconds of [0, 10])
+      it(`waits while all members have ${name}, from second ${fromSeconds} on`, () => {
+        const scene = new Scene({ priorities: [0, 1] });
+        assert.equal(scene.after(fromSeconds), 1);
+        for (const id of [1, 2, 3]) scene.set(id, condition);
+        assert.equal(scene.after(MINUTE), 1);
+        for (const id of [1, 2, 3]) scene.set(id, new Condition());
+        assert.equal(scene.after(12), 2);
+      });
+
+  it("moves among slow disks that leave time for an election", () => {
+    const scene = new Scene({ priorities: [0, 1] });
+    for (const id of [1, 2, 3]) scene.set(id, { syncMs: 150 });
+    assert.equal(scene.after(12), 2);
   });
 
   it("waits until the member has been connected for a while, to all that the leader reaches", () => {

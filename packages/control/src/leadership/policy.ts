@@ -33,7 +33,7 @@ import type { LeaderPolicyOptions } from "./options.ts";
 import { PeerReports } from "./peer-reports.ts";
 import type { LeaderPolicyDeps } from "./ports.ts";
 import type { LeadershipReport } from "./report.ts";
-import { type Finding, findSlowness, isAboveFloor, isNoWorse, type Slowness } from "./slowness.ts";
+import { endangersElection, type Finding, findSlowness, isAboveFloor, isNoWorse, type Slowness } from "./slowness.ts";
 import { shouldStepDown } from "./step-down.ts";
 import { type LeaderView, targetsForPriority, targetsForSlowness } from "./target.ts";
 import { TransferHistory, type TransferReason } from "./transfer-history.ts";
@@ -246,8 +246,11 @@ export class LeaderPolicy {
     };
     const candidates = [...reports].map(([id, report]) => ({ id, report, match: member.raft.matchOf(id) ?? 0 }));
     if (this.#finding === undefined) {
-      if (this.#history.allowsPriority(member.now()))
-        this.#transfer("priority", targetsForPriority(leader, candidates));
+      // A preference is not worth an outage. The peers' reports lag by seconds, so only the leader's own latest delays
+      // show that all members have just become slow.
+      if (!this.#history.allowsPriority(member.now()) || endangersElection(this.meter.latest, this.#options)) return;
+      const quick = candidates.filter(({ report }) => !endangersElection(report.delaysMs, this.#options));
+      this.#transfer("priority", targetsForPriority(leader, quick));
     } else if (this.#history.allowsSlow(member.now(), this.#tenure?.wasSlow === true)) {
       this.#transfer("slow", targetsForSlowness(leader, this.#finding, candidates));
     }

@@ -3,7 +3,7 @@
  * take 1 ms. A fixed limit alone would flag every member of an overloaded cluster. So a delay must reach a fixed
  * minimum (the floor), and must also be several times the peers' median.
  */
-import { type Delays, SIGNALS, type Signal } from "./options.ts";
+import { type Delays, type LeaderPolicyOptions, SIGNALS, type Signal } from "./options.ts";
 
 /** A member is much slower than another if its delay is this many times as long. */
 const SLOW_RATIO = 4;
@@ -12,6 +12,11 @@ const SLOW_RATIO = 4;
  * of the current leader's delay.
  */
 const TOLERATED_RATIO = 2;
+/**
+ * An election takes up to four syncs in a row: first the candidate and then the voters finish a running sync and save
+ * their vote. A fifth part of the election timeout is left for the network.
+ */
+const DELAYS_PER_ELECTION = 5;
 
 export const SLOW_CAUSES = ["disk", "event_loop", "apply"] as const;
 export type SlowCause = (typeof SLOW_CAUSES)[number];
@@ -52,6 +57,12 @@ export function isMuchFaster(peer: Delays, { signal, ownMs }: Finding): boolean 
  */
 export function isNoWorse(peer: Delays, leader: Delays, floorsMs: Delays): boolean {
   return SIGNALS.every((signal) => peer[signal] < Math.max(floorsMs[signal], TOLERATED_RATIO * leader[signal]));
+}
+
+/** Returns true if members with these delays might not finish an election before the next one begins. */
+export function endangersElection(delays: Delays, { floorsMs, electionMs }: LeaderPolicyOptions): boolean {
+  const limitMs = electionMs / DELAYS_PER_ELECTION;
+  return delays.wal >= Math.max(floorsMs.wal, limitMs) || delays.loop >= Math.max(floorsMs.loop, limitMs);
 }
 
 /**

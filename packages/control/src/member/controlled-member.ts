@@ -336,7 +336,8 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
   }
 
   #newLeaderPolicy(): LeaderPolicy {
-    const options = { ...DEFAULT_LEADER_TUNING, ...this.#options.leadership, tickMs: this.#options.tickMs };
+    const { leadership, tickMs } = this.#options;
+    const options = { ...DEFAULT_LEADER_TUNING, ...leadership, tickMs, electionMs: this.limits.electionTimeoutMs };
     return new LeaderPolicy(options, {
       member: this,
       requestStatus: this.requestStatus,

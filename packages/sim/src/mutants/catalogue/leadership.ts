@@ -44,6 +44,11 @@ export const LEADERSHIP_MUTANTS: readonly Mutant[] = [
         find: "!isDefragmenting() && this.#finding === undefined",
         replace: "!isDefragmenting()",
       },
+      {
+        module: "control/dist/leadership/policy.js",
+        find: "!endangersElection(report.delaysMs, this.#options)",
+        replace: "true",
+      },
     ],
     hint: { only: ["slowDisk"], voters: 3, member: { priorities: [0, 0, 1] } },
     firstSeed: 55,
