@@ -82,6 +82,12 @@ export const SUITES: Catalogue = {
       takes: "20 min",
       run: ["power/main.js"],
     },
+    raft: {
+      does: "compares the raft library with etcd's at every step of 5,000 random scripts",
+      needs: "Go",
+      takes: "3 min",
+      run: ["raft/main.js"],
+    },
     repair: {
       does: "damages one of three members under writes until it has repaired itself 50 times",
       takes: "4 min",

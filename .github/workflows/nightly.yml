@@ -34,6 +34,7 @@ jobs:
           - suite -- mutants
           - suite -- overload
           - suite -- power
+          - suite -- raft
           - suite -- repair
           - suite -- restores
           - suite -- robustness

@@ -33,6 +33,7 @@ function reset(r: Raft, term: Term): void {
   r.pendingConfIndex = 0;
   r.uncommittedSize = 0;
   r.readOnly = new ReadOnly();
+  // Divergence: etcd keeps these reads, and responds to them if the member leads again, however much later that is.
   r.pendingReadIndexMessages = [];
 }
 

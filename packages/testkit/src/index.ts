@@ -20,6 +20,7 @@ export {
   runCommand,
   startCommand,
 } from "./node-command.ts";
+export { replayCorpus } from "./node-corpus.ts";
 export { DnsServer } from "./node-dns-server.ts";
 export {
   ETCD_RELEASES,

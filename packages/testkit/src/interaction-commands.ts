@@ -1,5 +1,4 @@
 /** The commands of interaction scripts. Their behaviour and output are those of etcd-io/raft's test harness. */
-import { hasCode, messageOf } from "@quorate/base";
 import {
   ConfChangeTransition,
   type ConfState,
@@ -24,7 +23,7 @@ import {
 } from "@quorate/raft";
 import { argValue, type Directive, idArgs, scanBoolean, scanId, scanNumber } from "./datadriven.ts";
 import { forwardConfChange } from "./forward-conf-change.ts";
-import { type Interaction, InteractionError } from "./interaction.ts";
+import { describeError, type Interaction, InteractionError } from "./interaction.ts";
 import { InteractionNode } from "./interaction-node.ts";
 
 const ELECTION_TICK = 3;
@@ -39,8 +38,7 @@ export function handleInteraction(env: Interaction, d: Directive): string {
     run(env, d);
   } catch (error) {
     if (!(error instanceof RaftError || error instanceof InteractionError)) throw error;
-    // etcd does not say why.
-    problem = hasCode(error, "ProposalDropped") ? "raft proposal dropped" : messageOf(error);
+    problem = describeError(error);
   }
   if (problem !== undefined && env.output.isSilent) return problem;
   const text = env.output.text + (problem ?? "");
@@ -70,8 +68,9 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   "propose-conf-change": proposeConfChange,
   "raft-log": (env, d) => printLog(env, env.node(firstId(d))),
   "raft-state": printStates,
-  // Not one of etcd's: its transcripts have no reads.
+  // etcd's harness lacks the next two commands.
   "read-index": (env, d) => env.node(firstId(d)).raw.readIndex(new TextEncoder().encode(d.args[1]?.key ?? "")),
+  "report-snapshot": reportSnapshot,
   "report-unreachable": reportUnreachable,
   "send-snapshot": sendSnapshot,
   "set-randomized-election-timeout": (env, d) =>
@@ -103,13 +102,14 @@ function addNodes(env: Interaction, d: Directive): void {
 
 function nodeConfig(env: Interaction, d: Directive): Omit<Config, "id" | "storage"> {
   const flag = (key: string): boolean => scanBoolean(d, argValue(d, key) ?? "false");
+  const maxSize = argValue(d, "max-size-per-msg");
   const readOnly = argValue(d, "read-only") ?? "safe";
   if (readOnly !== "safe" && readOnly !== "lease-based")
     throw new InteractionError(`invalid read-only option "${readOnly}"`);
   return {
     electionTick: ELECTION_TICK,
     heartbeatTick: HEARTBEAT_TICK,
-    maxSizePerMsg: Number.POSITIVE_INFINITY,
+    maxSizePerMsg: maxSize === undefined ? Number.POSITIVE_INFINITY : scanNumber(d, maxSize),
     maxInflightMsgs: scanNumber(d, argValue(d, "inflight") ?? `${DEFAULT_INFLIGHT}`),
     maxCommittedSizePerReady: scanNumber(d, argValue(d, "max-committed-size-per-ready") ?? "0"),
     asyncStorageWrites: flag("async-storage-writes"),
@@ -231,16 +231,18 @@ function printStates(env: Interaction): void {
   }
 }
 
+function reportSnapshot(env: Interaction, d: Directive): void {
+  const [on, of] = twoIds(d);
+  env.node(on).raw.reportSnapshot(of, scanBoolean(d, argValue(d, "failed") ?? "false") ? "failure" : "finish");
+}
+
 function reportUnreachable(env: Interaction, d: Directive): void {
-  const [on, of] = idArgs(d);
-  if (on === undefined || of === undefined || d.args.length !== 2)
-    throw new InteractionError("must specify exactly two node IDs");
+  const [on, of] = twoIds(d);
   env.node(on).raw.reportUnreachable(of);
 }
 
 function sendSnapshot(env: Interaction, d: Directive): void {
-  const [from, to] = idArgs(d);
-  if (from === undefined || to === undefined) throw new InteractionError("must specify exactly two node IDs");
+  const [from, to] = twoIds(d);
   const { raw, newest } = env.node(from);
   const m = newMessage({
     type: MessageType.MsgSnap,
@@ -251,6 +253,13 @@ function sendSnapshot(env: Interaction, d: Directive): void {
   });
   env.queue(m);
   env.output.write(describeMessage(m));
+}
+
+function twoIds(d: Directive): [bigint, bigint] {
+  const [first, second, ...more] = idArgs(d);
+  if (first === undefined || second === undefined || more.length > 0)
+    throw new InteractionError("must specify exactly two node IDs");
+  return [first, second];
 }
 
 function firstId(d: Directive): bigint {

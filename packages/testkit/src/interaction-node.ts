@@ -56,6 +56,12 @@ export class InteractionNode {
     return this.#history[this.#history.length - 1] as Snapshot;
   }
 
+  /** Replaces the log and the applied state with a received snapshot. */
+  restore(snapshot: Snapshot): void {
+    this.storage.applySnapshot(snapshot);
+    this.#history.push(snapshot);
+  }
+
   /** Applies committed entries in order, each adding a snapshot to the history. */
   apply(entries: readonly Entry[]): void {
     for (const entry of entries) {

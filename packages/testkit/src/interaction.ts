@@ -2,7 +2,7 @@
  * Interaction scripts: any number of raft members driven by hand, one directive at a time, through the public API of
  * raft. It replays etcd-io/raft's own transcripts; nothing here knows any particular one.
  */
-import { messageOf } from "@quorate/base";
+import { hasCode, messageOf } from "@quorate/base";
 import { type Message, messageTypeName, newMessage } from "@quorate/proto";
 import {
   describeMessage,
@@ -19,6 +19,11 @@ import { InteractionOutput } from "./interaction-output.ts";
 /** A directive that failed; the message is the directive's output. */
 export class InteractionError extends Error {
   override readonly name = "InteractionError";
+}
+
+/** Returns etcd's text for an error. etcd does not say why it has dropped a proposal. */
+export function describeError(error: unknown): string {
+  return hasCode(error, "ProposalDropped") ? "raft proposal dropped" : messageOf(error);
 }
 
 export class Interaction {
@@ -97,7 +102,7 @@ export class Interaction {
       try {
         this.node(to).raw.step(m);
       } catch (error) {
-        this.output.write(`${messageOf(error)}\n`);
+        this.output.write(`${describeError(error)}\n`);
       }
     }
     return taken.length;
@@ -156,7 +161,7 @@ function save(node: InteractionNode, { hardState, entries, snapshot }: Saved): v
   if (hardState !== undefined) node.storage.setHardState(hardState);
   if (snapshot !== undefined && !isEmptySnapshot(snapshot)) {
     if (entries.length > 0) throw new InteractionError("can't apply snapshot and entries at the same time");
-    node.storage.applySnapshot(snapshot);
+    node.restore(snapshot);
   } else {
     node.storage.append(entries);
   }
