@@ -1,7 +1,7 @@
 /** The long suites. Each has a folder here, except those that run test files of the packages. */
 import type { Catalogue } from "@quorate/testkit";
 
-const TESTS = "../../tools/dist/run-tests.js";
+const TESTS = "../../tools/dist/runner/main.js";
 
 export const SUITES: Catalogue = {
   script: "suite",

@@ -51,7 +51,7 @@ describe("suites/catalogue", () => {
     const readmes = [
       "packages",
       "packages/sim",
-      "tools",
+      "tools/runner",
       ...Object.keys(SUITES.entries).map((name) => `suites/${name}`),
     ]
       .map((folder) => `${folder}/README.md`)

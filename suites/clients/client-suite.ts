@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { etcdRelease, runCommand } from "@quorate/testkit";
 import type { Part, PartResult } from "../common/part.ts";
 
-const RUN_TESTS = join(import.meta.dirname, "../../../tools/dist/run-tests.js");
+const RUN_TESTS = join(import.meta.dirname, "../../../tools/dist/runner/main.js");
 /** The runner ends a file that hangs long before this. */
 const SUITE_MS = 3_600_000;
 

@@ -143,7 +143,7 @@ function tryDashboard(): void {
   const command = join(installLocally(own, tarballIn(folder), folder), "node_modules/quorate/bin/quorate");
   const env = { ...environment(own.node), QUORATE_INSTALLED: command };
   // The runner reports failures on its standard output.
-  const test = [join(ROOT, "tools/dist/run-tests.js"), "dashboard/dist/frame/process-shell"];
+  const test = [join(ROOT, "tools/dist/runner/main.js"), "dashboard/dist/frame/process-shell"];
   execFileSync(own.node, test, { env, stdio: ["ignore", "inherit", "pipe"] });
 }
 

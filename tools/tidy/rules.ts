@@ -192,7 +192,7 @@ function checkDeadFiles(files: readonly SourceFile[]): Finding[] {
       alive.add(resolve(file.path, `./${match[1]}.ts`));
   }
   const isEntry = ({ path, isTest }: SourceFile): boolean =>
-    isTest || path.endsWith(".d.ts") || /(^|\/)(index|[^/]*main|run-tests)\.ts$/.test(path);
+    isTest || path.endsWith(".d.ts") || /(^|\/)(index|[^/]*main)\.ts$/.test(path);
   return files
     .filter((file) => !isEntry(file) && !alive.has(file.path))
     .map(({ path }) => ({ path, line: 1, message: "nothing imports this file: delete it" }));

@@ -13,8 +13,8 @@ import { readTestOptions, type TestOptions, USAGE } from "./test-options.ts";
 import { runProcess } from "./test-process.ts";
 import { TestReport } from "./test-report.ts";
 import { type FileTimes, timesTable } from "./test-times.ts";
-import { IN_PRODUCT } from "./tidy/layers.ts";
-import { ROOT, readSources } from "./tidy/repository.ts";
+import { IN_PRODUCT } from "../tidy/layers.ts";
+import { ROOT, readSources } from "../tidy/repository.ts";
 
 const TIMES_FOLDER = "data-test-times";
 /** Matches the code of a test that tries many random inputs, or starts a process. */

@@ -4,14 +4,14 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { commandOutput, runCommand } from "@quorate/testkit";
 import { NOT_SAMPLED, SAMPLED } from "./test-levels.ts";
-import { readSources } from "./tidy/repository.ts";
+import { readSources } from "../tidy/repository.ts";
 
-const RUNNER = join(import.meta.dirname, "run-tests.js");
+const RUNNER = join(import.meta.dirname, "main.js");
 const NEEDS_PROGRAM = /\b(skipWithout(Etcd|S3)|ETCD_RELEASES|notInstalled|findChromium|describeInBrowser)\b/;
 const listed = async (...args) =>
   (await commandOutput(process.execPath, [RUNNER, "--list", ...args])).trim().split("\n");
 
-describe("tools/test-levels", () => {
+describe("tools/runner/test-levels", () => {
   const sources = readSources();
   const tests = [...sources.keys()].filter((path) => /\.test\.tsx?$/.test(path)).sort();
 
@@ -36,8 +36,8 @@ describe("tools/test-levels", () => {
   });
 
   it("finds a file outside the sample by the path of its source or of its compiled form", async () => {
-    for (const word of ["tools/node-test-levels.test.ts", "dist/node-test-levels", import.meta.filename])
-      assert.deepEqual(await listed(word), ["tools/node-test-levels.test.ts"]);
+    for (const word of ["tools/runner/node-test-levels.test.ts", "dist/runner/node-test-levels", import.meta.filename])
+      assert.deepEqual(await listed(word), ["tools/runner/node-test-levels.test.ts"]);
   });
 
   for (const [argument, message] of [

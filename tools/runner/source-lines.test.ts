@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { toSourceLines } from "./source-lines.ts";
 
-const SOURCE = join(import.meta.dirname, "../source-lines.test.ts");
+const SOURCE = join(import.meta.dirname, "../../runner/source-lines.test.ts");
 
-describe("tools/source-lines", () => {
+describe("tools/runner/source-lines", () => {
   it("finds the line of the source in the stack of an error", () => {
     const { stack } = new Error("marked");
     const [place = "", line = ""] = toSourceLines(stack ?? "").match(/[^\s(]+source-lines\.test\.ts:(\d+):\d+/) ?? [];

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { LoadAwareTimeout } from "./load-aware-timeout.ts";
 
-describe("tools/load-aware-timeout", () => {
+describe("tools/runner/load-aware-timeout", () => {
   for (const { loadFactor, seconds } of [
     { loadFactor: 1, seconds: 60 },
     { loadFactor: 4, seconds: 240 },

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { runCommand, skipWithoutLinux } from "@quorate/testkit";
-import { ROOT } from "./tidy/repository.ts";
+import { ROOT } from "../tidy/repository.ts";
 
 describe(".ci/steps.sh", { skip: skipWithoutLinux("bash") }, () => {
   for (const [steps, code, continues] of [

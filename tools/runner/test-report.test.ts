@@ -9,7 +9,7 @@ function newReport(expectedSkips = undefined) {
   return { lines, report: new TestReport({ processes: 12, expectedSkips, print: (line) => lines.push(line.trim()) }) };
 }
 
-describe("tools/test-report", () => {
+describe("tools/runner/test-report", () => {
   it("shows the progress, counts and time of each process", () => {
     const { lines, report } = newReport();
     for (const process of ["a", "b", "a"]) report.passed(process, event("runs"));

@@ -5,7 +5,7 @@ import { describe, it } from "node:test";
 import { commandOutput, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { divideTimes, timesTable } from "./test-times.ts";
 
-describe("tools/test-times", () => {
+describe("tools/runner/test-times", () => {
   it("divides the times of a process among its files, and shows the slowest first", () => {
     const shared = divideTimes({ wallMs: 8_000, cpuMs: 4_000 }, new Map(Object.entries({ a: 10, b: 30 })));
     const single = divideTimes({ wallMs: 3_000, cpuMs: 5_000 }, new Map([["c", 0]]));

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, relative, sep } from "node:path";
 import type { TestProcesses } from "./test-lanes.ts";
-import { ROOT } from "./tidy/repository.ts";
+import { ROOT } from "../tidy/repository.ts";
 
 export type TestProcess = { readonly name: string; readonly files: readonly string[] };
 type Lane = keyof TestProcesses<TestProcess>;

@@ -4,7 +4,7 @@ import { readTestOptions } from "./test-options.ts";
 
 const seedOf = (args, env = {}) => readTestOptions(args, env).seed;
 
-describe("tools/test-options", () => {
+describe("tools/runner/test-options", () => {
   it("takes the seed from --seed, then from SEED, and otherwise uses 1", () => {
     assert.deepEqual([seedOf(["--seed=0"], { SEED: "5" }), seedOf([], { SEED: "5" }), seedOf([])], ["0", "5", "1"]);
     assert.throws(() => seedOf([], { SEED: "x" }), /SEED needs a whole number or "random", not "x"/);

@@ -3,8 +3,8 @@
  * for signs in the sources, so a new use of such an API selects its tests without a change here.
  */
 import { posix } from "node:path";
-import { IN_PRODUCT } from "./tidy/layers.ts";
-import { importsOf, type SourceFile } from "./tidy/source-file.ts";
+import { IN_PRODUCT } from "../tidy/layers.ts";
+import { importsOf, type SourceFile } from "../tidy/source-file.ts";
 
 /** These change who owns memory, so they affect all code that builds on the file. */
 const INHERITED: Readonly<Record<string, RegExp>> = {

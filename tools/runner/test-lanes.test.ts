@@ -24,7 +24,7 @@ async function runAll(computing: readonly string[], others: readonly string[]) {
   return { ...started, most };
 }
 
-describe("tools/test-lanes", () => {
+describe("tools/runner/test-lanes", () => {
   it("runs every file once, and only computing ones at a low priority, one at a time", async () => {
     const [computing, others] = [named("computing", MIN_WAITING_FOR_LOW), named("other", 2 * MIN_WAITING_FOR_LOW)];
     const { normal, low, most } = await runAll(computing, others);
