@@ -3,6 +3,8 @@
 
 steps_folder=$(mktemp -d)
 started=()
+# Each step that passes appends its wall and CPU seconds to this file.
+times_file=/dev/null
 trap end_steps EXIT
 
 # step NAME COMMAND...
@@ -16,9 +18,14 @@ step() (
 # check NAME COMMAND...: a step that no other depends on. If it fails, the script continues, and fails at its end.
 # Its last lines are repeated there, since they may be an hour up in the log.
 check() {
-  local log
+  local log output tee
   log=$(mktemp "$steps_folder/check.XXXXXX")
-  step "$@" > >(tee "$log") 2>&1 || ln -s "$log" "$log.failed"
+  exec {output}> >(tee "$log")
+  tee=$!
+  step "$@" >&"$output" 2>&1 {output}>&- || ln -s "$log" "$log.failed"
+  exec {output}>&-
+  # Wait for the step's last lines, but not for ever: a process that it left behind may keep the pipe open.
+  timeout 30 tail --pid="$tee" --sleep-interval=0.05 -f /dev/null || true
 }
 
 # start NAME COMMAND...: a step in the background, in its own process group. `finish_started` prints its output.
@@ -42,8 +49,11 @@ finish_started() {
 
 # record_step NAME SECONDS STATUS
 record_step() {
-  local outcome=ok
+  local outcome=ok stat
   (($3 == 0)) || outcome=FAIL
+  # Fields 16 and 17 are the CPU time of this shell's children, in hundredths of a second.
+  read -ra stat <"/proc/$BASHPID/stat"
+  (($3 != 0)) || echo "$2 $(((stat[15] + stat[16]) / 100)) $1" >>"$times_file"
   printf '%-4s %3d:%02d  %s\n' "$outcome" $(($2 / 60)) $(($2 % 60)) "$1" >>"$steps_folder/durations"
 }
 

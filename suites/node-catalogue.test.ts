@@ -38,7 +38,8 @@ describe("suites/catalogue", () => {
 
   it("has a workflow that runs what the README says, and every part of .ci/run", () => {
     const runs = Object.values(jobsOf("ci")).map(({ steps }) => steps.flatMap(({ run }) => run ?? []));
-    assert.deepEqual(runs, [["npm install", "npm test"], ['.ci/run "$PART"']]);
+    assert.deepEqual(runs, [["npm install", "npm test"], ['.ci/run --full "$PART"']]);
+    assert.match(read(".github/workflows/release.yml"), /run: \.ci\/run --full$/m);
     const script = read(".ci/run");
     const parts = /^PARTS=\((.*)\)$/m.exec(script)[1].split(" ");
     assert.deepEqual(jobsOf("ci").part.strategy.matrix.part, parts);
@@ -57,7 +58,8 @@ describe("suites/catalogue", () => {
       .map((folder) => `${folder}/README.md`)
       .filter((path) => existsSync(join(ROOT, path)));
     const texts = [
-      read(".ci/run").replace(/(^ +|part=\w+ )dose /gm, "npm run suite -- "),
+      read(".ci/run"),
+      read("tools/ci/jobs.ts").replace(/["`]suite /g, "npm run suite -- "),
       ...jobsOf("nightly").suite.strategy.matrix.script.map((script) => `npm run ${script}`),
       ...["README.md", "CONTRIBUTING.md", ...readmes, ...docs.map((name) => `docs/${name}`)].map(read),
     ];

@@ -42,7 +42,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [sample, old-node, install, mutants, artifacts, clusters, files, alone]
+        part: [sample, old-node, install, simulations, artifacts, clusters, files, alone]
     steps:
       - uses: actions/checkout@v6
         with:
@@ -53,8 +53,13 @@ jobs:
           node-version: 20
           cache: npm
       # These parts install few programs or none, so they must not save the cache that the others restore.
-      - if: matrix.part != 'sample' && matrix.part != 'install' && matrix.part != 'mutants'
+      - if: matrix.part != 'sample' && matrix.part != 'install' && matrix.part != 'simulations'
         uses: ./.github/actions/setup
-      - run: .ci/run "$PART"
+      - if: matrix.part == 'simulations'
+        uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache-dependency-path: suites/raft/generator/go.sum
+      - run: .ci/run --full "$PART"
         env:
           PART: ${{ matrix.part }}

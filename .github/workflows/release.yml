@@ -11,7 +11,7 @@ permissions:
 jobs:
   pack:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
         with:
@@ -23,7 +23,7 @@ jobs:
       - name: Check that the tag names the package's version
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
       - uses: ./.github/actions/setup
-      - run: .ci/run
+      - run: .ci/run --full
       - name: Give the package the name that the repository's owner has set
         id: name
         env:

@@ -25,6 +25,12 @@ describe(".ci/steps.sh", { skip: skipWithoutLinux("bash") }, () => {
     assert.match(stdout, /in all\n\n=== a\nthe cause\n$/);
   });
 
+  it("saves the times of the steps that pass", async () => {
+    const script = `set -euo pipefail; source .ci/steps.sh; times_file=$steps_folder/times
+      check "a b" true; check c false; cat "$times_file" >&2`;
+    assert.match((await runCommand("bash", ["-c", script], { cwd: ROOT })).stderr, /^\d+ \d+ a b\n$/);
+  });
+
   it("refuses an unknown part of .ci/run before it runs a step", async () => {
     const { exitCode, stdout, stderr } = await runCommand(".ci/run", ["file"], { cwd: ROOT });
     assert.deepEqual([exitCode, stdout], [2, ""]);

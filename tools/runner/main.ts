@@ -1,9 +1,11 @@
 /** `npm test`: selects compiled tests, runs them in child processes, and reports. test-options.ts has the usage. */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { delimiter, join } from "node:path";
+import { delimiter, dirname, join, resolve } from "node:path";
 import { messageOf } from "@quorate/base";
 import { hideExtraCas, PROGRAMS_FOLDER, tempFolder } from "@quorate/testkit";
+import { IN_PRODUCT } from "../tidy/layers.ts";
+import { ROOT, readSources } from "../tidy/repository.ts";
 import { dependsOnNodeVersion } from "./node-version.ts";
 import { toSourceLines } from "./source-lines.ts";
 import { compiledOf, findTestFiles, needsOwnProcess, planProcesses, runsAlone } from "./test-files.ts";
@@ -13,8 +15,6 @@ import { readTestOptions, type TestOptions, USAGE } from "./test-options.ts";
 import { runProcess } from "./test-process.ts";
 import { TestReport } from "./test-report.ts";
 import { type FileTimes, timesTable } from "./test-times.ts";
-import { IN_PRODUCT } from "../tidy/layers.ts";
-import { ROOT, readSources } from "../tidy/repository.ts";
 
 const TIMES_FOLDER = "data-test-times";
 /** Matches the code of a test that tries many random inputs, or starts a process. */
@@ -43,8 +43,9 @@ function optionsOrExit(): TestOptions {
 function select(files: readonly string[]): string[] {
   const { words, level, unit = false } = options;
   const sources = options["node-dependent"] === true ? readSources() : undefined;
-  return files
-    .filter((file) => words.length === 0 || words.some((word) => hasInPath(file, word)))
+  // The files start in the order of the words.
+  const named = new Set(words.flatMap((word) => files.filter((file) => hasInPath(file, word))));
+  return (words.length === 0 ? files : [...named])
     .filter((file) => sources === undefined || dependsOnNodeVersion(file, sources))
     .filter((file) => options.alone === undefined || runsAlone(file) === options.alone)
     .filter((file) => isInLevel(file, level) && (!unit || isUnitTest(file)));
@@ -78,17 +79,20 @@ async function runSelected(): Promise<boolean> {
     "To run every file: .ci/install && npm run test:all. To run some: npm test -- WORD (see npm test -- --help).",
   ];
   return report.finish([
-    ...(times.length > 1 ? [`The slowest files (${saveTimes(times)} has all):`, ...timesTable(times)] : []),
+    ...(times.length > 1 || options.times !== undefined
+      ? [`The slowest files (${saveTimes(times)} has all):`, ...timesTable(times)]
+      : []),
     `Ran ${what} in ${Math.round(process.uptime())} s.`,
     ...(options.level === "sample" ? leftOut : []),
   ]);
 }
 
-/** Returns the file's path. CI makes several runs, so each kind of selection has a file of its own. */
+/** Returns the file's path. */
 function saveTimes(times: readonly FileTimes[]): string {
-  const path = `${TIMES_FOLDER}/${options.alone === true ? "alone" : options.level}.txt`;
-  mkdirSync(join(ROOT, TIMES_FOLDER), { recursive: true });
-  writeFileSync(join(ROOT, path), `${timesTable(times, times.length).join("\n")}\n`);
+  const path = options.times ?? `${TIMES_FOLDER}/${options.level}.txt`;
+  const flag = options.times === undefined ? "w" : "a";
+  mkdirSync(dirname(resolve(ROOT, path)), { recursive: true });
+  writeFileSync(resolve(ROOT, path), `${timesTable(times, times.length).join("\n")}\n`, { flag });
   return path;
 }
 

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { commandOutput, runCommand } from "@quorate/testkit";
-import { NOT_SAMPLED, SAMPLED } from "./test-levels.ts";
 import { readSources } from "../tidy/repository.ts";
+import { NOT_SAMPLED, SAMPLED } from "./test-levels.ts";
 
 const RUNNER = join(import.meta.dirname, "main.js");
 const NEEDS_PROGRAM = /\b(skipWithout(Etcd|S3)|ETCD_RELEASES|notInstalled|findChromium|describeInBrowser)\b/;

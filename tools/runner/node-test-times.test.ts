@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { commandOutput, skipWithoutLinux, tempFolder } from "@quorate/testkit";
-import { divideTimes, timesTable } from "./test-times.ts";
+import { divideTimes, parseTimes, timesTable } from "./test-times.ts";
 
 describe("tools/runner/test-times", () => {
   it("divides the times of a process among its files, and shows the slowest first", () => {
@@ -14,6 +14,12 @@ describe("tools/runner/test-times", () => {
       "    6.0     3.0  b",
       "    3.0     5.0  c",
     ]);
+  });
+
+  it("reads its own tables, and names a malformed line", () => {
+    const text = timesTable([{ file: "suite a", wallMs: 1_500, cpuMs: 500 }]).join("\r\n");
+    assert.deepEqual([...parseTimes("t", text)], [["suite a", { wallMs: 1_500, cpuMs: 500 }]]);
+    assert.throws(() => parseTimes("t", `${text}\n=======`), /t:3: expected wall seconds/);
   });
 
   it("counts the CPU time of a child process", { skip: skipWithoutLinux("/proc") }, async () => {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { dependsOnNodeVersion, END_TO_END, hasSign, SIGNS, type Sources, untestedFiles } from "./node-version.ts";
 import { IN_PRODUCT } from "../tidy/layers.ts";
 import { readSources } from "../tidy/repository.ts";
 import { sourceFile } from "../tidy/source-file.ts";
+import { dependsOnNodeVersion, END_TO_END, hasSign, SIGNS, type Sources, untestedFiles } from "./node-version.ts";
 
 const FOLDER = "packages/storage/src/";
 const FREES = 'import { assert, freeBytes } from "@quorate/base";';
@@ -42,7 +42,11 @@ describe("tools/runner/node-version", () => {
 
     it("selects a test for every file of the product that has a sign", () => {
       const untested = untestedFiles(sources);
-      assert.deepEqual(untested, [], `name the test of ${untested.join(", ")} in END_TO_END of tools/runner/node-version.ts`);
+      assert.deepEqual(
+        untested,
+        [],
+        `name the test of ${untested.join(", ")} in END_TO_END of tools/runner/node-version.ts`,
+      );
     });
 
     it("finds every sign in the product's packages", () => {

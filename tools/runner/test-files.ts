@@ -1,8 +1,8 @@
 /** Finds the test files, and plans the processes that run them. A test file is named by its source's path. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, relative, sep } from "node:path";
-import type { TestProcesses } from "./test-lanes.ts";
 import { ROOT } from "../tidy/repository.ts";
+import type { TestProcesses } from "./test-lanes.ts";
 
 export type TestProcess = { readonly name: string; readonly files: readonly string[] };
 type Lane = keyof TestProcesses<TestProcess>;

@@ -18,13 +18,14 @@ npm test -- --seed=7           the seed of every random test; the default is SEE
 npm test -- --seed=random      draws a new seed, and prints it
 npm test -- --fuzz=100000      fuzz tests try that many inputs each, and measure time
 npm test -- --expect-skips=F   fails on a skip whose reason contains no line of that file
+npm test -- --times=F          appends the time of each test file to that file
 npm test -- --rewrite          rewrites data-driven files with the actual output`;
 
 const WHOLE_NUMBER = /^\d{1,15}$/;
 
 type Switch = "all" | "rest" | "unit" | "long" | "node-dependent" | "list" | "rewrite" | "help";
 
-export type TestOptions = Readonly<Partial<Record<Switch, boolean> & Record<"fuzz", string>>> & {
+export type TestOptions = Readonly<Partial<Record<Switch, boolean> & Record<"fuzz" | "times", string>>> & {
   readonly seed: string;
   /** True selects only the files that run alone, and false only the others. */
   readonly alone: boolean | undefined;
@@ -44,6 +45,7 @@ export function readTestOptions(args: string[], env: NodeJS.ProcessEnv): TestOpt
       name: text,
       seed: text,
       fuzz: text,
+      times: text,
       all: flag,
       rest: flag,
       alone: flag,

@@ -5,13 +5,13 @@ import { join } from "node:path";
 import { run } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { tempFolder } from "@quorate/testkit";
+import { ROOT } from "../tidy/repository.ts";
 import { LoadAwareTimeout } from "./load-aware-timeout.ts";
 import { compiledOf, type TestProcess } from "./test-files.ts";
 import type { Priority } from "./test-lanes.ts";
 import type { TestOptions } from "./test-options.ts";
 import type { TestEvent, TestReport } from "./test-report.ts";
 import { divideTimes, type FileTimes } from "./test-times.ts";
-import { ROOT } from "../tidy/repository.ts";
 
 /** A test process may take this long before it counts as hung, on a machine without other work. */
 const TIMEOUT_MS = 360_000;

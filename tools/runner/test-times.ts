@@ -4,6 +4,7 @@ export type Times = { readonly wallMs: number; readonly cpuMs: number };
 export type FileTimes = Times & { readonly file: string };
 
 const SLOWEST_SHOWN = 10;
+const HEADING = " wall s   CPU s";
 
 /**
  * Divides the times of a process among its files. Files that share a process only compute, one after another, so each
@@ -19,10 +20,29 @@ export function divideTimes(whole: Times, testMsByFile: ReadonlyMap<string, numb
 
 /** Returns the lines of a table in seconds, with the slowest file first. */
 export function timesTable(times: readonly FileTimes[], rows: number = SLOWEST_SHOWN): string[] {
+  return formatTimes(times.toSorted((a, b) => b.wallMs - a.wallMs).slice(0, rows));
+}
+
+/** Returns the lines of a table in seconds, in the given order. */
+export function formatTimes(times: readonly FileTimes[]): string[] {
   const column = (ms: number): string => (ms / 1_000).toFixed(1).padStart(7);
-  const slowest = times.toSorted((a, b) => b.wallMs - a.wallMs).slice(0, rows);
-  return [
-    " wall s   CPU s",
-    ...slowest.map(({ file, wallMs, cpuMs }) => `${column(wallMs)} ${column(cpuMs)}  ${file}`),
-  ];
+  return [HEADING, ...times.map(({ file, wallMs, cpuMs }) => `${column(wallMs)} ${column(cpuMs)}  ${file}`)];
+}
+
+/**
+ * Reads one or more tables. A later row replaces an earlier one of the same name.
+ * @throws Error that names a malformed line.
+ */
+export function parseTimes(path: string, text: string): Map<string, Times> {
+  const times = new Map<string, Times>();
+  for (const [i, line] of text
+    .split("\n")
+    .map((each) => each.trim())
+    .entries()) {
+    if (line === "" || line === HEADING.trim()) continue;
+    const [, wall, cpu, name] = /^(\d+(?:\.\d+)?)\s+(\d+(?:\.\d+)?)\s+(.+)$/.exec(line) ?? [];
+    if (name === undefined) throw new Error(`${path}:${i + 1}: expected wall seconds, CPU seconds and a name`);
+    times.set(name, { wallMs: 1_000 * Number(wall), cpuMs: 1_000 * Number(cpu) });
+  }
+  return times;
 }
