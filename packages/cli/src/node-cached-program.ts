@@ -9,7 +9,13 @@ import { readFileSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Script } from "node:vm";
-import { readCodeCache, SHIPPED_CACHE_FOLDER, userCacheFolder, writeCodeCache } from "./node-code-cache.ts";
+import {
+  nodeBuildId,
+  readCodeCache,
+  SHIPPED_CACHE_FOLDER,
+  userCacheFolder,
+  writeCodeCache,
+} from "./node-code-cache.ts";
 
 /** The bundled script evaluates to this function. Its parameters replace `import.meta` and `import()`. */
 type Program = (
@@ -31,8 +37,9 @@ const MEMBER_READY = "quorate:member-ready";
 
 export async function runCached(file: string, kind: RunKind): Promise<void> {
   const source = { text: readFileSync(file), ownerId: statSync(file).uid };
-  const name = `${basename(file, ".script.js")}-${process.version}-${process.arch}.cache`;
-  const folder = userCacheFolder();
+  const build = nodeBuildId();
+  const name = `${basename(file, ".script.js")}-${build}.cache`;
+  const folder = build === undefined ? undefined : userCacheFolder();
   // Prefer the user's cache to the cache shipped with the release. If both exist, the user's cache was saved because V8
   // rejected the shipped cache, for example under different flags.
   const found =

@@ -41,6 +41,22 @@ export function userCacheFolder({ XDG_CACHE_HOME, HOME = "" }: NodeJS.ProcessEnv
   return isAbsolute(base) && process.geteuid !== undefined ? join(base, "quorate") : undefined;
 }
 
+/**
+ * Identifies this build of Node, for the names of its caches. V8 accepts the cache of another build of the same
+ * version, and may then crash. The result survives unpacking an archive, which changes the binary's path and time. It
+ * is undefined if the binary cannot be examined, and no cache must then be used.
+ */
+export function nodeBuildId(): string | undefined {
+  try {
+    const { size, mtimeMs } = statSync(process.execPath);
+    const id = `${process.version}-${process.arch}-${process.versions.v8}-${size}`;
+    // Distributions put V8 into a shared library. The binary is then a stub, and a patch may change only its time.
+    return Reflect.get(process.config.variables, "node_shared") === true ? `${id}-${Math.floor(mtimeMs / 1_000)}` : id;
+  } catch {
+    return undefined;
+  }
+}
+
 export function readCodeCache(path: string, source: CachedSource): CodeCache | undefined {
   const isTrusted = (stats: Stats): boolean => isWritableOnlyBy([process.geteuid?.(), ROOT_ID, source.ownerId], stats);
   try {

@@ -1,6 +1,7 @@
 /** The code cache of real programs. A program that accepts a complete cache saves none, which shows what it loaded. */
 import assert from "node:assert/strict";
 import {
+  appendFileSync,
   chmodSync,
   chownSync,
   cpSync,
@@ -9,6 +10,7 @@ import {
   readFileSync,
   statSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -22,7 +24,13 @@ const HEAP_FLAGS = ["--max-semi-space-size=16", "--initial-old-space-size=128"];
 const NOBODY = 65534;
 const notRoot = process.geteuid?.() !== 0 && "needs Linux with root, to give a file away";
 
-const cacheIn = (home, program) => join(home, ".cache/quorate", `${program}-${process.version}-${process.arch}.cache`);
+function cacheIn(home, program) {
+  const folder = join(home, ".cache/quorate");
+  return join(
+    folder,
+    readdirSync(folder).find((name) => name.startsWith(program)),
+  );
+}
 
 /** The time tells two files apart that had the same inode. */
 function identityOf(file) {
@@ -67,8 +75,8 @@ describe("cli/process-code-cache", { skip: process.platform === "win32" && "Wind
   /** Saves a complete cache, changes something, and says whether the next command loads the cache. */
   async function isLoadedAfter(change, root = ROOT) {
     const home = tempFolder();
-    const file = cacheIn(home, "ctl-main");
     assert.equal(await run(home, ["put", "k", "v"], root), 0);
+    const file = cacheIn(home, "ctl-main");
     change(file);
     const changed = identityOf(file);
     assert.equal(await run(home, ["get", "k"], root), 0);
@@ -120,6 +128,33 @@ describe("cli/process-code-cache", { skip: process.platform === "win32" && "Wind
     const script = join(root, "dist/ctl-main.script.js");
     const edit = () => writeFileSync(script, readFileSync(script, "latin1").replace('"use strict"', "'use strict'"));
     assert.equal(await isLoadedAfter(edit, root), false);
+  });
+
+  it("belongs to one build of Node, wherever that is unpacked", async () => {
+    const [HOME, folder] = [tempFolder(), tempFolder()];
+    const [node, moved, preload] = ["node", "moved", "preload.cjs"].map((name) => join(folder, name));
+    const cachesAfter = async (execPath, v8 = process.versions.v8, isShared = false) => {
+      const config = { ...process.config, variables: { ...process.config.variables, node_shared: isShared } };
+      const fake = { execPath, config, versions: { ...process.versions, v8 } };
+      writeFileSync(
+        preload,
+        `Object.defineProperties(process, Object.getOwnPropertyDescriptors(${JSON.stringify(fake)}))`,
+      );
+      await commandOutput(process.execPath, ["-r", preload, INSTALLED, "get", "--help"], { env: { HOME } });
+      return readdirSync(join(HOME, ".cache/quorate")).length;
+    };
+    writeFileSync(node, "a build");
+    assert.equal(await cachesAfter(node), 1);
+    cpSync(node, moved);
+    utimesSync(moved, 1, 1);
+    assert.equal(await cachesAfter(moved), 1);
+    assert.equal(await cachesAfter(node, `${process.versions.v8}1`), 2);
+    appendFileSync(node, " with a patch");
+    assert.equal(await cachesAfter(node), 3);
+    assert.equal(await cachesAfter(join(folder, "deleted")), 3);
+    assert.equal(await cachesAfter(node, undefined, true), 4);
+    utimesSync(node, 1, 1);
+    assert.equal(await cachesAfter(node, undefined, true), 5);
   });
 
   it("is not loaded if the group may write it", async () => {
