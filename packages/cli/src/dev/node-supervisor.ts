@@ -5,24 +5,19 @@
 import type { ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { platformOf } from "@quorate/base";
 import { counted } from "../ctl/text.ts";
 import { type Layout, memberName, type Ports, portsFor, voterCount } from "./node-ports.ts";
 
 const SLOW_START_MS = 30_000;
 const POLL_MS = 50;
-/** A member that does not stop within this time after SIGTERM is killed. */
+/** A member that does not stop within this time is killed. */
 const STOP_WITHIN_MS = 10_000;
-/**
- * These signals stop the cluster. SIGHUP is included because closing the terminal signals only the supervisor. The
- * members are in their own process groups, and would otherwise keep running.
- */
+/** These signals stop the cluster. Closing the terminal sends SIGHUP. */
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-const { hasSignals } = platformOf(process.platform);
 /**
- * Lets a member stop gracefully on Windows, where a real SIGTERM kills a process at once. The member preloads this
- * script. When the supervisor closes the IPC channel, the script emits a SIGTERM event inside the process. Worker
- * threads also load the script, but are unaffected because they have no IPC channel.
+ * Each member preloads this script, which emits a SIGTERM event inside the process when the IPC channel closes. A real
+ * signal would kill a member at once on Windows, and a supervisor that is killed cannot send one. Worker threads also
+ * load the script, but are unaffected because they have no IPC channel.
  */
 const STOP_ON_DISCONNECT = `--import=data:text/javascript,${encodeURIComponent(`
   const stop = () => process.emit("SIGTERM", "SIGTERM") || process.kill(process.pid);
@@ -57,10 +52,6 @@ export async function runCluster(recipe: Recipe, directory: string, { say, ...la
   const interrupted = new Promise<undefined>((done) => {
     for (const signal of SIGNALS) process.on(signal, () => done(undefined));
   });
-  // Stop the members even if this process exits abruptly, as when its output is closed.
-  process.once("exit", () => {
-    for (const { child } of members) askToStop(child);
-  });
   try {
     say(`starting ${count} ...`);
     for (const i of ports.client.keys()) members.push(startMember(recipe, dataDir, ports, i));
@@ -87,9 +78,7 @@ function startMember(recipe: Recipe, dataDir: string, ports: Ports, i: number): 
   const [program = "", ...args] = recipe.command(i, ports, memberDir);
   const { spawn } = process.getBuiltinModule("node:child_process");
   // Each member gets its own process group, so that Ctrl-C reaches only the supervisor.
-  const child = hasSignals
-    ? spawn(program, args, { stdio: ["ignore", log, log], detached: true })
-    : spawn(program, [STOP_ON_DISCONNECT, ...args], { stdio: ["ignore", log, log, "ipc"], detached: true });
+  const child = spawn(program, [STOP_ON_DISCONNECT, ...args], { stdio: ["ignore", log, log, "ipc"], detached: true });
   closeSync(log);
   const ended = new Promise<string>((done) => {
     child.on("error", (error) => done(`${label} did not start: ${error.message}`));
@@ -121,12 +110,7 @@ async function allReady(
 
 async function stopMember({ child, ended }: Member): Promise<void> {
   const timer = setTimeout(() => child.kill("SIGKILL"), STOP_WITHIN_MS);
-  askToStop(child);
+  if (child.connected) child.disconnect();
   await ended;
   clearTimeout(timer);
-}
-
-function askToStop(child: ChildProcess): void {
-  if (hasSignals) child.kill("SIGTERM");
-  else if (child.connected) child.disconnect();
 }

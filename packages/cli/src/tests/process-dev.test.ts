@@ -88,14 +88,18 @@ describe("cli/process-dev", () => {
     assert.match(tryOut(text, /export|status/), /No problems/);
   });
 
-  it("suggests its own path if npm started it outside the checkout", async (t) => {
-    const cwd = tempFolder();
-    const command = [process.execPath, SERVER_MAIN, "dev", "--members=1", `--port=${await freePortRange(2)}`];
+  it("suggests its own path if npm started it outside the checkout, and leaves no member if it is killed", async (t) => {
+    const [cwd, port] = [tempFolder(), await freePortRange(2)];
+    const command = [process.execPath, SERVER_MAIN, "dev", "--members=1", `--port=${port}`];
     const spawned = spawnLogged(command, join(cwd, "dev.log"), { cwd, env: { ...process.env, npm_command: "exec" } });
     t.after(() => spawned.stop("SIGTERM"));
     const text = await welcome(spawned);
     assert.match(text, /^ {2}node .*installed\.cjs'? put /m);
     assert.equal(tryOut(text, /export| put /), "OK\n");
+    await spawned.stop("SIGKILL");
+    // A member writes this file at the end of a graceful stop.
+    const copy = join(/logs are in (.*)/.exec(text)![1]!, "member-1/member/snap/db");
+    await waitUntil("the member stops", 60_000, async () => (existsSync(copy) && (await canListen(port))) || undefined);
   });
 
   it("names a port that is in use, and creates nothing", async (t) => {
