@@ -23,6 +23,8 @@ const ETCD = etcdBinary() ?? "etcd";
 const THEIRS: Program = [ETCD.includes("/") ? join(dirname(ETCD), "etcdctl") : "etcdctl"];
 
 const TOOK = /[\d.]+[\u00b5m]?s\b/g;
+/** etcdctl 3.5 prints the term of a status a second time. */
+const REPEATED_TERM = /(?<="RaftIndex" : \d+\n)"RaftTerm" : \d+\n/;
 const REVISIONS = /(?<=[rR]evision"(:| : )|"version":|"Version" : )\d+/g;
 
 describe("cli/process-ctl-etcdctl", () => {
@@ -85,6 +87,10 @@ describe("cli/process-ctl-etcdctl", () => {
     assert.match(down.err, new RegExp(`^Warning: .*${dead}.*\n${dead} is unhealthy: .*\nError: unhealthy cluster\n$`));
   });
 
+  it("prints an endpoint's term once", async () => {
+    assert.equal((await run(OURS, "endpoint status -w fields")).out.match(/^"RaftTerm" : [1-9]/gm)?.length, 1);
+  });
+
   it("changes nothing if it cannot print the result", async () => {
     assert.equal((await run(OURS, "del k -w table")).code, 4);
     assert.equal((await db.get("k"))?.text(), "v");
@@ -105,7 +111,7 @@ describe("cli/process-ctl-etcdctl", () => {
       const masked = (text: string): string => (varies === undefined ? text : text.replaceAll(varies, "#"));
       // etcdctl also logs, and the texts about a wrong command line are our own.
       const messages = err.match(/^(Error: (etcdserver|failed|unhealthy|context|watch)|Failed|\S+ is unhealthy).*/gm);
-      return { code, out: masked(out), messages };
+      return { code, out: masked(out.replace(REPEATED_TERM, "")), messages };
     }
 
     /** For commands that change nothing. */

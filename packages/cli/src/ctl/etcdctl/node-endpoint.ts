@@ -198,7 +198,6 @@ function statusFields({ endpoint, response }: Answer<StatusResponse>): string[] 
     Leader: response.leader,
     IsLearner: response.isLearner,
     RaftIndex: response.raftIndex,
-    RaftTerm: response.raftTerm,
     RaftAppliedIndex: response.raftAppliedIndex,
     Errors: `[${response.errors.join(" ")}]`,
     Endpoint: percentQ(endpoint),
