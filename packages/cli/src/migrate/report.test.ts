@@ -71,6 +71,13 @@ const FOUR = ["m1", "m2", "m3", "m4"].map((name) => member(name));
 const silent = (name, error, rest = {}) => ({ ...member(name, rest), seen: { error } });
 
 describe("cli/migrate/report", () => {
+  it("says that it has ignored a token if there is also a user", () => {
+    const textOf = (login) => formatReport(reportOn(cluster(), { ...ASKED, ...login }), "simple");
+    const [user, token] = [{ name: "root", password: "p" }, "a.b.c"];
+    assert.match(textOf({ user, token }), /look +login +.*token was ignored/);
+    assert.doesNotMatch(textOf({ user }) + textOf({ token }), /token was ignored/);
+  });
+
   it("warns only about disk space in a healthy cluster, and prints its commands", () => {
     const report = reportOn(cluster(), ASKED);
     assert.deepEqual(remarks(cluster()), [

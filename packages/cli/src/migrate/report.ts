@@ -7,7 +7,7 @@ import { checkMembers } from "./check-members.ts";
 import type { ClusterView, MemberState } from "./cluster-view.ts";
 import type { CheckRequest } from "./command.ts";
 import { bytesInUse, MAX_COPIED_BYTES } from "./costs.ts";
-import { type Finding, listed, type Mark, nameOf, sanitize } from "./finding.ts";
+import { about, type Finding, listed, type Mark, nameOf, sanitize } from "./finding.ts";
 import { type Direction, directionOf, type Step, stepsFor } from "./steps.ts";
 
 export type Report = {
@@ -28,9 +28,14 @@ const LOG_IN: Step = {
   commands: [],
 };
 
+const IGNORED_TOKEN = about("login").look(
+  "the token was ignored, because a user is also set: give only one of --user and --auth-jwt-token",
+);
+
 export function reportOn(cluster: ClusterView, { isBack, variables, user, token }: ReportOptions): Report {
   const direction = directionOf(cluster, isBack);
   const findings = [...checkMembers(cluster), ...checkData(cluster)];
+  if (user !== undefined && token !== undefined) findings.push(IGNORED_TOKEN);
   const isCopied = bytesInUse(cluster) <= MAX_COPIED_BYTES;
   if (direction === "to-quorate" || !isCopied) findings.push(checkDisk(cluster));
   if (direction === "to-quorate") findings.push(...checkFlags(cluster));
