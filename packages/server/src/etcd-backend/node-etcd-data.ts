@@ -66,7 +66,7 @@ export type EtcdBackend = {
 export function findEtcdBackend(dir: DataDir, onIgnored: (error: unknown) => void = () => {}): EtcdBackend | undefined {
   const ours = findBackend(dir);
   if (ours === undefined) return readChecked(dir);
-  const path = pathIn(dir);
+  const path = etcdBackendPath(dir);
   try {
     if (!existsSync(path) || !isModifiedByEtcd(path, ours)) return undefined;
     const etcd = readEtcdBackend(dir);
@@ -115,7 +115,7 @@ function readChecked(dir: DataDir): EtcdBackend | undefined {
  * @throws StartError `BadData`
  */
 export function readEtcdBackend(dir: DataDir): EtcdBackend | undefined {
-  const path = pathIn(dir);
+  const path = etcdBackendPath(dir);
   if (!existsSync(path) || statSync(path).size === 0) return undefined;
   return withImage(path, (image) => {
     const rows = new MemoryBackend();
@@ -187,7 +187,18 @@ export async function importEtcdBackend(
 function checkMatchesWal(etcd: EtcdBackend, log: Log): void {
   const problem = backendWalMismatch(etcd, log);
   if (problem === undefined) return;
-  throw new StartError("BadData", `${etcd.path} does not belong to the log beside it: ${problem}; ${WHAT_TO_DO}`);
+  const advice = etcd.applied.index > lastIndexOf(log) ? `${WHAT_TO_DO}; ${restoreAdvice(etcd.path)}` : WHAT_TO_DO;
+  throw new StartError("BadData", `${etcd.path} does not belong to the log beside it: ${problem}; ${advice}`);
+}
+
+/** The advice for a backend that is ahead of its WAL. `path` is that of `member/snap/db`, which need not exist. */
+export function restoreAdvice(path: string): string {
+  const command = `quorate snapshot restore ${path} --skip-hash-check --data-dir NEW`;
+  return `if the cluster has lost its quorum, restore a new cluster from this backend with \`${command}\``;
+}
+
+function lastIndexOf({ entries, snapshot }: Log): number {
+  return entries.at(-1)?.index ?? snapshot?.metadata.index ?? 0;
 }
 
 /**
@@ -204,7 +215,7 @@ function backendWalMismatch({ applied, members }: EtcdBackend, restored: Log): s
 }
 
 function positionMismatch({ index, term }: AppliedPosition, log: Log): string | undefined {
-  const last = log.entries.at(-1)?.index ?? log.snapshot?.metadata.index ?? 0;
+  const last = lastIndexOf(log);
   if (index > last) return `it holds entry ${index}, and the log ends at ${last}`;
   const known = termAt(log, index);
   if (term === 0 || known === 0 || term === known) return undefined;
@@ -248,7 +259,7 @@ export async function writeEtcdBackend(
     }
     await sink.write(encodeStamp(checksum, startedMs));
     await sink.commit();
-    return pathIn(dir);
+    return etcdBackendPath(dir);
   } catch (error) {
     await sink.abort();
     throw error;
@@ -256,12 +267,12 @@ export async function writeEtcdBackend(
 }
 
 export async function removeEtcdBackend(dir: DataDir): Promise<void> {
-  if (!existsSync(pathIn(dir))) return;
-  await rm(pathIn(dir));
+  if (!existsSync(etcdBackendPath(dir))) return;
+  await rm(etcdBackendPath(dir));
   createNodeDisk().syncDir(dir.snap);
 }
 
-function pathIn({ snap }: DataDir): string {
+export function etcdBackendPath({ snap }: DataDir): string {
   return `${snap}/${ETCD_BACKEND_NAME}`;
 }
 

@@ -32,10 +32,12 @@ import type { StructuredLogger } from "@quorate/telemetry";
 import { newHistoryId, readHistoryRecord, writeHistoryRecord } from "../bootstrap/node-history-file.ts";
 import {
   type EtcdBackend,
+  etcdBackendPath,
   findEtcdBackend,
   importEtcdBackend,
   positionOf,
   readEtcdBackend,
+  restoreAdvice,
 } from "../etcd-backend/node-etcd-data.ts";
 import { restoreMachine } from "./node-restore-machine.ts";
 
@@ -250,7 +252,8 @@ async function startOf(
   if (applied > lastIndex) {
     throw new StartError(
       "BadData",
-      `${options.dir.root} is damaged: the backend holds entry ${applied}, the log ends at ${lastIndex}; ${REPLACE_MEMBER}`,
+      `${options.dir.root} is damaged: the backend holds entry ${applied}, the log ends at ${lastIndex}; ` +
+        `${REPLACE_MEMBER}; ${restoreAdvice(etcdBackendPath(options.dir))}`,
     );
   }
   if (options.forceNewCluster) {

@@ -156,6 +156,20 @@ describe("server/a crashed member's directory", () => {
     assert.match(await assertRestores(t, await written(t)), /is running: stop it, or use `quorate snapshot save`/);
   });
 
+  it("is restored, as its refusal advises, if the backend is ahead of the WAL", async (t) => {
+    const { place } = await crashed(t);
+    const [wal, oldWal] = [join(place.dataDir, "member/wal"), join(tempFolder(), "wal")];
+    cpSync(wal, oldWal, { recursive: true });
+    const later = await written(t, [], place);
+    await later.member.stop();
+    for (const path of [wal, copyIn(place)]) rmSync(path, { recursive: true });
+    cpSync(oldWal, wal, { recursive: true });
+    const forced = await start(t, place, ["--force-new-cluster"]);
+    assert.notEqual((await forced.ended()).code, 0);
+    await assertRestores(t, later);
+    await forced.logged(`quorate snapshot restore ${copyIn(place)} --skip-hash-check`);
+  });
+
   it("is exported if the backend has never been committed", async (t) => {
     const { place, state } = await crashed(t);
     const { to, stdout } = exported(place);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { ETCD_RELEASES, filesIn, LabMember, newPlace, put, stateOf, writeSome } from "@quorate/harness";
+import { ETCD_RELEASES, filesIn, LabMember, newPlace, put, runQuorate, stateOf, writeSome } from "@quorate/harness";
 import { decodeKeyValue, decodeUtf8, encodeUtf8, KVService } from "@quorate/proto";
 import { BboltImage, openFileSource } from "@quorate/storage";
 import { tempFolder } from "@quorate/testkit";
@@ -158,8 +158,16 @@ describe("server, in place of etcd", () => {
       truncateSync(data.segment, end >> 1);
       await refuses(
         data,
-        /db does not belong to the log beside it: it holds entry \d+, and the log ends at \d+; put back/,
+        /db does not belong to the log beside it: it holds entry \d+, and the log ends at \d+; put back.*snapshot restore/,
       );
+      const restored = runQuorate(
+        "snapshot",
+        "restore",
+        data.db,
+        "--skip-hash-check",
+        `--data-dir=${tempFolder()}/new`,
+      );
+      assert.equal(restored.status, 0, restored.stderr);
       writeFileSync(data.segment, log);
       await goesOn(data);
     });
