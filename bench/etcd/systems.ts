@@ -27,7 +27,7 @@ export function findEtcd(): System {
   const command = findEtcdProgram("etcd");
   if (command === undefined)
     throw new PlainError("no etcd: run .ci/install etcd, or name the folder of one in QUORATE_ETCD_DIR");
-  return etcdAt(command, "3.5.30");
+  return etcdAt(command, etcdRelease("3.5").version);
 }
 
 /**
@@ -35,8 +35,8 @@ export function findEtcd(): System {
  * @throws PlainError
  */
 export function findEtcd37(): System {
-  const { program, skip } = etcdRelease("3.7");
-  if (skip === false) return etcdAt(program[0], "3.7.1");
+  const { program, skip, version } = etcdRelease("3.7");
+  if (skip === false) return etcdAt(program[0], version);
   const fallback = findEtcd();
   process.stderr.write(`note: using ${fallback.name} instead of etcd 3.7: ${skip}\n`);
   return fallback;

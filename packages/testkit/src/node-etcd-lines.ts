@@ -6,7 +6,9 @@ import { findInstalled, findProgram, notInstalled } from "./node-programs.ts";
 
 export type EtcdRelease = {
   readonly minor: string;
-  /** The version that the tests expect, and that Quorate claims in a cluster with this release. */
+  /** The version that `.ci/install` installs. */
+  readonly version: string;
+  /** The version that Quorate claims in a cluster with this release. */
   readonly claim: string;
   readonly program: readonly [binary: string];
   /** For the `skip` option of a test: false, or the reason. */
@@ -14,15 +16,19 @@ export type EtcdRelease = {
 };
 
 export const ETCD_RELEASES: readonly EtcdRelease[] = [
-  releaseOf("3.5", "3.5.30", "QUORATE_ETCD", etcdBinary()),
-  releaseOf("3.6", "3.6.14", "QUORATE_ETCD_36"),
-  releaseOf("3.7", "3.7.1", "QUORATE_ETCD_37"),
+  releaseOf({ minor: "3.5", version: "3.5.30", claim: "3.5.30" }, "QUORATE_ETCD", etcdBinary()),
+  releaseOf({ minor: "3.6", version: "3.6.14", claim: "3.6.14" }, "QUORATE_ETCD_36"),
+  releaseOf({ minor: "3.7", version: "3.7.4", claim: "3.7.1" }, "QUORATE_ETCD_37"),
 ];
 
-function releaseOf(minor: string, claim: string, variable: string, named = process.env[variable]): EtcdRelease {
+function releaseOf(
+  { minor, version, claim }: Pick<EtcdRelease, "minor" | "version" | "claim">,
+  variable: string,
+  named = process.env[variable],
+): EtcdRelease {
   const binary = named ?? findInstalled(`etcd-${minor}/etcd`);
   const reason = `${notInstalled(`etcd ${minor}`, "etcd")}, or name its binary in ${variable}`;
-  return { minor, claim, program: [binary ?? `etcd-${minor}`], skip: binary === undefined && reason };
+  return { minor, version, claim, program: [binary ?? `etcd-${minor}`], skip: binary === undefined && reason };
 }
 
 /** Finds `etcd`, `etcdctl` or `etcdutl` of 3.5. If QUORATE_ETCD_DIR is set, it looks only there and in its `bin`. */
