@@ -12,6 +12,7 @@ export { repeated } from "./mutations.ts";
 export { type Catalogue, runFromCatalogue } from "./node-catalogue.ts";
 export { type Certificate, type CertificateAuthority, createCertificateAuthority } from "./node-certificates.ts";
 export { findChromium, NO_CHROMIUM } from "./node-chromium.ts";
+export { checkChunking } from "./node-chunking.ts";
 export {
   type Command,
   type CommandResult,
