@@ -4,7 +4,7 @@
  *
  *     waiting (no free stream) --> open --> status
  */
-import { assert } from "@quorate/base";
+import { assert, ChunkQueue } from "@quorate/base";
 import { type Deadline, type Deadlines, newDeadline } from "./deadlines.ts";
 import type { HeaderList } from "./hpack/decoder.ts";
 import type { HeaderField } from "./hpack/header-field.ts";
@@ -53,7 +53,10 @@ export class ClientCall<Req = unknown, Res = unknown> {
   #isSettled = false;
   #isRefused = false;
   #isPaused = false;
-  #held: Uint8Array[] = [];
+  /** True while `resume` delivers messages, whose listener may call it again. */
+  #isResuming = false;
+  /** The bytes that arrived during a pause. The window of the stream bounds them. */
+  readonly #held = new ChunkQueue();
   #heldEnd: (() => void) | undefined;
 
   constructor(
@@ -123,14 +126,15 @@ export class ClientCall<Req = unknown, Res = unknown> {
   resume(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
-    const held = this.#held;
-    this.#held = [];
-    for (const [i, bytes] of held.entries()) {
-      if (this.#isPaused) {
-        this.#held.push(...held.slice(i));
-        return;
+    if (this.#isResuming) return;
+    this.#isResuming = true;
+    try {
+      while (!this.#isPaused && this.#held.byteLength > 0) {
+        const bytes = this.#held.shift()!;
+        this.#read(bytes, 0, bytes.length);
       }
-      this.#read(bytes, 0, bytes.length);
+    } finally {
+      this.#isResuming = false;
     }
     if (this.#isPaused) return;
     const end = this.#heldEnd;
@@ -217,7 +221,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
   settle(status: Status, trailers: Metadata): void {
     if (this.#isSettled) return;
     this.#isSettled = true;
-    this.#held = [];
+    this.#held.clear();
     this.#heldEnd = undefined;
     this.#early = undefined;
     if (this.#deadline !== undefined) this.#context.deadlines.remove(this.#deadline);
@@ -248,7 +252,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
 
   /** Calls `end` once all data that was buffered during a pause has been delivered. */
   #whenRead(end: () => void): void {
-    if (this.#isPaused && this.#held.length > 0) this.#heldEnd = end;
+    if (this.#isPaused && this.#held.byteLength > 0) this.#heldEnd = end;
     else end();
   }
 
@@ -263,7 +267,8 @@ export class ClientCall<Req = unknown, Res = unknown> {
     let stop = end;
     while (!this.#isSettled) {
       if (this.#isPaused) {
-        if (at < end) this.#held.unshift(bytes.slice(at, end));
+        // Held bytes are our own copy already. Copying their rest after each message would take quadratic time.
+        this.#held.unshift(this.#isResuming ? bytes.subarray(at, end) : bytes.slice(at, end));
         stop = at;
         break;
       }

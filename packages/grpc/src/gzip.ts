@@ -1,5 +1,5 @@
 /** The interface to gzip, which node-gzip.ts implements, and the queue that compresses a call's responses in order. */
-import { isBytes } from "@quorate/base";
+import { isBytes, RingQueue } from "@quorate/base";
 import type { HeaderField } from "./hpack/header-field.ts";
 import type { Sender } from "./http2/sender.ts";
 import type { Stream } from "./http2/stream.ts";
@@ -7,6 +7,9 @@ import type { Status } from "./status.ts";
 
 /** The value of grpc-encoding. */
 export const GZIP = "gzip";
+
+/** The memory overhead of a queued message. Without it, many tiny responses would be undercounted. */
+const MESSAGE_BYTES = 256;
 
 /** Compresses and decompresses on another thread. `done` is always called asynchronously, on the event loop. */
 export interface Gzip {
@@ -24,9 +27,11 @@ export class GzipResponses<C> {
   readonly #stream: Stream<C>;
   /**
    * The messages that wait to be compressed, followed by the trailers. The queue stays short, because each write to a
-   * compressed call returns false, which tells the handler to wait.
+   * compressed call returns false, which tells the handler to wait, and the call stops reading requests if
+   * `queuedBytes` is high.
    */
-  #waiting: (Uint8Array | readonly HeaderField[])[] = [];
+  readonly #waiting = new RingQueue<Uint8Array | readonly HeaderField[]>(Number.MAX_SAFE_INTEGER);
+  #queuedBytes = 0;
   #isBusy = false;
 
   constructor(gzip: Gzip, sender: Sender<C>, stream: Stream<C>) {
@@ -35,18 +40,19 @@ export class GzipResponses<C> {
     this.#stream = stream;
   }
 
-  /** Bytes that are still to be compressed. */
+  /** The memory of the messages that are still to be compressed. */
   get queuedBytes(): number {
-    return this.#waiting.reduce((sum, item) => sum + (isBytes(item) ? item.length : 0), 0);
+    return this.#queuedBytes;
   }
 
   put(item: Uint8Array | readonly HeaderField[]): void {
     this.#waiting.push(item);
+    if (isBytes(item)) this.#queuedBytes += item.length + MESSAGE_BYTES;
     if (!this.#isBusy) this.#next();
   }
 
   #next(): void {
-    const [item] = this.#waiting;
+    const item = this.#waiting.peek();
     if (this.#stream.isClosed) this.#end();
     else if (isBytes(item)) this.#compress(item);
     else if (item !== undefined) {
@@ -60,6 +66,7 @@ export class GzipResponses<C> {
     const send = (bytes: Uint8Array): void => {
       this.#isBusy = false;
       this.#waiting.shift();
+      this.#queuedBytes -= message.length + MESSAGE_BYTES;
       // An empty message is sent uncompressed.
       if (!this.#stream.isClosed) this.#sender.compressed(this.#stream, bytes, message.length > 0);
       this.#next();
@@ -69,7 +76,8 @@ export class GzipResponses<C> {
   }
 
   #end(): void {
-    this.#waiting = [];
+    this.#waiting.drain();
+    this.#queuedBytes = 0;
     this.onEnded?.();
     this.onEnded = undefined;
   }

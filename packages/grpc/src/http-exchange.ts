@@ -2,6 +2,8 @@
  * A buffered plain HTTP request on an HTTP/2 connection, for the endpoints that share the port with gRPC. The body must
  * fit the receive limit, and must arrive within a timeout.
  */
+
+import { ChunkQueue } from "@quorate/base";
 import type { CallContext, Exchange } from "./call-context.ts";
 import { type Deadline, newDeadline } from "./deadlines.ts";
 import { HeaderField, Kind } from "./hpack/header-field.ts";
@@ -31,7 +33,6 @@ export type HttpResponse = {
 /** Calls `respond` exactly once, synchronously or later. */
 export type HttpHandler = (request: HttpRequest, respond: (response: HttpResponse) => void) => void;
 
-const FIRST_BUFFER_BYTES = 4096;
 const TOO_LARGE: HttpResponse = { status: 413, headers: [], body: new Uint8Array(0) };
 
 export class HttpExchange implements Exchange {
@@ -39,7 +40,8 @@ export class HttpExchange implements Exchange {
   readonly #stream: Stream<Exchange>;
   readonly #context: CallContext;
   readonly #handler: HttpHandler;
-  #body: Uint8Array = new Uint8Array(0);
+  readonly #body = new ChunkQueue();
+  /** The bytes of the body that count as held by the connection. */
   #length = 0;
   readonly #deadline: Deadline;
   #work: HttpWork | undefined = undefined;
@@ -63,12 +65,7 @@ export class HttpExchange implements Exchange {
       return this.#respond(TOO_LARGE);
     }
     connection.intake.hold(end - start);
-    if (length > this.#body.length) {
-      const body = new Uint8Array(Math.max(length, this.#body.length * 2, FIRST_BUFFER_BYTES));
-      body.set(this.#body.subarray(0, this.#length));
-      this.#body = body;
-    }
-    this.#body.set(bytes.subarray(start, end), this.#length);
+    this.#body.push(bytes.slice(start, end));
     this.#length = length;
     if (end > start) connection.consume(this.#stream, end - start);
     if (isEnd) this.#dispatch();
@@ -98,7 +95,7 @@ export class HttpExchange implements Exchange {
   #dispatch(): void {
     if (this.#work !== undefined) return;
     const { httpMethod: method, path, authority, metadata: headers } = this.#head;
-    const body = this.#body.subarray(0, this.#length);
+    const body = this.#body.takeAll();
     this.#work = new HttpWork(this.#context, body.length, (work) => {
       this.#handler({ method, path, authority, headers, body }, (response) => {
         work.finish();
@@ -114,6 +111,7 @@ export class HttpExchange implements Exchange {
     this.#context.deadlines.remove(this.#deadline);
     this.#context.connection.intake.hold(-this.#length);
     this.#length = 0;
+    this.#body.clear();
   }
 
   #respond(response: HttpResponse): void {

@@ -2,7 +2,7 @@
  * Buffers the request messages of a call when they cannot be delivered at once. That happens if a message spans several
  * frames, if it is compressed, or if the handler has paused. Most calls never need an inbox.
  */
-import { isBytes } from "@quorate/base";
+import { ChunkQueue, isBytes } from "@quorate/base";
 import type { Gzip } from "./gzip.ts";
 import { MessageReader, type MessageReaderOptions } from "./message-reader.ts";
 import { type Status, StatusCode } from "./status.ts";
@@ -29,7 +29,7 @@ export class Inbox {
   readonly #options: InboxOptions;
   readonly #reader: MessageReader;
   /** Unread bytes, in order. The window of the stream bounds them. */
-  #unread: Uint8Array[] = [];
+  readonly #unread = new ChunkQueue();
   #heldBytes = 0;
   #isPaused = false;
   #isBlocked = false;
@@ -46,7 +46,7 @@ export class Inbox {
   push(bytes: Uint8Array, start: number, end: number, isEnd: boolean): void {
     if (isEnd) this.#hasEnd = true;
     // Keep a copy, because the handler may be slow and the socket's chunk also holds the data of other calls.
-    if (this.#isSuspended || this.#unread.length > 0) this.#keep(bytes.slice(start, end));
+    if (this.#isSuspended || this.#unread.byteLength > 0) this.#keep(bytes.slice(start, end));
     else this.#read(bytes, start, end, false);
     this.#deliverEnd();
   }
@@ -68,7 +68,7 @@ export class Inbox {
 
   /** Drops all unread data, because the call has ended. */
   close(): void {
-    this.#unread = [];
+    this.#unread.clear();
     this.#account(-this.#heldBytes);
   }
 
@@ -78,7 +78,7 @@ export class Inbox {
 
   #deliverUnread(): void {
     if (this.#isReading) return;
-    while (!this.#isSuspended && this.#unread.length > 0) {
+    while (!this.#isSuspended && this.#unread.byteLength > 0) {
       const bytes = this.#unread.shift()!;
       this.#account(-bytes.length);
       this.#read(bytes, 0, bytes.length, true);
@@ -129,14 +129,13 @@ export class Inbox {
   }
 
   #deliverEnd(): void {
-    if (!this.#hasEnd || this.#isSuspended || this.#unread.length > 0 || this.#recipient.isFinished) return;
+    if (!this.#hasEnd || this.#isSuspended || this.#unread.byteLength > 0 || this.#recipient.isFinished) return;
     this.#hasEnd = false;
     if (this.#reader.isBetween) this.#recipient.takeEnd();
     else this.#recipient.refuse({ code: StatusCode.Internal, message: "unexpected EOF" });
   }
 
   #keep(bytes: Uint8Array): void {
-    if (bytes.length === 0) return;
     this.#unread.push(bytes);
     this.#account(bytes.length);
   }

@@ -28,7 +28,8 @@ export type Next =
   | { readonly kind: "error"; readonly status: Status };
 
 const MORE: Next = { kind: "more" };
-const FIRST_BUFFER_BYTES = 16 * 1024;
+/** A buffer up to this size may be allocated for a single byte. Only the bytes that arrived count against limits. */
+const FIRST_BUFFER_BYTES = 256;
 const GROWTH = 4;
 
 export type MessageReaderOptions = {

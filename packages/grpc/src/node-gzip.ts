@@ -1,5 +1,6 @@
 /** gzip on Node's thread pool, a few messages at a time. Error messages are grpc-go's. */
 import { gunzip, gzip } from "node:zlib";
+import { RingQueue } from "@quorate/base";
 import type { Gzip } from "./gzip.ts";
 import { type Status, StatusCode } from "./status.ts";
 
@@ -11,7 +12,7 @@ const HEADER_BYTES = 10;
 export class NodeGzip implements Gzip {
   #active = 0;
   /** The queued jobs. The limits on calls bound this queue, because a call submits its messages one at a time. */
-  readonly #waiting: (() => void)[] = [];
+  readonly #waiting = new RingQueue<() => void>(Number.MAX_SAFE_INTEGER);
 
   inflate(bytes: Uint8Array, maxBytes: number, done: (result: Uint8Array | Status) => void): void {
     const why = headerFault(bytes);
@@ -34,7 +35,8 @@ export class NodeGzip implements Gzip {
         this.#end();
         // Deflating fails only if memory runs out.
         if (error !== null) throw error;
-        done(compressed);
+        // A short result is a view that would keep zlib's whole chunk in memory while it is queued.
+        done(compressed.length < CHUNK_BYTES ? new Uint8Array(compressed) : compressed);
       });
     });
   }

@@ -24,6 +24,11 @@ const LINGER_MS = 1_000;
 const CLOSE_TIMEOUT_MS = 20_000;
 /** The idle time before TCP keepalive probes, which detect a vanished host, but not a stopped process. */
 const TCP_KEEPALIVE_MS = 30_000;
+/**
+ * Each pending write keeps a buffer of at least 16 KiB. So while writes are queued in the socket, output below this
+ * size stays in the connection's buffer, where later frames join it.
+ */
+const MIN_QUEUED_WRITE_BYTES = 8 * 1024;
 
 export class Link<C, H> implements Flushable, Reader {
   readonly socket: Socket;
@@ -41,6 +46,8 @@ export class Link<C, H> implements Flushable, Reader {
   #unread: Buffer[] = [];
   /** Buffers that were passed to the socket, and cannot return to the pool until the kernel has copied them. */
   readonly #unsentBuffers: Uint8Array[] = [];
+  /** The incomplete writes that were made while an earlier write was pending. */
+  #queuedWrites = 0;
   /**
    * The write callback of a TLS socket. TLS writes always complete asynchronously, so the callback is needed to return
    * their buffers to the pool. A plain socket gets no callback, because a callback costs an extra tick.
@@ -100,7 +107,8 @@ export class Link<C, H> implements Flushable, Reader {
     if (connection === undefined || socket.destroyed) return;
     const hasMore = connection.flush();
     const { out } = connection.sender;
-    if (out.length > 0 && !this.#isEnded) this.#write(out.length, out.take());
+    const minBytes = this.#queuedWrites > 0 && !connection.isDone ? MIN_QUEUED_WRITE_BYTES : 1;
+    if (out.length >= minBytes && !this.#isEnded) this.#write(out.length, out.take());
     const unsent = socket.writableLength;
     const { maxWriteBufferBytes } = this.#options.limits;
     connection.sender.isBlocked = unsent * 2 > maxWriteBufferBytes;
@@ -123,10 +131,21 @@ export class Link<C, H> implements Flushable, Reader {
   }
 
   #write(length: number, buffer: Uint8Array): void {
+    if (this.socket.writableLength > 0) return this.#queueWrite(length, buffer);
     this.#reclaim();
     this.socket.write(buffer.subarray(0, length), this.#onWritten);
     this.#unsentBuffers.push(buffer);
     this.#reclaim();
+  }
+
+  #queueWrite(length: number, buffer: Uint8Array): void {
+    this.#queuedWrites++;
+    this.socket.write(buffer.subarray(0, length), () => {
+      if (!this.socket.destroyed) this.#turn.pool.give(buffer);
+      if (--this.#queuedWrites > 0) return;
+      this.#reclaim();
+      this.schedule();
+    });
   }
 
   /** Returns the written buffers to the pool. It does nothing while a write is pending and may still need them. */

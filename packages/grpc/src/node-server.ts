@@ -5,6 +5,7 @@
 import type { Server as Http1Server } from "node:http";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import type { TlsOptions } from "node:tls";
+import { ChunkQueue } from "@quorate/base";
 import { Acceptor, type HandshakeOptions, handshakeOf, isTlsSocket } from "@quorate/tls";
 import type { Exchange } from "./call-context.ts";
 import type { HttpHandler } from "./http-exchange.ts";
@@ -216,17 +217,16 @@ export class GrpcServer {
 
   /** Leaves a connection unanswered for now. Its input is still read and buffered, so that we notice if it closes. */
   #holdSocket(socket: Socket, seen: Buffer): void {
-    const chunks = [seen];
-    let bytes = seen.length;
+    const chunks = new ChunkQueue();
+    chunks.push(seen);
     const onData = (chunk: Buffer): void => {
       chunks.push(chunk);
-      bytes += chunk.length;
-      if (bytes > MAX_HELD_BYTES) socket.destroy();
+      if (chunks.byteLength > MAX_HELD_BYTES) socket.destroy();
     };
     const release = (): void => {
       this.#held.delete(release);
       socket.off("data", onData).off("close", release);
-      if (!socket.destroyed) this.#speakHttp2(socket, Buffer.concat(chunks));
+      if (!socket.destroyed) this.#speakHttp2(socket, Buffer.concat(chunks.drain()));
     };
     this.#held.add(release);
     socket.on("data", onData).on("close", release);

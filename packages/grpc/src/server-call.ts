@@ -315,7 +315,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
       if (request === undefined) return;
       this.#method.observer?.received(bytes.length);
       this.onMessage?.(request);
-      if (this.#stream.queuedBytes > MAX_UNREAD_BYTES) this.#openInbox().block(true);
+      if (this.queuedBytes > MAX_UNREAD_BYTES) this.#openInbox().block(true);
       return;
     }
     if (this.#request !== undefined) {

@@ -3,10 +3,10 @@
  * response or a watch event. Another queue holds the streams with much data, such as a large read. The queues take
  * turns frame by frame, so a small response never waits for a large response to end.
  *
- * A stream whose window is used up leaves its queue until the window opens. Responses are queued without being copied,
+ * A stream whose window is used up leaves its queue until the window opens. Large responses are queued by reference,
  * and this file does not limit their size. The caller must watch `finishedBytes` to bound the memory.
  */
-import { freeBytes } from "@quorate/base";
+import { ChunkQueue, freeBytes } from "@quorate/base";
 import type { Stream } from "./stream.ts";
 
 /** One frame's payload. A stream with no more than this queued counts as small. */
@@ -27,12 +27,9 @@ export class SendQueue<C> {
     return this.#small.size > 0 || this.#large.size > 0;
   }
 
-  /** Appends `bytes` to the queue of `stream`, without copying them. */
+  /** Appends `bytes` to the queue of `stream`. They must not change afterwards. */
   push(stream: Stream<C>, bytes: Uint8Array): void {
-    if (stream.queuedBytes === 0) {
-      stream.queue = [];
-      stream.queueOffset = 0;
-    }
+    stream.queue ??= new ChunkQueue();
     stream.queue.push(bytes);
     stream.queuedBytes += bytes.length;
     this.bytes += bytes.length;
@@ -72,20 +69,19 @@ export class SendQueue<C> {
   /** Moves the first `length` queued bytes of `stream` into `out` at offset `at`. */
   move(stream: Stream<C>, length: number, out: Uint8Array, at: number): void {
     let to = at;
-    let done = 0;
+    const queue = stream.queue!;
     while (to < at + length) {
-      const chunk = stream.queue[done]!;
+      const chunk = queue.peek()!;
       const take = Math.min(at + length - to, chunk.length - stream.queueOffset);
       out.set(chunk.subarray(stream.queueOffset, stream.queueOffset + take), to);
       to += take;
       stream.queueOffset += take;
       if (stream.queueOffset === chunk.length) {
         stream.queueOffset = 0;
-        done++;
+        queue.shift();
         if (stream.ownsQueue) freeBytes(chunk);
       }
     }
-    stream.queue.splice(0, done);
     this.#left(stream, length);
   }
 
@@ -94,7 +90,8 @@ export class SendQueue<C> {
     if (stream.queuedBytes === 0) return;
     this.#small.delete(stream);
     this.#large.delete(stream);
-    stream.queue = [];
+    stream.queue = undefined;
+    stream.queueOffset = 0;
     this.#left(stream, stream.queuedBytes);
   }
 

@@ -6,6 +6,8 @@
  *       |                                                                  v
  *       +--END_STREAM received--> half-closed (remote) --END_STREAM sent-> closed <-- RST_STREAM from any state
  */
+
+import type { ChunkQueue } from "@quorate/base";
 import type { HeaderField } from "../hpack/header-field.ts";
 
 export class Stream<C> {
@@ -31,8 +33,11 @@ export class Stream<C> {
   /** The value of content-length; -1 without one. */
   expectedBytes = -1;
   receivedBytes = 0;
-  /** Chunks that wait for window or for the socket. `queueOffset` bytes of the first chunk were already sent. */
-  queue: Uint8Array[] = NOTHING;
+  /**
+   * Chunks that wait for window or for the socket. `queueOffset` bytes of the first chunk were already sent. Most
+   * streams never need a queue.
+   */
+  queue: ChunkQueue | undefined = undefined;
   queueOffset = 0;
   /** True if nothing else refers to the queued chunks, so that each can be freed as soon as it is sent. */
   ownsQueue = false;
@@ -48,7 +53,3 @@ export class Stream<C> {
     this.receiveWindow = receiveWindow;
   }
 }
-
-/** The empty queue that streams share until they first queue data. It is replaced before anything is pushed. */
-const NOTHING: Uint8Array[] = [];
-Object.freeze(NOTHING);
