@@ -3,6 +3,8 @@
 export type Pausable = { pause(): void; resume(): void };
 
 const MAX_BYTES = 1024 * 1024;
+/** An item takes about this much memory even if it is empty. */
+const MIN_ITEM_BYTES = 200;
 
 export class Feed<T> {
   #items: T[] = [];
@@ -20,7 +22,7 @@ export class Feed<T> {
   push(item: T, bytes: number): void {
     if (this.#end !== undefined) return;
     this.#items.push(item);
-    this.#bytes += bytes;
+    this.#bytes += Math.max(bytes, MIN_ITEM_BYTES);
     if (this.#bytes > MAX_BYTES) this.#source?.pause();
     this.#wake?.();
   }

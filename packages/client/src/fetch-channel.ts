@@ -2,7 +2,7 @@
  * The client's transport for browsers and edge runtimes: etcd's JSON gateway through `fetch`. The runtime owns the
  * connections, so it is never known whether a failed request was sent.
  */
-import { type Cancel, concatBytes, messageOf, StatusCode } from "@quorate/base";
+import { type Cancel, ChunkQueue, messageOf, StatusCode } from "@quorate/base";
 import { ClusterService } from "@quorate/proto";
 import { JsonValues } from "@quorate/protojson";
 import { NO_LEADER } from "./core/failures.ts";
@@ -103,10 +103,10 @@ export class FetchChannel implements Channel {
       this.#callsInFlight++;
       if (overtakes) this.discardIdleSockets();
       this.#run(exchange, async () => {
-        const chunks: Uint8Array[] = [];
+        const chunks = new ChunkQueue();
         for await (const chunk of this.#chunksOf(exchange, await this.#send(exchange, method, request, headers)))
           chunks.push(chunk);
-        response = decoderOf(method)(concatBytes(chunks));
+        response = decoderOf(method)(chunks.takeAll());
       });
     };
     const exchange = this.#begin((status) => {

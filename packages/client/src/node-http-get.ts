@@ -1,7 +1,7 @@
 /** Reads one of a member's HTTP endpoints, for facts that gRPC does not report. */
 import type { IncomingMessage } from "node:http";
 import type { ConnectionOptions } from "node:tls";
-import { MAX_TIMER_MS, type MemberUrl } from "@quorate/base";
+import { ChunkQueue, MAX_TIMER_MS, type MemberUrl } from "@quorate/base";
 import { clientOptions, lookup } from "@quorate/tls";
 
 export type HttpReply = {
@@ -51,12 +51,10 @@ export async function httpGet(
 }
 
 async function bodyOf(body: AsyncIterable<Buffer>, maxBytes: number): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let length = 0;
+  const chunks = new ChunkQueue();
   for await (const chunk of body) {
-    length += chunk.length;
-    if (length > maxBytes) throw new Error("the response is too large");
+    if (chunks.byteLength + chunk.length > maxBytes) throw new Error("the response is too large");
     chunks.push(chunk);
   }
-  return Buffer.concat(chunks);
+  return Buffer.concat(chunks.drain());
 }

@@ -2,7 +2,7 @@
 import { rmSync, statSync } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { platformOf } from "@quorate/base";
+import { ChunkQueue, platformOf } from "@quorate/base";
 
 const DIGEST_BYTES = 32;
 const WRITE_BYTES = 1024 * 1024;
@@ -57,17 +57,13 @@ async function writeVerified(file: FileHandle, chunks: AsyncIterable<Uint8Array>
 }
 
 /** Combines chunks into larger writes, because members send only 32 KiB at a time. */
-async function* batched(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
-  let pending: Uint8Array[] = [];
-  let length = 0;
+async function* batched(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const pending = new ChunkQueue();
   for await (const chunk of chunks) {
     pending.push(chunk);
-    length += chunk.length;
-    if (length < WRITE_BYTES) continue;
-    yield Buffer.concat(pending);
-    [pending, length] = [[], 0];
+    if (pending.byteLength >= WRITE_BYTES) yield pending.takeAll();
   }
-  yield Buffer.concat(pending);
+  yield pending.takeAll();
 }
 
 /** Syncs a directory. The storage package has the same function, but importing it would load LMDB into the client. */

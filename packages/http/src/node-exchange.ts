@@ -5,6 +5,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { gzip } from "node:zlib";
+import { ChunkQueue } from "@quorate/base";
 import {
   badRequest,
   bodyTooLarge,
@@ -119,26 +120,22 @@ function serveStream(
  * called if the body times out or the client disconnects.
  */
 function collectBody(request: IncomingMessage, timeoutMs: number, done: (body: Uint8Array | undefined) => void): void {
-  const chunks: Uint8Array[] = [];
-  let size = 0;
+  const chunks = new ChunkQueue();
   let isOver = false;
   const giveUp = setTimeout(() => request.destroy(), timeoutMs).unref();
   request.on("close", () => clearTimeout(giveUp));
   request.on("error", () => request.destroy());
   request.on("data", (chunk: Uint8Array) => {
-    size += chunk.length;
     if (isOver) return;
-    if (size <= MAX_BODY_BYTES) {
-      chunks.push(chunk);
-      return;
-    }
+    chunks.push(chunk);
+    if (chunks.byteLength <= MAX_BODY_BYTES) return;
     isOver = true;
-    chunks.length = 0;
+    chunks.clear();
     done(undefined);
   });
   request.on("end", () => {
     clearTimeout(giveUp);
-    if (!isOver) done(Buffer.concat(chunks));
+    if (!isOver) done(chunks.takeAll());
   });
 }
 

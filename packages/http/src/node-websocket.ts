@@ -19,6 +19,13 @@ const KEEP_ALIVE_PROBE_MS = 30_000;
 const MAX_QUEUED_PONGS = 256;
 /** How long a client may take to complete the closing handshake. */
 const CLOSE_TIMEOUT_MS = 5_000;
+/**
+ * ws keeps an array for each fragment of a message, and for each socket read of a frame. It closes the connection with
+ * 1008 above this many of either. More are allowed if the largest message needs them in pieces of MIN_PIECE_BYTES.
+ */
+const MAX_PIECES = 16 * 1024;
+/** Less than a TCP segment on any usual network. */
+const MIN_PIECE_BYTES = 512;
 
 /** Whether the request asks for a WebSocket. HTTP/1.0 has no upgrades (RFC 9110 section 7.8). */
 export function isWebSocket({ method, httpVersion, headers }: IncomingMessage): boolean {
@@ -34,6 +41,7 @@ export function serveWebSocket(
   { request, socket, early }: Upgraded,
   maxMessageBytes: number,
 ): void {
+  const maxPieces = Math.max(MAX_PIECES, Math.ceil(maxMessageBytes / MIN_PIECE_BYTES));
   let server: ReturnType<typeof newWebSocketServer>;
   try {
     server = newWebSocketServer({
@@ -41,6 +49,8 @@ export function serveWebSocket(
       clientTracking: false,
       autoPong: false,
       maxPayload: maxMessageBytes,
+      maxFragments: maxPieces,
+      maxBufferedChunks: maxPieces,
       closeTimeout: CLOSE_TIMEOUT_MS,
       handleProtocols: (offered) => offered.has(TOKEN_PROTOCOL) && TOKEN_PROTOCOL,
     });

@@ -24,6 +24,8 @@ type ServerOptions = {
   readonly clientTracking: boolean;
   readonly autoPong: boolean;
   readonly maxPayload: number;
+  readonly maxFragments: number;
+  readonly maxBufferedChunks: number;
   readonly closeTimeout: number;
   readonly handleProtocols: (offered: ReadonlySet<string>) => string | false;
 };

@@ -4,7 +4,7 @@
  * by that many bytes. The client sends a request only after it has received the previous response. A frame has no
  * status code, so the connection is closed if the handler's status is not 200.
  */
-import { concatBytes, EMPTY_BYTES } from "@quorate/base";
+import { ChunkQueue, EMPTY_BYTES } from "@quorate/base";
 import { type Handler, MAX_BODY_BYTES, methodNotAllowed } from "./handler.ts";
 import { respondNow, type StreamedPaths, type StreamHandler } from "./streamed.ts";
 
@@ -23,20 +23,23 @@ export function frameOf(body: Uint8Array): Uint8Array {
 
 /** Collects the chunks of one frame at a time. */
 export class FrameReader {
-  #bytes: Uint8Array = EMPTY_BYTES;
+  readonly #chunks = new ChunkQueue();
+  /** The length of the body, from as many bytes of the prefix as have arrived. */
+  #length = 0;
 
   /**
    * Adds a chunk, and returns the frame's body once it is complete. Returns "invalid" if the frame is too large. Extra
    * bytes after the frame are invalid too, because only one frame may be in flight.
    */
   push(chunk: Uint8Array): Uint8Array | "incomplete" | "invalid" {
-    const bytes = this.#bytes.length === 0 ? chunk : concatBytes([this.#bytes, chunk]);
-    this.#bytes = bytes;
-    if (bytes.length < LENGTH_BYTES) return "incomplete";
-    let length = 0;
-    for (let i = 0; i < LENGTH_BYTES; i++) length = length * 256 + bytes[i]!;
-    if (bytes.length < LENGTH_BYTES + length && length <= MAX_BODY_BYTES) return "incomplete";
-    this.#bytes = EMPTY_BYTES;
+    const chunks = this.#chunks;
+    const prefixBytes = Math.min(chunk.length, LENGTH_BYTES - chunks.byteLength);
+    for (let i = 0; i < prefixBytes; i++) this.#length = this.#length * 256 + chunk[i]!;
+    chunks.push(chunk);
+    const length = this.#length;
+    if (chunks.byteLength < LENGTH_BYTES + length && length <= MAX_BODY_BYTES) return "incomplete";
+    const bytes = chunks.takeAll();
+    this.#length = 0;
     return length > MAX_BODY_BYTES || bytes.length > LENGTH_BYTES + length ? "invalid" : bytes.subarray(LENGTH_BYTES);
   }
 }

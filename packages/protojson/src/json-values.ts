@@ -1,14 +1,13 @@
 /** Splits an HTTP body into JSON values while it arrives. */
-import { EMPTY_BYTES } from "@quorate/base";
+import { ChunkQueue, EMPTY_BYTES } from "@quorate/base";
 import { tooLarge } from "./json-error.ts";
 import { isWhitespace, JsonExtent } from "./json-extent.ts";
 
 export class JsonValues {
   readonly #maxBytes: number;
   /** Unscanned input, starting at `#at` of the first chunk. */
-  readonly #chunks: Uint8Array[] = [];
+  readonly #chunks = new ChunkQueue();
   #at = 0;
-  #chunkBytes = 0;
   /** Finds the end of the value that is arriving. It is undefined between values. */
   #extent: JsonExtent | undefined = undefined;
   /**
@@ -25,13 +24,12 @@ export class JsonValues {
 
   /** Bytes not yet scanned. */
   get unreadBytes(): number {
-    return this.#chunkBytes - this.#at;
+    return this.#chunks.byteLength - this.#at;
   }
 
   /** Appends a chunk of the body. The caller must not modify it afterwards. */
   push(chunk: Uint8Array): void {
     this.#chunks.push(chunk);
-    this.#chunkBytes += chunk.length;
   }
 
   /**
@@ -40,7 +38,7 @@ export class JsonValues {
    * @throws JsonError `TooLarge`.
    */
   next(isLast: boolean): Uint8Array | undefined {
-    for (let chunk = this.#chunks[0]; chunk !== undefined; chunk = this.#chunks[0]) {
+    for (let chunk = this.#chunks.peek(); chunk !== undefined; chunk = this.#chunks.peek()) {
       if (this.#extent === undefined) while (this.#at < chunk.length && isWhitespace(chunk[this.#at]!)) this.#at++;
       if (this.#at < chunk.length) {
         this.#extent ??= new JsonExtent();
@@ -50,7 +48,6 @@ export class JsonValues {
         if (end >= 0) return this.#take();
       }
       this.#chunks.shift();
-      this.#chunkBytes -= chunk.length;
       this.#at = 0;
     }
     return isLast && this.#extent !== undefined ? this.#take() : undefined;

@@ -3,8 +3,7 @@
  * and passes complete requests to api.ts.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import type { Logger, TracePoints } from "@quorate/base";
-import { messageOf } from "@quorate/base";
+import { ChunkQueue, type Logger, messageOf, type TracePoints } from "@quorate/base";
 import { type ApiResponse, handleRequest, MAX_BODY_BYTES, type Service, textResponse } from "./api.ts";
 
 const MAX_CONNECTIONS = 10_000;
@@ -54,23 +53,20 @@ function serveHTTP(deps: HttpApiDeps, request: IncomingMessage, response: Server
 
 /** Calls `done` with the body, or with undefined once it exceeds the limit. Never calls it if the client aborts. */
 function collectBody(request: IncomingMessage, done: (body: Uint8Array | undefined) => void): void {
-  const chunks: Uint8Array[] = [];
-  let size = 0;
+  const chunks = new ChunkQueue();
   let over = false;
   request.on("error", () => request.destroy());
   request.on("data", (chunk: Uint8Array) => {
     if (over) return;
-    size += chunk.length;
-    if (size > MAX_BODY_BYTES) {
+    chunks.push(chunk);
+    if (chunks.byteLength > MAX_BODY_BYTES) {
       over = true;
-      chunks.length = 0;
+      chunks.clear();
       done(undefined);
-    } else {
-      chunks.push(chunk);
     }
   });
   request.on("end", () => {
-    if (!over) done(chunks.length === 1 ? chunks[0] : Buffer.concat(chunks));
+    if (!over) done(chunks.takeAll());
   });
 }
 

@@ -5,31 +5,25 @@
  * A view keeps its whole chunk in memory, but little memory is wasted. A chunk is only one read from the socket. Its
  * entries are also consecutive in the log, so the log releases them at about the same time.
  */
-import { assert, EMPTY_BYTES } from "@quorate/base";
+import { assert, ChunkQueue, EMPTY_BYTES } from "@quorate/base";
 import { Reader } from "@quorate/proto";
 
 const UINT64_BYTES = 8;
 
 export class ByteQueue {
-  #chunks: Uint8Array[] = [];
-  /**
-   * The index of the first chunk that has unread bytes. Removing each chunk with `shift` instead would take quadratic
-   * time for a frame that arrives in many chunks.
-   */
-  #head = 0;
-  /** The number of bytes already read from the chunk at `#head`. */
+  readonly #chunks = new ChunkQueue();
+  /** The number of bytes already read from the first chunk. */
   #start = 0;
-  #length = 0;
   #reader = new Reader(EMPTY_BYTES);
   /**
    * The chunks consumed since `startRecording`, or undefined if no recording is running. `#recordedFrom` is the offset
    * in the current chunk at which the recorded bytes start.
    */
-  #recorded: Uint8Array[] | undefined;
+  #recorded: ChunkQueue | undefined;
   #recordedFrom = 0;
 
   get length(): number {
-    return this.#length;
+    return this.#chunks.byteLength - this.#start;
   }
 
   /**
@@ -37,16 +31,14 @@ export class ByteQueue {
    * `slice` returns a view where callers expect a copy.
    */
   push(chunk: Uint8Array): void {
-    if (chunk.length === 0) return;
     const isPlain = chunk.constructor === Uint8Array;
     this.#chunks.push(isPlain ? chunk : new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length));
-    this.#length += chunk.length;
   }
 
   /** Takes the next `count` bytes, which must have arrived. The result may share memory with a pushed chunk. */
   take(count: number): Uint8Array {
-    assert(count <= this.#length, "a frame is taken once it is complete");
-    const first = this.#chunks[this.#head];
+    assert(count <= this.length, "a frame is taken once it is complete");
+    const first = this.#chunks.peek();
     if (first === undefined) return EMPTY_BYTES;
     const end = this.#start + count;
     if (end > first.length) return this.#gather(count);
@@ -60,7 +52,7 @@ export class ByteQueue {
    * share one Reader to avoid an allocation per frame.
    */
   takeReader(count: number): Reader {
-    const first = this.#chunks[this.#head];
+    const first = this.#chunks.peek();
     if (first === undefined || this.#start + count > first.length) return new Reader(this.take(count));
     if (this.#reader.bytes !== first) this.#reader = new Reader(first);
     this.#reader.pos = this.#start;
@@ -71,15 +63,15 @@ export class ByteQueue {
 
   /** The next byte, which must have arrived. */
   takeByte(): number {
-    assert(this.#length > 0, "a byte is taken once it is there");
-    const byte = this.#chunks[this.#head]![this.#start]!;
+    assert(this.length > 0, "a byte is taken once it is there");
+    const byte = this.#chunks.peek()![this.#start]!;
     this.#skip(1);
     return byte;
   }
 
   /** Takes a big-endian u64. Returns Infinity if the value is not a safe integer, so that it fails any length check. */
   takeUint64(): number {
-    const first = this.#chunks[this.#head];
+    const first = this.#chunks.peek();
     const start = this.#start;
     let value = 0;
     if (first !== undefined && start + UINT64_BYTES <= first.length) {
@@ -90,16 +82,15 @@ export class ByteQueue {
   }
 
   startRecording(): void {
-    this.#recorded = [];
+    this.#recorded = new ChunkQueue();
     this.#recordedFrom = this.#start;
   }
 
-  /** Returns the bytes taken since `startRecording`, as views of the chunks. */
+  /** Returns the bytes taken since `startRecording`. They may share memory with pushed chunks. */
   endRecording(): Uint8Array[] {
-    const pieces = this.#recorded ?? [];
+    const pieces = this.#recorded?.drain() ?? [];
     this.#recorded = undefined;
-    if (this.#start > this.#recordedFrom)
-      pieces.push(this.#chunks[this.#head]!.subarray(this.#recordedFrom, this.#start));
+    if (this.#start > this.#recordedFrom) pieces.push(this.#chunks.peek()!.subarray(this.#recordedFrom, this.#start));
     return pieces;
   }
 
@@ -107,7 +98,7 @@ export class ByteQueue {
   #gather(count: number): Uint8Array {
     const out = new Uint8Array(count);
     for (let done = 0; done < count; ) {
-      const first = this.#chunks[this.#head]!;
+      const first = this.#chunks.peek()!;
       const size = Math.min(first.length - this.#start, count - done);
       out.set(first.subarray(this.#start, this.#start + size), done);
       done += size;
@@ -119,13 +110,8 @@ export class ByteQueue {
   /** Consumes `count` bytes, which must all be in the first unread chunk. */
   #skip(count: number): void {
     this.#start += count;
-    this.#length -= count;
-    if (this.#start < this.#chunks[this.#head]!.length) return;
-    const chunk = this.#chunks[this.#head++]!;
-    if (2 * this.#head >= this.#chunks.length) {
-      this.#chunks = this.#chunks.slice(this.#head);
-      this.#head = 0;
-    }
+    if (this.#start < this.#chunks.peek()!.length) return;
+    const chunk = this.#chunks.shift()!;
     this.#recorded?.push(chunk.subarray(this.#recordedFrom));
     this.#recordedFrom = 0;
     this.#start = 0;

@@ -4,6 +4,7 @@
  * sending.
  */
 import type { IncomingMessage } from "node:http";
+import { ChunkQueue } from "@quorate/base";
 import { STALLED_READ_TIMEOUTS } from "./lost-requests.ts";
 
 /** The bytes that may be buffered before the sender is paused. */
@@ -18,13 +19,11 @@ export async function* arrivals(
   request: IncomingMessage,
   readTimeoutMs: number,
 ): AsyncGenerator<readonly Uint8Array[], void, void> {
-  let pieces: Uint8Array[] = [];
-  let bytes = 0;
+  const pieces = new ChunkQueue();
   let wake = (): void => {};
   const take = (piece: Uint8Array): void => {
     pieces.push(piece);
-    bytes += piece.length;
-    if (bytes >= MAX_WAITING_BYTES) request.pause();
+    if (pieces.byteLength >= MAX_WAITING_BYTES) request.pause();
     wake();
   };
   // `wake` is reassigned for each wait, so this listener must look it up when the body ends.
@@ -42,7 +41,7 @@ export async function* arrivals(
     for (;;) {
       timeouts = 0;
       timer.refresh();
-      while (pieces.length === 0) {
+      while (pieces.byteLength === 0) {
         if (request.readableEnded) return;
         if (timeouts >= STALLED_READ_TIMEOUTS) request.destroy(new Error("the sender has fallen silent"));
         if (request.destroyed) throw request.errored ?? new Error("the connection ended within the body");
@@ -50,9 +49,7 @@ export async function* arrivals(
           wake = resolve;
         });
       }
-      const taken = pieces;
-      pieces = [];
-      bytes = 0;
+      const taken = pieces.drain();
       if (request.isPaused()) request.resume();
       yield taken;
     }

@@ -1,5 +1,5 @@
 /** Streams a machine's state as chunks: from the result of `snapshot()` into a storage, and back into one array. */
-import { assert, concatBytes, isBytes } from "@quorate/base";
+import { assert, ChunkQueue, concatBytes, isBytes } from "@quorate/base";
 import { nameOf } from "./check-options.ts";
 import { ReplicaError } from "./errors.ts";
 import type { StateSink, StateStore } from "./ports.ts";
@@ -53,25 +53,23 @@ export async function saveIfLarge(
   store: StateStore | undefined,
   index: number,
 ): Promise<Uint8Array | undefined> {
-  const held: Uint8Array[] = [];
-  let heldBytes = 0;
+  const held = new ChunkQueue();
   let sink: StateSink | undefined;
   try {
     for await (const chunk of chunks) {
-      if (sink === undefined && store !== undefined && heldBytes + chunk.length >= store.minBytes) {
+      if (sink === undefined && store !== undefined && held.byteLength + chunk.length >= store.minBytes) {
         sink = await store.create(index);
-        await sink.write(concatBytes(held.splice(0)));
+        await sink.write(held.takeAll());
       }
       if (sink !== undefined) await sink.write(chunk);
       else held.push(new Uint8Array(chunk));
-      heldBytes += chunk.length;
     }
     await sink?.commit();
   } catch (error) {
     await sink?.abort();
     throw error;
   }
-  return sink === undefined ? concatBytes(held) : undefined;
+  return sink === undefined ? held.takeAll() : undefined;
 }
 
 /** Returns a view of the store that also takes small states. */
@@ -85,7 +83,7 @@ export function storedState(store: StateStore | undefined, index: number): Async
 }
 
 export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
-  const parts: Uint8Array[] = [];
+  const parts = new ChunkQueue();
   for await (const chunk of chunks) parts.push(chunk);
-  return concatBytes(parts);
+  return concatBytes(parts.drain());
 }

@@ -1,4 +1,6 @@
 /** Takes exact numbers of bytes from a stream of chunks. */
+
+import { ChunkQueue } from "@quorate/base";
 import type { Chunks } from "./store.ts";
 
 export class ChunkReader {
@@ -11,7 +13,7 @@ export class ChunkReader {
 
   /** Returns a copy of the next `length` bytes, or fewer at the end of the stream. */
   async take(length: number): Promise<Buffer> {
-    const parts: Uint8Array[] = [];
+    const parts = new ChunkQueue();
     for (let missing = length; missing > 0; ) {
       if (this.#rest.length === 0) {
         const { done, value } = await this.#chunks.next();
@@ -23,7 +25,7 @@ export class ChunkReader {
       this.#rest = this.#rest.subarray(part.length);
       missing -= part.length;
     }
-    return Buffer.concat(parts);
+    return Buffer.concat(parts.drain());
   }
 
   async close(): Promise<void> {

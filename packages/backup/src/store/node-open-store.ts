@@ -1,6 +1,6 @@
 /** Opens the store of a location. The S3 library is loaded only for a bucket. */
 import { fileURLToPath } from "node:url";
-import { hasCode } from "@quorate/base";
+import { ChunkQueue, hasCode } from "@quorate/base";
 import { parseLocation } from "./location.ts";
 import type * as S3 from "./node-bucket-store.ts";
 import { FolderStore } from "./node-folder-store.ts";
@@ -23,13 +23,13 @@ export async function openStore(text: string): Promise<OpenStore> {
 
 /** Reads a small text file. Returns undefined if it does not exist. */
 export async function readText(store: Store, name: string): Promise<string | undefined> {
-  let bytes = Buffer.alloc(0);
+  const chunks = new ChunkQueue();
   try {
     for await (const chunk of store.read(name)) {
-      bytes = Buffer.concat([bytes, chunk]);
-      if (bytes.length > MAX_TEXT_BYTES) break;
+      chunks.push(chunk);
+      if (chunks.byteLength > MAX_TEXT_BYTES) break;
     }
-    return bytes.toString();
+    return Buffer.concat(chunks.drain()).toString();
   } catch (error) {
     if (hasCode(error, "ENOENT")) return undefined;
     throw error;

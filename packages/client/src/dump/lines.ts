@@ -1,5 +1,5 @@
 /** Reads lines of text as editors and shells save them: UTF-8 or UTF-16, with or without a BOM, any line ending. */
-import { concatBytes } from "@quorate/base";
+import { ChunkQueue, concatBytes } from "@quorate/base";
 import { invalidArgument } from "../core/errors.ts";
 
 /** `text` has no white space or byte order mark at either end. */
@@ -13,15 +13,12 @@ const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** Splits the input into lines. The chunks are not copied, so their producer must not reuse them. */
 export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Line, void> {
-  let parts: Uint8Array[] = [];
-  let size = 0;
+  const parts = new ChunkQueue();
   let number = 1;
   let previous = 0;
   const finish = (): Line => {
-    const text = utf8Of(parts.length === 1 ? parts[0]! : concatBytes(parts));
+    const text = utf8Of(parts.takeAll());
     if (text === undefined) throw invalidArgument(`line ${number}: it is not UTF-8; save the file as UTF-8`);
-    parts = [];
-    size = 0;
     return { number: number++, text: text.trim() };
   };
   for await (const chunk of asUtf8(chunks)) {
@@ -36,10 +33,9 @@ export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
     }
     previous = chunk.at(-1) ?? previous;
     if (start < chunk.length) parts.push(chunk.subarray(start));
-    size += chunk.length - start;
-    if (size > MAX_LINE_BYTES) throw invalidArgument(`line ${number}: it is longer than 64 MiB`);
+    if (parts.byteLength > MAX_LINE_BYTES) throw invalidArgument(`line ${number}: it is longer than 64 MiB`);
   }
-  if (size > 0) yield finish();
+  if (parts.byteLength > 0) yield finish();
 }
 
 /** Decodes the bytes, or returns undefined if they are not valid UTF-8. */

@@ -1,7 +1,7 @@
 /** Short HTTP requests to other members' peer ports, bounded in size and time. Retrying is left to the caller. */
 import type { IncomingMessage } from "node:http";
 import { LEASE_BATCH_PATH } from "@quorate/api";
-import { EMPTY_BYTES } from "@quorate/base";
+import { ChunkQueue, concatBytes, EMPTY_BYTES } from "@quorate/base";
 import {
   type AddressedRequest,
   type Addressee,
@@ -207,16 +207,14 @@ export class PeerClient {
 }
 
 function collect(incoming: IncomingMessage, end: (reply: PeerReply | undefined) => void): void {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
+  const chunks = new ChunkQueue();
   incoming.on("data", (chunk: Buffer) => {
-    bytes += chunk.length;
-    if (bytes > MAX_RESPONSE_BYTES) incoming.destroy();
-    else chunks.push(chunk);
+    chunks.push(chunk);
+    if (chunks.byteLength > MAX_RESPONSE_BYTES) incoming.destroy();
   });
   incoming.on("error", () => end(undefined));
   incoming.on("end", () => {
-    const body = new Uint8Array(Buffer.concat(chunks));
+    const body = concatBytes(chunks.drain());
     end({ status: incoming.statusCode ?? 0, headers: incoming.headers, body });
   });
 }

@@ -1,5 +1,5 @@
 /** The `put` and `del` commands. */
-import { concatBytes } from "@quorate/base";
+import { ChunkQueue } from "@quorate/base";
 import type { DeleteResult, KeyRange, PutOptions, PutResult } from "@quorate/client";
 import { quote } from "@quorate/flags";
 import { type Command, type Context, command } from "../command.ts";
@@ -94,16 +94,15 @@ export function putOptionsOf({ lease, prevKv, ignoreValue, ignoreLease }: Values
 
 export async function readValue(context: Context): Promise<Uint8Array> {
   if (context.isInteractive) context.out.note("Type the value, then Ctrl-D.");
-  const chunks: Uint8Array[] = [];
-  let size = 0;
+  const chunks = new ChunkQueue();
   for await (const chunk of context.input()) {
-    size += chunk.length;
-    if (size > MAX_INPUT_BYTES) throw usageError("standard input is longer than 128 MiB");
+    if (chunks.byteLength + chunk.length > MAX_INPUT_BYTES) throw usageError("standard input is longer than 128 MiB");
     chunks.push(chunk);
   }
   // This is usually a mistake, such as `put KEY $VALUE` in a script where the variable is unset.
-  if (size === 0) throw usageError('there is no value, and standard input is empty; for an empty value, give ""');
-  return concatBytes(chunks);
+  if (chunks.byteLength === 0)
+    throw usageError('there is no value, and standard input is empty; for an empty value, give ""');
+  return chunks.takeAll();
 }
 
 export function putJson({ revision, previous }: PutResult): object {
