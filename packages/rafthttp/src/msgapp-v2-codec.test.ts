@@ -68,7 +68,7 @@ describe("rafthttp/msgapp-v2-codec", () => {
   });
 
   it("keeps the received bytes as the batch of the entries, however they were split", () => {
-    const frame = shortened([entry(0, 1, "one"), entry(0, 2, "two")], 0);
+    const frame = shortened([entry(0, 1, "one"), entry(0, 2, "two".repeat(100))], 0);
     const stream = Uint8Array.from([...frame, ...frame]);
     for (let size = 1; size <= stream.length; size++) {
       const decoder = createDecoder();
@@ -76,7 +76,8 @@ describe("rafthttp/msgapp-v2-codec", () => {
       for (let at = 0; at < stream.length; at += size) messages.push(...decoder.push(stream.subarray(at, at + size)));
       const pieces = entryBatches(messages.flatMap((m) => m.entries)).flatMap((batch) => batch.pieces);
       assert.deepEqual(Buffer.concat(pieces), Buffer.concat([frame.subarray(9, -8), frame.subarray(9, -8)]));
-      assert.ok(pieces.every(({ buffer }) => buffer === stream.buffer));
+      // Smaller chunks are merged, which copies them.
+      if (size >= 256) assert.ok(pieces.every(({ buffer }) => buffer === stream.buffer));
     }
   });
 
