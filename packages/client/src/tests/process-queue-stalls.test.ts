@@ -51,6 +51,18 @@ describe("client/queue-stalls", () => {
     }
   }
 
+  it("reports a suspect that waits for the suspect of another queue", async (t) => {
+    for (const name of ["q", "other"]) await pushSuspects(t, name, [name]);
+    const [{ db, queue }, seen] = [await open(t), []];
+    const finish = await new Promise((started) => db.queue("other").work(() => new Promise(started), LONG));
+    const onError = ({ code, message }, job) => /suspect/.test(message) && seen.push(`${code} ${job}`);
+    queue.work((job) => seen.push(job.text()), { ttl: 1, onError });
+    await eventually("the wait is reported", () => seen.length > 0);
+    finish();
+    await eventually("the job runs", () => seen.length > 1);
+    assert.deepEqual(seen.slice(0, 2), ["Timeout undefined", "q"]);
+  });
+
   it("withdraws no claims of a concurrent worker when jobs return at once", async (t) => {
     const { db, queue } = await open(t);
     await pushAll(queue, times(500, String));

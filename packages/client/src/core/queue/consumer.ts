@@ -51,6 +51,8 @@ const MAX_CLEANUPS = 32;
 const SWEEPS_PER_TTL = 3;
 /** These errors stop a worker, because they last until the program or its credentials or permissions are changed. */
 const FATAL: readonly string[] = ["Closed", "PermissionDenied", "Unauthenticated", "AuthFailed", "InvalidArgument"];
+const SUSPECT_WAITS =
+  "a suspect job, whose last two attempts had no result, is waiting until this client has finished another suspect";
 
 export class Consumer {
   readonly acks: Acks;
@@ -174,6 +176,7 @@ export class Consumer {
     const listener = { separatesSuspects: this.#plan.serves !== "take", onReset, onAdvance, onTimer, onError };
     const tasks = [this.#timekeeper.run(onError), followChanges(this.#queue, listener), this.#serve()];
     if (this.#leases.isShared) tasks.push(this.#sweep());
+    if (listener.separatesSuspects) tasks.push(this.#reportWaitingSuspects());
     this.#cancel = race<void>(...tasks.map(operationOf<void>))(({ error }) => this.#stop(error ?? clientClosed()));
   }
 
@@ -224,6 +227,24 @@ export class Consumer {
       // Delete the abandoned claims on the shared lease, but stop if the lease is lost. All claims must then stay until
       // the lease expires, so that running handlers can stop before another consumer gets their jobs.
       if (lease) yield* attempt(race(lease.ended, operationOf(removeAbandoned(this.#queue, lease.id, this.claimer))));
+    }
+  }
+
+  /**
+   * Tells the workers once about a suspect that has waited beside a free slot for a TTL or two. That wait can have no
+   * limit: if two suspects ran together, a crash of one could use up the last attempt of the other.
+   */
+  *#reportWaitingSuspects(): Task<never> {
+    let previous: string | undefined;
+    let reported: string | undefined;
+    for (;;) {
+      yield* perform(delay(this.#queue.rpc.host, this.#plan.ttl * 1_000));
+      const waiting = this.#calls.size > 0 && !this.#noSuspect.isRaised ? this.#front?.oldestSuspect : undefined;
+      if (waiting !== undefined && waiting === previous && waiting !== reported) {
+        reported = waiting;
+        this.#report(new ClientError("Timeout", SUSPECT_WAITS));
+      }
+      previous = waiting;
     }
   }
 

@@ -134,6 +134,10 @@ export class Front {
     return name === undefined ? undefined : `${name} ${this.#entries.get(name)?.revision}`;
   }
 
+  get oldestSuspect(): string | undefined {
+    return this.#suspects[0];
+  }
+
   get waitList(): readonly string[] {
     return [...this.#waiters];
   }
