@@ -293,7 +293,11 @@ describe("client/watch", () => {
     const first = members.last;
     members.conditions.set(first.url, "frozen");
     members.advance(7_000);
-    assert.deepEqual([first.isOpen, members.last.url !== first.url, members.last.isPaused], [false, true, true]);
+    assert.deepEqual([first.isOpen, members.last.url !== first.url, members.last.isPaused], [true, true, true]);
+    control.resume();
+    send(5, { created: true });
+    members.advance(10_000);
+    assert.deepEqual([first.isOpen, members.last.isOpen], [false, true]);
   });
 
   it("moves to new endpoints", () => {

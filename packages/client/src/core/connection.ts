@@ -17,6 +17,10 @@ import type { Channel, Host, Status, UnaryEnd } from "./ports.ts";
 
 export type ConnectionDeps = { readonly host: Host; readonly alwaysChecksLeader?: boolean | undefined };
 
+/** After a "tentative" departure the connection may recover, so a watch keeps its stream until it has another. */
+export type Departure = "tentative" | "final";
+type Move = (why: Status, departure: Departure) => void;
+
 /** The interval of `tick`. */
 export const TICK_MS = 500;
 export const PROBE_TIMEOUT_MS = 10_000;
@@ -59,10 +63,12 @@ export class Connection<C extends Channel = Channel> {
   isProbing = false;
   /** True if a probe has gone unanswered for too long, and no data has arrived since. */
   isSilent = false;
+  /** A counter that rises whenever data has arrived. */
+  responses = 0;
   readonly #deps: ConnectionDeps;
   readonly #onRevived: () => void;
   /** The callbacks of the calls and streams that must be notified when the client stops using this connection. */
-  readonly #movable = new Set<(why: Status) => void>();
+  readonly #movable = new Set<Move>();
   /** The shortest round trip of any probe. It estimates the network delay even after the member has become slow. */
   #bestRoundTripMs = Number.POSITIVE_INFINITY;
   #progress: number | undefined;
@@ -102,19 +108,20 @@ export class Connection<C extends Channel = Channel> {
   }
 
   /** Registers `move`, which is called if the client stops using this connection while it is still open. */
-  onLeave(move: (why: Status) => void): Cancel {
+  onLeave(move: Move): Cancel {
     this.#movable.add(move);
     return () => void this.#movable.delete(move);
   }
 
   /** Moves the reads and watches to another connection. Writes and downloads stay, because they may still finish. */
-  leave(message: string): void {
+  leave(message: string, departure: Departure = "final"): void {
     for (const move of [...this.#movable])
-      if (this.#movable.delete(move)) move({ code: StatusCode.Unavailable, message });
+      if (this.#movable.delete(move)) move({ code: StatusCode.Unavailable, message }, departure);
   }
 
   /** Records that data has arrived from the member. */
   responded(): void {
+    this.responses++;
     this.#silentTicks = -1;
     if (!this.isSilent) return;
     this.isSilent = false;
@@ -203,6 +210,7 @@ export class Connection<C extends Channel = Channel> {
   }
 
   #onProbeAnswered(roundTripMs: number): void {
+    this.responses++;
     this.#silentTicks = -1;
     this.isSilent = false;
     this.leader.onProbeAnswered();

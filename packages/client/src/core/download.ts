@@ -28,12 +28,12 @@ export function download<Req, Res>(
   listener: DownloadListener<Res>,
 ): StreamControl {
   const slot = new StreamSlot<Req>();
-  const silence = new StreamSilence(deps.host, slot);
+  const silence = new StreamSilence(deps.host);
   let hasBegun = false;
   const onMessage = (response: Res): undefined => {
     // With `fetch`, the endpoint's health probes use other sockets, and cannot detect that this stream's socket has
     // died. So a snapshot gets a timeout for silence. Other streams get none, because they may be idle indefinitely.
-    if (!hasBegun && slot.progress !== undefined && method.path.endsWith("/Snapshot")) silence.expect(PART_MS);
+    if (!hasBegun && slot.progress !== undefined && method.path.endsWith("/Snapshot")) silence.expect(slot, PART_MS);
     hasBegun = true;
     listener.onMessage(response);
   };
@@ -41,7 +41,7 @@ export function download<Req, Res>(
     const retries = new Retries(deps, { isLocal: true, isAnonymous: false, timeoutMs: deps.timeoutMs });
     for (;;) {
       const route = yield* retries.route();
-      const stream = slot.open(route, { method, request, onMessage, isMovable: false });
+      const stream = slot.open(route, { method, request, onMessage });
       const status = yield* perform(race(silence.exceeded, stream));
       if (status.code === StatusCode.OK) return;
       const failure = classify(method.path, status);

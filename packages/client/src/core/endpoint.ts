@@ -265,7 +265,7 @@ export class Endpoint<C extends Channel = Channel> {
   }
 
   #leaveSilent(): void {
-    for (const connection of this.#connections) connection.leave(`${this.url} does not respond`);
+    for (const connection of this.#connections) connection.leave(`${this.url} does not respond`, "tentative");
   }
 
   #followLeader(current: Connection<C>): void {
@@ -275,7 +275,7 @@ export class Endpoint<C extends Channel = Channel> {
       this.#isLeaderless = current.isLeaderless;
       this.#deps.onChange(this.status);
     }
-    if (current.isLeaderless && this.#hasLeaderElsewhere) current.leave(`${this.url} has no leader`);
+    if (current.isLeaderless && this.#hasLeaderElsewhere) current.leave(`${this.url} has no leader`, "tentative");
   }
 
   get #hasUsableConnection(): boolean {
@@ -312,7 +312,8 @@ export class Endpoint<C extends Channel = Channel> {
     this.#current = connection;
     old.channel.drain();
     this.#onProbeAnswered(connection, end);
-    old.leave(`the connection to ${this.url} was ${defect}, and has been replaced`);
+    const departure = defect === "silent" || defect === "leaderless" ? "tentative" : "final";
+    old.leave(`the connection to ${this.url} was ${defect}, and has been replaced`, departure);
   }
 
   #lose(problem: string): void {

@@ -158,6 +158,7 @@ export class Mirror {
       };
       const watch = this.#rpc.watch(newWatchCreateRequest({ key, rangeEnd, startRevision: this.#revision + 1 }), {
         after: this.#history && { history: this.#history, revision: this.#revision },
+        recoversFromCompaction: true,
         onConnected: (_, memberRevision) => {
           cancelWait();
           onConnected();

@@ -23,6 +23,7 @@ export function nextChange(
     let isInterrupted = false;
     const watch = rpc.watch(newWatchCreateRequest({ ...keys, startRevision: revision + 1 }), {
       after: { history: rpc.history.current, revision },
+      recoversFromCompaction: true,
       onInterrupted: () => {
         isInterrupted = true;
       },

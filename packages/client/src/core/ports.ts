@@ -66,6 +66,8 @@ export interface Channel {
    * member.
    */
   readonly isInBrowser?: boolean;
+  /** Streams are so scarce that a watch must close its old stream before it opens a new one. */
+  readonly lacksSpareStream?: boolean;
   /** Sends a ping, whose reply changes `progress`. This works even when the connection accepts no more calls. */
   ping?(): void;
   /** Closes the idle sockets that a new channel to the same endpoint would otherwise reuse. */

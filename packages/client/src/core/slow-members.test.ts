@@ -219,7 +219,27 @@ describe("client/slow-members", () => {
     slow.respond(newWatchResponse({ events, fragment: true }));
     assert.ok(slow.isOpen);
     slow.respond(newWatchResponse({ events }));
+    assert.ok(slow.isOpen);
+    lab.last.respond(newWatchResponse({ created: true, header: { revision: 9 } }));
     assert.deepEqual([slow.isOpen, revisions, streams().length], [false, [9], 3]);
     assert.deepEqual([lab.last.url === "b", lab.last.requests[0].requestUnion.value.startRevision], [false, 10]);
+  });
+
+  it("leaves a watch on the slow member if the others refuse its token", () => {
+    const lab = withSlowMember();
+    const revisions = [];
+    const listener = { onEvents: (_, at) => revisions.push(at), onInterrupted: assert.fail, onError: assert.ifError };
+    const streams = () => lab.received.filter(({ method }) => method === "Watch");
+    for (let i = 0; i < 3; i++) lab.core.watch(newWatchCreateRequest({ key }), listener);
+    for (const stream of streams()) stream.respond(newWatchResponse({ created: true }));
+    lab.run(3_000);
+    for (const modRevision of [9, 10]) {
+      const events = [newEvent({ kv: newKeyValue({ key, modRevision }) })];
+      streams()
+        .find(({ url }) => url === "b")
+        .respond(newWatchResponse({ events }));
+      lab.last.fail(16, "etcdserver: invalid auth token");
+    }
+    assert.deepEqual([revisions, streams().length], [[9, 10], 4]);
   });
 });

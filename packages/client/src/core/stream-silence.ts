@@ -1,5 +1,5 @@
 /**
- * Detects that the socket of a stream has died. With `fetch`, probes cannot detect that, because they use other
+ * Detects that the socket of a stream may have died. With `fetch`, probes cannot detect that, because they use other
  * sockets.
  *
  * Silence counts only while data is expected: after a snapshot has begun, or after a member has agreed to send
@@ -19,14 +19,12 @@ type Source = Pick<StreamSlot<unknown>, "progress" | "isPaused">;
 
 export class StreamSilence {
   readonly #host: Host;
-  readonly #source: Source;
   #limit = FIRST_LIMIT;
   #onSilent = ignore;
   #cancelTimer: Cancel = ignore;
 
-  constructor(host: Host, source: Source) {
+  constructor(host: Host) {
     this.#host = host;
-    this.#source = source;
   }
 
   /** Waits until the current stream has been silent for too long. */
@@ -36,12 +34,12 @@ export class StreamSilence {
   };
 
   /** Starts checking that the stream receives some data in every interval. */
-  expect(intervalMs: number, silentIntervals = 0): void {
-    const { progress } = this.#source;
+  expect(source: Source, intervalMs: number, silentIntervals = 0): void {
+    const { progress } = source;
     this.#cancelTimer = this.#host.after(intervalMs, () => {
       // A paused stream is not read, so its silence means nothing.
-      if (progress !== this.#source.progress || this.#source.isPaused) return this.expect(intervalMs);
-      if (silentIntervals < this.#limit) return this.expect(intervalMs, silentIntervals + 1);
+      if (progress !== source.progress || source.isPaused) return this.expect(source, intervalMs);
+      if (silentIntervals < this.#limit) return this.expect(source, intervalMs, silentIntervals + 1);
       this.#limit = Math.min(2 * this.#limit, MAX_LIMIT);
       this.#onSilent();
     });

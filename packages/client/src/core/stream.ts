@@ -8,8 +8,6 @@ export type StreamAttempt<Req, Res> = {
   readonly request: Req;
   /** Returns a status to end the attempt with, or undefined to continue. */
   readonly onMessage: (response: Res) => Status | undefined;
-  /** Whether the attempt is ended when the client switches to a better connection. */
-  readonly isMovable: boolean;
 };
 
 /** Holds the current stream of a call that is retried. If the consumer has paused it, the next stream starts paused. */
@@ -42,11 +40,9 @@ export class StreamSlot<Req> {
   open<Res>({ connection, headers }: Route, attempt: StreamAttempt<Req, Res>): Operation<Status> {
     return (done) => {
       let isOver = false;
-      let offLeave = ignore;
       const cancel = (): void => {
         if (isOver) return;
         isOver = true;
-        offLeave();
         const stream = this.#stream;
         this.#stream = undefined;
         stream?.cancel();
@@ -66,7 +62,6 @@ export class StreamSlot<Req> {
       if (isOver) return ignore;
       this.#stream = stream;
       if (this.#isPaused) stream.pause();
-      if (attempt.isMovable) offLeave = connection.onLeave(onEnd);
       return cancel;
     };
   }

@@ -33,6 +33,14 @@ export class Relay {
     this.#loses = what;
   }
 
+  /** Holds back the data of the open connections, while new ones work. Returns a function that ends the stall. */
+  stall(): () => void {
+    const stalled = [...this.#links].flatMap(({ sockets }) => sockets.map((socket) => socket.pause()));
+    return () => {
+      for (const socket of stalled) socket.resume();
+    };
+  }
+
   /** Discards the requests of one peer. */
   block(sender: bigint): void {
     this.#blockedSender = sender;

@@ -107,6 +107,7 @@ export class ProxiedWatches {
       { ...request, watchId: 0 },
       {
         onResponse: (response) => this.#onResponse(watch, response),
+        onConnected: () => this.#endOutage(watch),
         onInterrupted: (error) => this.#onOutage(watch, error),
         onEvents: () => {},
         onError: (error) => this.#onError(watch, error),
@@ -146,7 +147,6 @@ export class ProxiedWatches {
   }
 
   #onCreated(watch: Watch, response: WatchResponse): void {
-    if (!response.canceled) this.#endOutage(watch);
     if (watch !== this.#creating) return;
     this.#creating = undefined;
     if (response.canceled) this.#remove(watch);
