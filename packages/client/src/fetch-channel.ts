@@ -86,6 +86,15 @@ export class FetchChannel implements Channel {
     return this.#options.pageOrigin !== undefined;
   }
 
+  /** The last free stream is left to a watch that has none. */
+  get lacksSpareStream(): boolean {
+    return (streamsByOrigin.get(this.#origin) ?? 0) + 1 >= this.#maxStreams;
+  }
+
+  get #maxStreams(): number {
+    return this.isInBrowser && this.#origin.startsWith("http:") ? MAX_PLAIN_STREAMS : Number.POSITIVE_INFINITY;
+  }
+
   get isClosing(): boolean {
     return this.#closing !== undefined;
   }
@@ -113,6 +122,7 @@ export class FetchChannel implements Channel {
       cancelTimer();
       this.#waiting.delete(start);
       if (isStarted) this.#callsInFlight--;
+      if (response !== undefined && headers.requiresLeader) this.#idle.onLeaderFound();
       this.#startWaiting();
       done(response === undefined ? { kind: "failed", status, isUnsent: !exchange.isSent } : { kind: "ok", response });
     });
@@ -138,8 +148,7 @@ export class FetchChannel implements Channel {
       onEnd(status);
     });
     this.#run(exchange, async () => {
-      if (count > MAX_PLAIN_STREAMS && this.isInBrowser && this.#origin.startsWith("http:"))
-        throw tooManyStreams(this.#origin);
+      if (count > this.#maxStreams) throw tooManyStreams(this.#origin);
       const decode = decoderOf(method);
       for await (const json of valuesIn(
         this.#chunksOf(exchange, await this.#send(exchange, method, request, headers)),
@@ -223,6 +232,7 @@ export class FetchChannel implements Channel {
     if (response.status === 200) return response;
     const error = errorOf(response.status, await response.text());
     this.#idle.release();
+    if (response.status === 503) this.#idle.onRefused();
     // Drop the sockets to the leaderless member. Behind a load balancer, a new socket may reach another member.
     if (error.message === NO_LEADER && method.path !== ClusterService.memberList.path && !this.isInBrowser)
       realHost.after(0, () => this.isClosing || this.discardIdleSockets());

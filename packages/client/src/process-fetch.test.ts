@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import { createServer, type ServerResponse } from "node:http";
 import { describe, it, type TestContext } from "node:test";
+import { KVService, newRangeRequest } from "@quorate/proto";
 import { listenOnLoopback, until } from "@quorate/testkit";
+import { FetchChannel } from "./fetch-channel.ts";
 import { type Client, connect, createClient } from "./fetch-library.ts";
+import { realHost } from "./host.ts";
 
 const PATIENT = { timeoutMs: 60_000, connectTimeoutMs: 60_000, sync: false };
 
@@ -21,6 +24,36 @@ async function behindProxy(t: TestContext, serve: (response: ServerResponse) => 
 }
 
 describe("client/fetch-channel", () => {
+  it("closes few sockets while no member has a leader, and all once one has or none responds", async (t) => {
+    let [nowMs, closed, hasLeader] = [0, 0, false];
+    t.mock.method(realHost, "now", () => nowMs);
+    const fetch = async (_, { headers }) => {
+      if (headers.Connection === "close") closed++;
+      return hasLeader
+        ? new Response("{}")
+        : new Response('{"code":14,"message":"etcdserver: no leader"}', { status: 503 });
+    };
+    const channel = new FetchChannel({ url: "http://127.0.0.1:1", fetch, onClosed() {} });
+    t.after(() => channel.close());
+    const options = { headers: { requiresLeader: true }, timeoutMs: Infinity };
+    const read = () => new Promise((done) => channel.unary(KVService.range, newRangeRequest(), options, done));
+    const closedIn = async (seconds, callers) => {
+      closed = 0;
+      for (let i = 0; i < seconds; i++) {
+        await Promise.all(Array.from({ length: callers }, read));
+        nowMs += 1_000;
+        channel.discardIdleSockets();
+      }
+      return closed;
+    };
+    assert.ok((await closedIn(1, 20)) >= 20);
+    assert.ok((await closedIn(25, 20)) <= 30, `${closed} sockets`);
+    assert.ok((await closedIn(8, 0)) >= 20);
+    await closedIn(10, 20);
+    hasLeader = true;
+    assert.ok((await closedIn(1, 20)) >= 20);
+  });
+
   it("sends a write once, and says what a reverse proxy's response means for it", async (t) => {
     let respond: (response: ServerResponse) => void;
     let requests = 0;
