@@ -147,6 +147,15 @@ export const RULES: Readonly<Record<`C${number}`, Rule>> = {
     name: "queue progress",
     guarantee: "A worker with a free slot soon gets a waiting job that is not suspect.",
   },
+  C40: {
+    name: "harmless stalls",
+    guarantee:
+      "A stall of a few seconds that loses no byte and no leader ends no watch, and no lease with an ample TTL.",
+  },
+  C41: {
+    name: "bounded connections",
+    guarantee: "A client has only a few connections to each endpoint, and replaces them at a bounded rate.",
+  },
 };
 
 const OTHER_GUARANTEE = "The rule holds at every moment of every run.";

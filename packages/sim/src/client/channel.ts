@@ -19,6 +19,7 @@ export type ChannelDeps = {
   readonly hasSocketPerStream?: boolean;
 };
 
+export const CLOSED_BY_CLIENT = "the connection was closed";
 const KV_SERVICE = "/etcdserverpb.KV/";
 const CANCELLED: UnaryEnd<never> = {
   kind: "failed",
@@ -146,7 +147,7 @@ export class RecordingChannel implements Channel {
   }
 
   close(): void {
-    this.#close("the connection was closed");
+    this.#close(CLOSED_BY_CLIENT);
   }
 
   #otherConnection(): Connection {

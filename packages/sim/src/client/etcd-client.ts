@@ -18,6 +18,7 @@ import type { Call, Success } from "../history/history.ts";
 import { AttemptLog, CALL_METHODS, type Counts } from "./attempts.ts";
 import { RecordingChannel } from "./channel.ts";
 import type { ClientLink, ClientWorld } from "./client-world.ts";
+import { countedDial } from "./counted-dial.ts";
 import { rethrowBug } from "./script.ts";
 import { Seen } from "./seen.ts";
 
@@ -126,7 +127,10 @@ export class EtcdClient {
     const core = new ClientCore(
       { endpoints, credentials: this.#credentials, timeoutMs: this.#timeoutMs, sync },
       this.host,
-      (url, onClosed) => new RecordingChannel(deps, world.memberAt(url) ?? fail("no such host"), onClosed),
+      countedDial(
+        world,
+        (url, onClosed) => new RecordingChannel(deps, world.memberAt(url) ?? fail("no such host"), onClosed),
+      ),
     );
     this.#reconfigure(core, endpoints);
     return core;

@@ -16,6 +16,7 @@ import type { PlanHint } from "./plan-hint.ts";
 
 const LASTING_SHARE = 0.14;
 const LIMITS_SHARE = 0.2;
+const SHORT_STALL_SHARE = 0.2;
 /** The shares of plans with priorities. */
 const PRIORITIES = { plain: 0.2, lasting: 0.55 };
 
@@ -23,11 +24,14 @@ const PRIORITIES = { plain: 0.2, lasting: 0.55 };
  * The plan of a seed. Within one version, the same seed and hint always give the same plan. A hint aims at one bug, so
  * its plans have lasting faults only if it names them, and otherwise no drawn priorities or limits.
  */
-export function drawPlan(seed: number, { slow, diagnosis, ...hint }: PlanHint = {}): Plan {
+export function drawPlan(seed: number, { slow, diagnosis, shortStall, ...hint }: PlanHint = {}): Plan {
   const isSlow = slow ?? (Object.keys(hint).length === 0 && isSlowSeed(seed));
   const plan = drawOnLinks(seed, isSlow ? drawSlow(new Prng(seed).fork("slow links"), hint) : hint);
-  const checksDiagnosis = diagnosis ?? Object.keys(hint).every((key) => key === "limits" || key === "replicas");
-  return checksDiagnosis ? { ...plan, options: { ...plan.options, checksDiagnosis } } : plan;
+  const isAimed = Object.keys(hint).some((key) => key !== "limits" && key !== "replicas");
+  const checksDiagnosis = diagnosis ?? !isAimed;
+  const checksShortStall = shortStall ?? (!isAimed && new Prng(seed).fork("short stall").chance(SHORT_STALL_SHARE));
+  const checks = { ...(checksDiagnosis && { checksDiagnosis }), ...(checksShortStall && { checksShortStall }) };
+  return { ...plan, options: { ...plan.options, ...checks } };
 }
 
 function drawOnLinks(seed: number, { limits, replicas, ...hint }: PlanHint): Plan {

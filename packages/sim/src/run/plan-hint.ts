@@ -17,6 +17,8 @@ export type PlanHint = {
   readonly slow?: boolean;
   /** Whether the diagnosis is checked. Without a hint that aims at something else, it is. */
   readonly diagnosis?: boolean;
+  /** Whether a short stall is checked. Without any hint, it is in a fifth of the seeds. */
+  readonly shortStall?: boolean;
   readonly voters?: number;
   readonly spares?: number;
   readonly durationMs?: number;

@@ -285,6 +285,8 @@ export type SimOptions = {
   readonly isSteady?: boolean;
   /** Turns on rule C38, whose probes add requests to the run. */
   readonly checksDiagnosis?: boolean;
+  /** Turns on rule C40, which is checked on a separate timeline after the recovery. */
+  readonly checksShortStall?: boolean;
   readonly network: NetworkOptions;
   readonly disk: DiskOptions;
   readonly member: MemberSettings;

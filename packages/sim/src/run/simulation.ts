@@ -27,6 +27,7 @@ import { Recorder } from "./recorder.ts";
 import { countReplicas } from "./replica-counts.ts";
 import type { RunOptions } from "./run-plan.ts";
 import type { RunResult } from "./run-result.ts";
+import { checkShortStall } from "./short-stall-check.ts";
 import { SlowLinkCheck } from "./slow-link-check.ts";
 
 /** The initial members start within this time. */
@@ -103,6 +104,7 @@ class Simulation {
       this.#begin();
       this.#queue.runTo(this.#plan.options.durationMs);
       healing = this.#heal();
+      if (this.#plan.options.checksShortStall) checkShortStall(this.#cluster);
     } catch (error) {
       if (!(error instanceof RuleBroken)) throw error;
       violations.push(error.violation);

@@ -6,6 +6,7 @@ import type { Running, SimMember } from "../member/sim-member.ts";
 import { memberReached } from "../run/addresses.ts";
 import type { ClusterOps } from "../run/cluster-ops.ts";
 import { OLD_VERSION } from "../run/plan.ts";
+import type { Timeline } from "../world/event-queue.ts";
 
 /**
  * Returns the process of a peer that would respond to a starting member now. A start takes no simulated time, so its
@@ -50,7 +51,7 @@ export function versionResponseOf({ host, server }: Running): VersionResponse {
 }
 
 /** Ends the run. It throws from an event of its own, so that the error is not taken for the failure of a member. */
-export function violate({ queue }: Pick<ClusterOps, "queue">, rule: string, sentence: string): void {
+export function violate({ queue }: { readonly queue: Timeline }, rule: string, sentence: string): void {
   queue.after(0, () => {
     throw new RuleBroken(rule, sentence);
   });

@@ -17,6 +17,8 @@ const LOCKS = {
   workload: { profile: "lock", clients: 8, rate: 100, keys: 12, watchers: 0 },
 } as const;
 const RESTORES = { only: ["restore"], favour: ["restore"], voters: 3, durationMs: 8_000 } as const;
+const STALLS = { ...SHORT, only: [], durationMs: 1_000, shortStall: true } as const;
+const NO_QUORUM = { voters: 2, spares: 0, only: ["isolate"], favour: ["isolate"], durationMs: 30_000 } as const;
 
 function recipe(profile: Profile): PlanHint {
   const workload = { profile, clients: 6, rate: 60, watchers: 0, users: 0, lockers: 0, candidates: 0 };
@@ -88,6 +90,42 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     replace: "isLocal: true,",
     hint: { ...SHORT, only: [], durationMs: 2_000, workload: { profile: "leaseStorm", watchers: 9 } },
     firstSeed: 15,
+  },
+  {
+    name: "client-drops-stalled-watch",
+    bug: "Quorate 0.4.0 closed a watch's silent stream before it knew that a new one would be accepted.",
+    expects: "C40 watch",
+    module: "client/dist/core/watch.js",
+    find: "this.#standby.keep(stream);",
+    replace: "stream.close();",
+    hint: STALLS,
+  },
+  {
+    name: "client-trusts-created-watch",
+    bug: "A watch closed its old stream when the new one was created, although `Compacted` could still follow.",
+    expects: "C40 watch",
+    module: "client/dist/core/watch.js",
+    find: "stream.hasCaughtUp",
+    replace: "stream.isCreated",
+    hint: STALLS,
+  },
+  {
+    name: "client-leaks-spare-connections",
+    bug: "A second connection that was no better than the first stayed open.",
+    expects: "C41 open",
+    module: "client/dist/core/replacement.js",
+    find: "connection.channel.close();",
+    replace: ";",
+    hint: NO_QUORUM,
+  },
+  {
+    name: "client-redials-without-pause",
+    bug: "While no member had a leader, the client dialled again as soon as a connection had responded.",
+    expects: "C41 redials",
+    module: "client/dist/core/replacement.js",
+    find: "nowMs + this.#pauseMs",
+    replace: "nowMs",
+    hint: NO_QUORUM,
   },
   {
     name: "client-view-misses-deletions",
