@@ -5,7 +5,7 @@ import type { Timeline } from "../world/event-queue.ts";
 import { CLOSED_BY_CLIENT } from "./channel.ts";
 
 /** One connection is in use, and two may replace it. The others only finish their calls and watches. */
-const MAX_OPEN = 10;
+const MAX_OPEN = 15;
 /** How many a client may close within `WINDOW_MS`. Those that are refused or reset depend on the faults instead. */
 const MAX_DISCARDED = 40;
 const WINDOW_MS = 10_000;

@@ -18,7 +18,7 @@ const LOCKS = {
 } as const;
 const RESTORES = { only: ["restore"], favour: ["restore"], voters: 3, durationMs: 8_000 } as const;
 const STALLS = { ...SHORT, only: [], durationMs: 1_000, shortStall: true } as const;
-const NO_QUORUM = { voters: 2, spares: 0, only: ["isolate"], favour: ["isolate"], durationMs: 30_000 } as const;
+const NO_QUORUM = { voters: 2, spares: 0, only: ["isolate"], favour: ["isolate"], durationMs: 60_000 } as const;
 
 function recipe(profile: Profile): PlanHint {
   const workload = { profile, clients: 6, rate: 60, watchers: 0, users: 0, lockers: 0, candidates: 0 };
