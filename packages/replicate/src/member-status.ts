@@ -1,7 +1,7 @@
 /** Builds the part of a replica's status that comes from raft and from its peers. */
 import { NONE, StateType } from "@quorate/raft";
 import type { RaftMember } from "./raft-member.ts";
-import type { Divergence, PeerProgress, ReplicaStatus } from "./replica.ts";
+import type { PeerProgress, ReplicaStatus } from "./replica.ts";
 
 const ROLES = {
   [StateType.Follower]: "follower",
@@ -23,7 +23,7 @@ export function memberStatus(member: RaftMember): MemberStatus | undefined {
       [...knownMembers.urls.keys()].map((id) => [id, get(id)] as const).filter(([, value]) => value !== undefined),
     );
   const progressOf = (id: bigint): PeerProgress => ({
-    silentMs: peers.silentMs(id),
+    silentMs: peers.liveness.silentMs(id),
     applied: peers.statusOf(id)?.applied,
     stored: progress.get(id)?.match,
   });
@@ -36,19 +36,9 @@ export function memberStatus(member: RaftMember): MemberStatus | undefined {
     applied: member.appliedIndex,
     members: byMember((id) => addresses.urlOf(id)),
     learners: [...knownMembers.learners].map(Number),
-    versions: byMember((id) => peers.recordOf(id)?.version),
-    diverged: divergences(member),
+    versions: byMember((id) => peers.records.of(id)?.version),
+    diverged: peers.divergences.list(),
     peers: byMember((id) => (id === self ? undefined : progressOf(id))),
     logBytes: member.log.bytes,
   };
-}
-
-/**
- * Lists each member whose state differs from this replica's. There are two kinds of evidence: a command had different
- * outcomes, or the digests differ. The first kind is preferred, because it identifies the command.
- */
-function divergences({ peers }: RaftMember): Divergence[] {
-  const found = new Map<bigint, Omit<Divergence, "member">>(peers.differences);
-  for (const [id, index] of peers.digests.differences) if (!found.has(id)) found.set(id, { index, here: "digest" });
-  return [...found].map(([id, difference]) => ({ member: Number(id), ...difference }));
 }

@@ -12,7 +12,7 @@ import { ELECTION_TICKS } from "./start-raft.ts";
 
 export type MembershipPolicyDeps = {
   readonly members: Members;
-  readonly peers: Pick<PeerView, "recordOf" | "statusOf" | "wasActiveAfter">;
+  readonly peers: Pick<PeerView, "records" | "statusOf" | "liveness">;
   readonly leader: () => bigint;
   readonly transfer: (to: bigint) => void;
   readonly now: () => number;
@@ -45,16 +45,16 @@ export class MembershipPolicy {
     const isAddition = type === ConfChangeType.ConfChangeAddNode;
     // Add new members as learners, unless a voter runs release 0.1.1. As leader, that voter would neither replicate to
     // a learner nor promote it.
-    if (isAddition && (members.urls.has(nodeId) || !voters.some((id) => peers.recordOf(id)?.isLegacy)))
+    if (isAddition && (members.urls.has(nodeId) || !voters.some((id) => peers.records.of(id)?.isLegacy)))
       return { kind: "propose", change: newConfChange({ ...change, type: ConfChangeType.ConfChangeAddLearnerNode }) };
     const isLastMember = members.urls.size === 1 && voters.includes(nodeId);
     // Raft would silently drop the removal of the last member, so refuse it here. But if some other member leads, this
     // replica's member list must be out of date. In that case the change is proposed below.
     if (isLastMember && leader() === nodeId) return { kind: "refuse", problem: "the last member cannot be removed" };
     // A leader of release 0.1.1 does not report which members are alive, so the quorum cannot be checked.
-    if (isLastMember || peers.recordOf(leader())?.isLegacy) return { kind: "propose", change };
+    if (isLastMember || peers.records.of(leader())?.isLegacy) return { kind: "propose", change };
     const after = isAddition ? [...voters, nodeId] : voters.filter((id) => id !== nodeId);
-    const isAlive = (id: bigint): boolean => peers.wasActiveAfter(id, requestedMs + tickMs);
+    const isAlive = (id: bigint): boolean => peers.liveness.wasActiveAfter(id, requestedMs + tickMs);
     if (hasQuorum(after, isAlive)) {
       const [survivor] = after;
       if (survivor === undefined || after.length > 1 || nodeId !== leader()) return { kind: "propose", change };
@@ -84,7 +84,7 @@ export class MembershipPolicy {
       this.#rounds.set(id, { target: hardState.commit, startedMs: now() });
       if (round === undefined || round.startedMs < since) continue;
       // A new voter can raise the quorum by one. So promote only a learner that is alive and can supply that vote.
-      if (!peers.wasActiveAfter(id, now() - 2 * tickMs)) continue;
+      if (!peers.liveness.wasActiveAfter(id, now() - 2 * tickMs)) continue;
       // The promotion includes the URL, because release 0.1.1 treats this entry as the addition of the member.
       const context = new TextEncoder().encode(members.urls.get(id));
       return newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId: id, context });

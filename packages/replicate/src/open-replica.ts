@@ -106,7 +106,7 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
     this.#options = options;
     this.#parts = parts;
     this.#timeoutMs = timeoutMs;
-    const onThrown = (index: number): void => this.member.peers.outcomes.threw(index);
+    const onThrown = (index: number): void => this.member.peers.divergences.outcomes.threw(index);
     this.#runner = new MachineRunner({ machine, codec, members, host, onThrown });
     this.#proposals = new Proposals({
       origin: new DataView(origin.buffer, origin.byteOffset).getBigUint64(0),
@@ -360,7 +360,7 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
     const { machine, digestEvery, logger } = this.#options;
     if (!digestEvery || index % digestEvery !== 0) return;
     try {
-      this.member.peers.digests.add(index, checkedDigest(machine.digest?.()));
+      this.member.peers.divergences.digests.add(index, checkedDigest(machine.digest?.()));
     } catch (error) {
       if (hasCode(error, "BadMachine")) throw error;
       logger?.error(`the digest at index ${index} failed: ${messageOf(error)}`);

@@ -124,7 +124,7 @@ export class RaftMember {
     if (restoring instanceof Promise) this.#restoring = restoring.then(() => this.reads.applied(index));
     else this.reads.applied(index);
     this.peers = this.#createPeerView(log);
-    this.peers.outcomes.restartAt(index);
+    this.peers.divergences.outcomes.restartAt(index);
     this.#policy = new MembershipPolicy({
       members,
       peers: this.peers,
@@ -309,7 +309,7 @@ export class RaftMember {
   #recover(data: Uint8Array, index: number): unknown {
     // Block reads until the restore ends, so that none sees a partly restored state.
     this.reads.applied(0);
-    this.peers.outcomes.restartAt(index);
+    this.peers.divergences.outcomes.restartAt(index);
     const restoring = this.#parts.application.recover(data, index);
     this.addresses.update();
     return restoring;
@@ -324,7 +324,7 @@ export class RaftMember {
     const sinceMs = host.now();
     const check = (): void => {
       const voters = votersOf(this.members);
-      if (voters.length === 1 && voters.every((id) => this.peers.wasActiveAfter(id, sinceMs))) this.#linger();
+      if (voters.length === 1 && voters.every((id) => this.peers.liveness.wasActiveAfter(id, sinceMs))) this.#linger();
       else this.end({ reason: "removed" });
     };
     if (!this.isStopping) host.after(LINGER_TICKS * this.#options.tickMs, check);
@@ -392,7 +392,7 @@ export class RaftMember {
     const { tickMs } = this.#options;
     const status = this.node.status();
     const since = this.#parts.host.now() - ELECTION_TICKS * tickMs;
-    const successor = status && chooseSuccessor(status, (id) => this.peers.wasActiveAfter(id, since));
+    const successor = status && chooseSuccessor(status, (id) => this.peers.liveness.wasActiveAfter(id, since));
     if (successor !== undefined) await this.transfers.to(successor, ELECTION_TICKS * tickMs).catch(() => undefined);
   }
 }

@@ -9,7 +9,7 @@ import type { PeerView } from "./peers/peer-view.ts";
 
 export type VersionGateDeps = {
   readonly members: Members;
-  readonly peers: Pick<PeerView, "recordOf">;
+  readonly peers: Pick<PeerView, "records">;
   /** True if a leader is known. This replica has then also learned from the leader which versions the members run. */
   readonly hasLeader: boolean;
   /** The command has waited long enough for a member that was just upgraded to report its version. */
@@ -21,7 +21,7 @@ export function checkConditions({ version }: Conditions, deps: VersionGateDeps):
   const { members, peers, hasLeader, hasWaited } = deps;
   if (!hasLeader || members.urls.size === 0) return false;
   for (const id of members.urls.keys()) {
-    const record = peers.recordOf(id);
+    const record = peers.records.of(id);
     let problem: string | undefined;
     if (record?.isLegacy) problem = "runs a release of quorate without command ids and versions";
     else if (record !== undefined && record.version < version)

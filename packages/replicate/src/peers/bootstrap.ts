@@ -1,0 +1,87 @@
+/**
+ * Decides whether a new replica may write the initial members to its log. Either a running peer must have the same
+ * initial members, or a majority must agree on them.
+ *
+ * Finding this replica in a peer's member list would not be enough, because that list need not be the initial one. The
+ * peer may have been added later, or may have started late with the current members.
+ */
+import type { Logger } from "@quorate/base";
+import type { Message } from "@quorate/proto";
+import type { MemoryStorage } from "@quorate/raft";
+import { bad } from "../check-options.ts";
+import type { ReplicaError } from "../errors.ts";
+import type { Members } from "../members.ts";
+import { contradictsFirstMembers, firstMembersIn, listOf } from "./first-members.ts";
+import { REPLACE_IT } from "./lost-data.ts";
+import type { PeerStatus, StartCheck } from "./status.ts";
+
+type BootstrapDeps = {
+  readonly id: bigint;
+  readonly isFounding: boolean;
+  readonly log: MemoryStorage;
+  readonly members: () => Members;
+  readonly logger: Logger;
+};
+
+/** Each method that returns an error does so if this replica must end. */
+export class Bootstrap {
+  readonly #deps: BootstrapDeps;
+  /** The ids of the cluster's initial members. It is set only if this replica started empty and without `join`. */
+  readonly #configured: string | undefined;
+  /** The peers for which a mismatch of the initial members has been logged. */
+  readonly #warned = new Set<bigint>();
+  #isFounding: boolean;
+
+  constructor(deps: BootstrapDeps) {
+    this.#deps = deps;
+    this.#isFounding = deps.isFounding;
+    this.#configured = deps.isFounding ? listOf(deps.members().urls.keys()) : undefined;
+  }
+
+  get isFounding(): boolean {
+    return this.#isFounding;
+  }
+
+  get firstMembers(): string | undefined {
+    return this.#configured ?? firstMembersIn(this.#deps.log);
+  }
+
+  /** Stops waiting for an agreement, which a peer of release 0.1.1 never gives. */
+  skip(): void {
+    this.#isFounding = false;
+  }
+
+  checkVerdict(id: bigint, { problem }: StartCheck): ReplicaError | undefined {
+    if (problem !== "mustJoin" || !this.#isFounding) return undefined;
+    const advice = "add it with addMember, and start it with join: true";
+    return bad(`replica ${this.#deps.id} is not among the first members of replica ${id}'s cluster; ${advice}`);
+  }
+
+  checkAppend(message: Message): ReplicaError | undefined {
+    if (!contradictsFirstMembers(message, this.#deps.log)) return undefined;
+    const problem = `began with other first members than the cluster that replica ${message.from} leads`;
+    return bad(`replica ${this.#deps.id} ${problem}; ${REPLACE_IT}, with join: true`);
+  }
+
+  /**
+   * Compares a peer's initial members with this founding replica's, and ends the founding if enough peers agree.
+   * @param accepting the statuses of all peers that have accepted this replica.
+   */
+  compare(
+    id: bigint,
+    { isFounding, firstMembers }: PeerStatus,
+    accepting: readonly (PeerStatus | undefined)[],
+  ): ReplicaError | undefined {
+    const own = this.firstMembers;
+    if (firstMembers === undefined || firstMembers === own) {
+      const agreeing = accepting.filter((status) => (status?.firstMembers ?? own) === own);
+      this.#isFounding = isFounding && 2 * (agreeing.length + 1) <= this.#deps.members().urls.size;
+      return undefined;
+    }
+    const problem = `replica ${this.#deps.id} lists ${own} as the first members, and replica ${id} lists ${firstMembers}`;
+    if (!isFounding) return bad(`${problem}; list the same ones, or start it with join: true`);
+    if (!this.#warned.has(id)) this.#deps.logger.warn(`${problem}; they cannot start a cluster together`);
+    this.#warned.add(id);
+    return undefined;
+  }
+}

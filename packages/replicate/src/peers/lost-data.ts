@@ -1,0 +1,66 @@
+/**
+ * Detects that a replica has started on a wiped storage, or on an old copy of its storage. Such a replica must not
+ * vote. Every storage has a random id, which the peers save and share with each other, so a wipe shows as a new id.
+ */
+import { checkLogRegression, parseProgressReport } from "@quorate/control";
+import { EntryType } from "@quorate/proto";
+import type { MemoryStorage } from "@quorate/raft";
+import { ReplicaError } from "../errors.ts";
+import { type Members, votersOf } from "../members.ts";
+import type { PeerRecord, PeerStatus } from "./status.ts";
+
+export const REPLACE_IT = "remove it from the cluster, and add it again under a new id";
+
+type Self = {
+  readonly id: bigint;
+  readonly log: MemoryStorage;
+  readonly members: () => Members;
+  readonly appliedIndex: () => number;
+};
+
+/** Returns true if a replica began with an empty storage, although `record` shows that it had another before. */
+export function isWiped(
+  { disk, startedEmpty }: Pick<PeerStatus, "disk" | "startedEmpty">,
+  record: PeerRecord | undefined,
+): boolean {
+  return startedEmpty && (record?.disk ?? disk) !== disk;
+}
+
+export function wipedError(id: bigint, witness: bigint): ReplicaError {
+  const problem = `replica ${id} has lost its data: replica ${witness} knows it with another storage`;
+  return new ReplicaError("LostData", `${problem}; put its storage back, or ${REPLACE_IT}`);
+}
+
+/**
+ * Returns an error if this replica was started on an old copy of its storage. A peer reports in `text` the votes and
+ * acknowledgements that this replica sent, and the storage must still reflect them.
+ */
+export function regressionError(self: Self, peer: bigint, text: string): ReplicaError | undefined {
+  const { id, log, members } = self;
+  const report = parseProgressReport(text);
+  if (report === undefined) return undefined;
+  const { term, vote } = log.initialState().hardState;
+  const own = { id, term, vote, lastIndex: log.lastIndex(), voters: votersOf(members()) };
+  // `ledCommit` is the highest commit index that this replica sent as leader. Its own log may lack that entry only if
+  // a quorum of the other voters has it. That rule needs the voters of that time, so skip the check if the voters
+  // may have changed since.
+  const ledCommit = report.ledCommit > own.lastIndex && mayHaveOtherVoters(self) ? 0 : report.ledCommit;
+  const missing = checkLogRegression(own, new Map([[peer, { ...report, ledCommit }]]));
+  if (missing === undefined) return undefined;
+  return new ReplicaError(
+    "LostData",
+    `replica ${id} has lost data: ${missing}; put its newest data back, or ${REPLACE_IT}`,
+  );
+}
+
+/**
+ * Returns true if the log may have unapplied membership changes. A crash can lose the latest commit index, because
+ * that index is not synced to disk. A change that was applied before the crash may therefore be unapplied now.
+ */
+function mayHaveOtherVoters({ log, appliedIndex }: Self): boolean {
+  const [from, to] = [appliedIndex() + 1, log.lastIndex() + 1];
+  if (from < log.firstIndex()) return true;
+  return (
+    from < to && log.entries(from, to, Number.POSITIVE_INFINITY).some(({ type }) => type !== EntryType.EntryNormal)
+  );
+}

@@ -1,0 +1,74 @@
+/**
+ * Keeps a durable record of each peer: the id of its storage, the version of its machine, and whether it runs release
+ * 0.1.1 ("legacy"). Replicas share their records, so a replica also knows peers that it has never met.
+ */
+import type { Members } from "../members.ts";
+import { type PeerStore, withStringKeys } from "./peer-store.ts";
+import type { PeerRecord, PeerStatus } from "./status.ts";
+
+/** The maximum number of senders that are tracked, including senders that are not members. */
+export const MAX_PEERS = 256;
+
+type RecordsDeps = { readonly id: bigint; readonly version: number; readonly members: () => Members };
+
+export class Records {
+  readonly #deps: RecordsDeps;
+  readonly #store: PeerStore;
+  /** True while this replica replays a log that release 0.1.1 wrote. The members in that log may still run it. */
+  #presumesLegacy: boolean;
+
+  constructor(deps: RecordsDeps, store: PeerStore) {
+    this.#deps = deps;
+    this.#store = store;
+    this.#presumesLegacy = store.isUpgraded;
+  }
+
+  of(id: bigint): PeerRecord | undefined {
+    return id === this.#deps.id ? { version: this.#deps.version, isLegacy: false } : this.#store.peers.get(id);
+  }
+
+  /** After an upgrade from release 0.1.1, records each unknown member as legacy until it reports otherwise. */
+  presumeLegacy(hasReplayedLog: boolean): void {
+    if (!this.#presumesLegacy) return;
+    for (const id of this.#deps.members().urls.keys())
+      if (this.of(id) === undefined) this.#record(id, { version: 0, isLegacy: true });
+    this.#presumesLegacy = !hasReplayedLog;
+  }
+
+  noteLegacy(id: bigint): void {
+    this.#record(id, { disk: this.of(id)?.disk ?? "", version: 0, isLegacy: true });
+  }
+
+  learn(id: bigint, { disk, isDurable, version, records }: PeerStatus): void {
+    this.#record(id, { disk: isDurable ? disk : undefined, version, isLegacy: false });
+    for (const [other, record] of records) {
+      const known = this.of(BigInt(other));
+      if (known?.disk === undefined && (known === undefined || record.disk !== undefined))
+        this.#record(BigInt(other), record);
+    }
+  }
+
+  report(): PeerStatus["records"] {
+    return withStringKeys([...this.#store.peers].filter(([id]) => !this.#deps.members().removed.has(id)));
+  }
+
+  /**
+   * Drops the record of a removed peer, but only if there are many records. The record is needed after a restart: while
+   * this replica replays its log, the peer is a member again until the removal is applied.
+   */
+  forget(id: bigint): void {
+    const { peers } = this.#store;
+    if (peers.size > MAX_PEERS / 2) peers.delete(id);
+  }
+
+  #record(id: bigint, record: PeerRecord): void {
+    const { peers } = this.#store;
+    const known = peers.get(id);
+    const { disk, version, isLegacy } = record;
+    if (known !== undefined && known.disk === disk && known.version === version && known.isLegacy === isLegacy) return;
+    if (id === this.#deps.id || this.#deps.members().removed.has(id)) return;
+    if (known === undefined && peers.size >= MAX_PEERS) return;
+    peers.set(id, record);
+    this.#store.save();
+  }
+}
