@@ -62,6 +62,8 @@ function targetOf(from: string, specifier: string): string | undefined {
   const name = WORKSPACE.exec(specifier)?.[1];
   // The index of client also exports its core and transports, whose types need Node's.
   if (name === "client") return "client/library.d.ts";
+  // Of storage, a library exports only the errors.
+  if (name === "storage") return "storage/errors.d.ts";
   if (name !== undefined) return `${name}/index.d.ts`;
   if (!specifier.startsWith(".")) return undefined;
   return posix.join(posix.dirname(from), specifier.replace(/\.[jt]s$/, ".d.ts"));

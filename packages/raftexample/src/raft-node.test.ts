@@ -324,7 +324,9 @@ for (const loop of LOOPS)
         const restored = ["recover theirs", "applied 9"];
         assert.deepEqual(
           await h.happened(),
-          loop === "RaftNode" ? ["save 0 sync", "send MsgAppResp", ...restored] : [...restored, "send MsgAppResp"],
+          loop === "RaftNode"
+            ? ["save 0 sync", "send MsgAppResp", ...restored, "release 9"]
+            : [...restored, "send MsgAppResp"],
         );
         assert.equal(h.sent.at(-1)?.index, 9);
         assert.deepEqual([h.storage.firstIndex(), h.storage.lastIndex()], [10, 9]);

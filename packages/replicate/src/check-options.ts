@@ -99,6 +99,9 @@ export function checkMachine<Result, Command>(
   const restore = machine?.restoreStream === undefined ? "restore" : "restoreStream";
   checkFunctions("the state machine", machine, ["apply", "snapshot", restore]);
   checkNumber("the version of the state machine", machine.version);
+  checkNumber("snapshotVersion", machine.snapshotVersion);
+  if ((machine.snapshotVersion ?? 0) > (machine.version ?? 0))
+    throw bad(`a state machine with snapshotVersion ${machine.snapshotVersion} needs at least that version`);
   if (codec === undefined) return;
   const hasResults = codec?.encodeResult !== undefined || codec?.decodeResult !== undefined;
   checkFunctions("the codec", codec, ["encode", "decode", ...(hasResults ? ["encodeResult", "decodeResult"] : [])]);

@@ -1,4 +1,6 @@
 /** The API of `quorate/replicate`. Start reading at replica.ts; ports.ts has the storage and transport interfaces. */
+export type { Logger } from "@quorate/base";
+export { StorageError, type StorageErrorCode } from "@quorate/storage";
 export { type Codec, jsonCodec } from "./codec.ts";
 export { Rejection, ReplicaError, type ReplicaErrorCode } from "./errors.ts";
 export { type MemoryNetwork, memoryNetwork, memoryStorage } from "./memory.ts";
@@ -6,7 +8,7 @@ export { fileStorage } from "./node-file-storage.ts";
 export { type HttpTransportOptions, httpTransport, type TransportTls } from "./node-http-transport.ts";
 export { recoverReplica, restoreReplica } from "./node-offline.ts";
 export { startReplica } from "./node-start-replica.ts";
-export type { LogEnd, NewReplica, RecoverOptions, RestoreOptions, StoredReplica } from "./offline.ts";
+export type { LogEnd, NewReplica, RecoverOptions, RecoveryReport, RestoreOptions, StoredReplica } from "./offline.ts";
 export type {
   Identity,
   OpenStorage,

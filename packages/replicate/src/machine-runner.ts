@@ -3,7 +3,7 @@
  * makes and restores snapshots. It owns all replicated state except the membership. The machine receives copies of
  * commands and snapshots, so it cannot modify the log.
  */
-import { isBytes, messageOf } from "@quorate/base";
+import { isBytes, type Logger, messageOf } from "@quorate/base";
 import { nameOf } from "./check-options.ts";
 import type { Codec, OwnBytes } from "./codec.ts";
 import type { LoggedCommand } from "./command-codec.ts";
@@ -26,7 +26,9 @@ export type MachineRunnerDeps<Result, Command> = {
   readonly codec: Codec<Command, Result> | undefined;
   readonly members: Members;
   readonly host: Pick<Host, "nextTurn">;
-  readonly onThrown: (index: number) => void;
+  /** Called for each command that the machine was given, and so not for duplicates. */
+  readonly onOutcome: (index: number, outcome: Outcome<Result>) => void;
+  readonly logger: Logger;
 };
 
 export function checkedDigest(digest: unknown): string | Uint8Array {
@@ -39,7 +41,7 @@ export class MachineRunner<Result, Command> {
   readonly #deps: MachineRunnerDeps<Result, Command>;
   readonly #sessions = new Sessions();
   readonly #ids: CommandIds<Result>;
-  #requiredVersion = 0;
+  #commandVersion = 0;
   #restoreId: string | undefined;
   #stateBytes = 0;
   #isStopped = false;
@@ -52,6 +54,11 @@ export class MachineRunner<Result, Command> {
   /** The size of the machine's state when it was last saved or restored. */
   get stateBytes(): number {
     return this.#stateBytes;
+  }
+
+  /** The highest version that any applied command has required. */
+  get commandVersion(): number {
+    return this.#commandVersion;
   }
 
   get restoreId(): string | undefined {
@@ -68,6 +75,7 @@ export class MachineRunner<Result, Command> {
     const earlier = conditions.id === "" ? undefined : this.#ids.outcomeOf(conditions.id);
     if (earlier !== undefined || !isNew) return earlier;
     this.#require(conditions.version, `command ${index}`);
+    this.#commandVersion = Math.max(this.#commandVersion, conditions.version);
     const outcome = this.#run(command, index);
     if (conditions.id !== "") this.#ids.add(conditions.id, outcome);
     return outcome;
@@ -76,7 +84,13 @@ export class MachineRunner<Result, Command> {
   /** Serializes a snapshot. It captures all state before its first `await`, so commands may be applied meanwhile. */
   async snapshot(index: number, states: StateStore | undefined): Promise<Uint8Array> {
     const { machine, members } = this.#deps;
-    const head = { members: encodeMembers(members), sessions: this.#sessions.list(), version: this.#requiredVersion };
+    const head = {
+      members: encodeMembers(members),
+      sessions: this.#sessions.list(),
+      commandVersion: this.#commandVersion,
+      version: Math.max(this.#commandVersion, machine.snapshotVersion ?? 0),
+      writerVersion: machine.version,
+    };
     const ids = this.#ids.list();
     const state = await saveIfLarge(this.#metered(chunksOf(machine.snapshot())), states, index);
     const idLists: Uint8Array[] = [];
@@ -95,8 +109,9 @@ export class MachineRunner<Result, Command> {
     const { state, idLists, ...head } = decodeReplicaSnapshot(data);
     replaceMembers(members, decodeMembers(head.members));
     this.#restoreId = head.restoreId;
-    this.#requiredVersion = 0;
     this.#require(head.version, `the snapshot at index ${index}`);
+    this.#commandVersion = head.commandVersion;
+    this.#warnIfNewer(head.writerVersion ?? 0, index);
     this.#sessions.replace(head.sessions);
     const chunks = this.#metered(state === undefined ? storedState(states, index) : oneChunk(new Uint8Array(state)));
     if (machine.restoreStream !== undefined) await machine.restoreStream(chunks as AsyncIterable<OwnBytes>);
@@ -117,11 +132,25 @@ export class MachineRunner<Result, Command> {
     const own = this.#deps.machine.version ?? 0;
     if (version > own)
       throw new ReplicaError("Outdated", `${what} needs version ${version} of the state machine; this one has ${own}`);
-    this.#requiredVersion = Math.max(this.#requiredVersion, version);
+  }
+
+  #warnIfNewer(writerVersion: number, index: number): void {
+    const own = this.#deps.machine.version ?? 0;
+    if (writerVersion <= own) return;
+    this.#deps.logger.warn(
+      `version ${own} of the state machine restores the snapshot at index ${index}, which version ${writerVersion} wrote; ` +
+        "if the format has changed, the state will be wrong, and the newer machine must declare snapshotVersion",
+    );
   }
 
   #run(bytes: Uint8Array, index: number): Outcome<Result> {
-    const { machine, codec, onThrown } = this.#deps;
+    const outcome = this.#outcomeOf(bytes, index);
+    this.#deps.onOutcome(index, outcome);
+    return outcome;
+  }
+
+  #outcomeOf(bytes: Uint8Array, index: number): Outcome<Result> {
+    const { machine, codec } = this.#deps;
     const copy = new Uint8Array(bytes);
     let value: Result;
     try {
@@ -131,7 +160,6 @@ export class MachineRunner<Result, Command> {
         const message = `apply() threw something other than a Rejection for command ${index}: ${messageOf(thrown)}`;
         throw new ReplicaError("BadMachine", message, thrown);
       }
-      onThrown(index);
       return { thrown };
     }
     if (!(value instanceof Promise)) return { value };

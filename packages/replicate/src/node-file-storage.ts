@@ -1,6 +1,6 @@
 /** Storage in files: etcd's write-ahead log and snapshot files, written and synced on a thread of its own. */
 import { bad } from "./check-options.ts";
-import { openFiles } from "./node-open-files.ts";
+import { openFiles, readFiles } from "./node-open-files.ts";
 import type { OpenStorage } from "./ports.ts";
 
 /**
@@ -10,5 +10,5 @@ import type { OpenStorage } from "./ports.ts";
  */
 export function fileStorage(folder: string): OpenStorage {
   if (typeof folder !== "string" || folder === "") throw bad("fileStorage takes the path of a folder");
-  return (owner) => openFiles(folder, owner);
+  return (owner) => (owner.mustExist ? readFiles : openFiles)(folder, owner);
 }

@@ -1,6 +1,6 @@
 /** `restoreReplica` and `recoverReplica`, on Node's clock and event loop. */
 import { nodeHost } from "./node-host.ts";
-import type { RecoverOptions, RestoreOptions } from "./offline.ts";
+import type { RecoverOptions, RecoveryReport, RestoreOptions } from "./offline.ts";
 import { recover } from "./recover.ts";
 import type { SnapshotPoint } from "./replica.ts";
 import { restore } from "./restore.ts";
@@ -20,6 +20,6 @@ export function restoreReplica(options: RestoreOptions): Promise<SnapshotPoint> 
  */
 export function recoverReplica<Result, Command = Uint8Array>(
   options: RecoverOptions<Result, Command>,
-): Promise<SnapshotPoint> {
+): Promise<RecoveryReport> {
   return recover(options, nodeHost);
 }

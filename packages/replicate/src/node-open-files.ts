@@ -2,18 +2,22 @@
 import { existsSync } from "node:fs";
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { hasCode } from "@quorate/base";
 import { decodeWalMetadata, encodeWalMetadata, newWalMetadata } from "@quorate/proto";
 import {
   crc32,
   type DurableStorage,
   dataDir,
   lockDataDir,
+  lockDataDirForReading,
   openFileSink,
+  readStorageOnThread,
   StorageError,
   startStorageThread,
   withRemedy,
 } from "@quorate/storage";
 import { ReplicaError } from "./errors.ts";
+import { checkLog, REPLACE_REPLICA } from "./intact-storage.ts";
 import { removeOldStates, stateFiles } from "./node-state-files.ts";
 import type { Identity, ReplicaStorage } from "./ports.ts";
 
@@ -23,26 +27,22 @@ import type { Identity, ReplicaStorage } from "./ports.ts";
  */
 const PEER_INFO_NAME = "peers";
 const CHECKSUM_LENGTH = 9;
-const REPLACE_REPLICA =
-  "remove this member from the cluster, move its folder aside, and add it again under a new id; " +
-  "keep the old folder until the member is healthy";
 
 /**
  * Closing the result releases the folder.
  * @throws StorageError, and ReplicaError `Foreign`.
  */
 export async function openFiles(folder: string, owner: Identity): Promise<DurableStorage & ReplicaStorage> {
-  const { id: nodeId, clusterId, logger } = owner;
+  const { id: nodeId, clusterId, logger, snapshotBefore } = owner;
   const dir = dataDir(folder);
-  if (owner.mustExist && !existsSync(dir.wal))
-    throw new ReplicaError("BadOption", `${folder} is not the folder of a replica`);
   const lock = await lockDataDir(folder);
   let opened: DurableStorage | undefined;
   try {
     const metadata = encodeWalMetadata(newWalMetadata({ nodeId, clusterId }));
-    const storage = await startStorageThread({ dir, metadata, logger });
+    const storage = await startStorageThread({ dir, metadata, logger, snapshotBefore });
     opened = storage;
     checkOwner(folder, owner, storage.restored.metadata);
+    checkLog(storage.restored, folder);
     const names = await readdir(dir.snap);
     for (const name of names) if (name.startsWith("tmp")) await rm(join(dir.snap, name));
     const peerInfo = names.includes(PEER_INFO_NAME) ? await readPeerInfo(join(dir.snap, PEER_INFO_NAME)) : undefined;
@@ -64,8 +64,46 @@ export async function openFiles(folder: string, owner: Identity): Promise<Durabl
   } catch (error) {
     await opened?.close().catch(() => undefined);
     await lock.release();
-    throw withRemedy(error, REPLACE_REPLICA);
+    throw replicaError(error);
   }
+}
+
+/** Like `openFiles`, but it changes no data, and works on a read-only mount. The result refuses writes. */
+export async function readFiles(folder: string, owner: Identity): Promise<ReplicaStorage> {
+  const { logger, snapshotBefore } = owner;
+  const dir = dataDir(folder);
+  if (!existsSync(dir.wal)) throw new ReplicaError("BadOption", `${folder} is not the folder of a replica`);
+  const lock = await lockDataDirForReading(folder);
+  try {
+    const restored = await readStorageOnThread({ dir, logger, snapshotBefore });
+    checkOwner(folder, owner, restored.metadata);
+    checkLog(restored, folder);
+    // This file holds no commands, so its loss must not prevent a recovery.
+    const peerInfo = await readPeerInfo(join(dir.snap, PEER_INFO_NAME)).catch(() => undefined);
+    const refuse = (): Promise<never> =>
+      Promise.reject(new ReplicaError("Refused", `${folder} is open only for reading`));
+    const states = { ...stateFiles(dir.snap), create: refuse };
+    return {
+      restored: { ...restored, peerInfo },
+      states,
+      save: refuse,
+      saveSnapshot: refuse,
+      release: refuse,
+      close: lock.release,
+    };
+  } catch (error) {
+    await lock.release();
+    throw replicaError(error);
+  }
+}
+
+/** Gives a storage's error the advice for a replica, and reports a lost snapshot like any other damage. */
+function replicaError(error: unknown): unknown {
+  const isLost = error instanceof StorageError && hasCode(error, "SnapshotNotFound");
+  return withRemedy(
+    isLost ? new StorageError("Corrupt", error.message, { path: error.detail.path }) : error,
+    REPLACE_REPLICA,
+  );
 }
 
 function checkOwner(folder: string, { id, clusterId }: Identity, metadata: Uint8Array): void {

@@ -1,7 +1,7 @@
 /** The options and results of the functions that work on the storage of a stopped replica. They are public API. */
 import type { Logger } from "@quorate/base";
 import type { OpenStorage } from "./ports.ts";
-import type { ReplicaOptions, State } from "./replica.ts";
+import type { ReplicaOptions, SnapshotPoint, State } from "./replica.ts";
 
 /** A stopped replica, named by the options with which it ran. */
 export type StoredReplica = {
@@ -36,3 +36,12 @@ export type RecoverOptions<Result, Command = Uint8Array> = NewReplica &
     /** The surviving replica of the old cluster, which may be a learner. Its data is only read. */
     readonly from: StoredReplica;
   };
+
+export type RecoveryReport = SnapshotPoint & {
+  /**
+   * The number of commands after the survivor's snapshot for which `apply` returned; `rejected` counts those for which
+   * it threw. If more were rejected than you expect, check `machine` and `codec`.
+   */
+  readonly applied: number;
+  readonly rejected: number;
+};

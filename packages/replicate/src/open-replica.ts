@@ -18,6 +18,7 @@ import {
 import { decodeCommand } from "./command-codec.ts";
 import { ReplicaError } from "./errors.ts";
 import { DEFAULT_CLUSTER, identityOf } from "./identity.ts";
+import { openIntact } from "./intact-storage.ts";
 import { Leadership } from "./leadership.ts";
 import type { ReadError } from "./linearizable-reads.ts";
 import { checkedDigest, MachineRunner } from "./machine-runner.ts";
@@ -25,7 +26,7 @@ import { memberStatus } from "./member-status.ts";
 import { newMembers } from "./members.ts";
 import { restoreMarkOf } from "./peers/peer-store.ts";
 import type { Host, ReplicaStorage, ReplicaTransport } from "./ports.ts";
-import { Proposals } from "./proposals.ts";
+import { type Outcome, Proposals } from "./proposals.ts";
 import type { CommittedEntry } from "./publisher.ts";
 import { type Application, RaftMember } from "./raft-member.ts";
 import { ReadyLoop, type ReadyLoopDeps, type StartPoint } from "./ready-loop.ts";
@@ -60,7 +61,7 @@ export async function openReplica<Result, Command = Uint8Array>(
 ): Promise<Replica<Result, Command>> {
   checkOptions(options);
   const identity = identityOf(options);
-  const storage = await options.storage(identity);
+  const storage = await openIntact(options.storage, identity);
   let transport: ReplicaTransport | undefined;
   let running: RunningReplica<Result, Command> | undefined;
   try {
@@ -106,8 +107,11 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
     this.#options = options;
     this.#parts = parts;
     this.#timeoutMs = timeoutMs;
-    const onThrown = (index: number): void => this.member.peers.divergences.outcomes.threw(index);
-    this.#runner = new MachineRunner({ machine, codec, members, host, onThrown });
+    const logger = options.logger ?? silentLogger;
+    const onOutcome = (index: number, outcome: Outcome<Result>): void => {
+      if ("thrown" in outcome) this.member.peers.divergences.outcomes.threw(index);
+    };
+    this.#runner = new MachineRunner({ machine, codec, members, host, onOutcome, logger });
     this.#proposals = new Proposals({
       origin: new DataView(origin.buffer, origin.byteOffset).getBigUint64(0),
       now: host.now,
@@ -131,7 +135,7 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
         snapshotCount: snapshotEvery,
         catchUpEntries: Math.ceil(snapshotEvery / 2),
         origin,
-        logger: options.logger ?? silentLogger,
+        logger,
         trace: silentTrace,
       },
       { ...parts, application: this.#application() },
@@ -195,6 +199,11 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
     const signal = this.#begin("backup", options);
     const { data, metadata } = await this.#takeSnapshot(signal);
     const { index } = metadata;
+    const diverged = this.member.peers.divergences.list().map(({ member }) => member);
+    if (diverged.length > 0)
+      this.#options.logger?.warn(
+        `this backup may have a wrong state: its replica has diverged from member ${diverged.join(", ")}`,
+      );
     const parts = decodeReplicaSnapshot(data ?? EMPTY_BYTES);
     const id = toHex(this.#parts.host.newOrigin());
     const term = this.member.status()?.hardState.term ?? metadata.term;
@@ -292,6 +301,7 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
     return {
       members: this.members,
       version: this.#options.machine.version ?? 0,
+      usesCodec: this.#options.codec !== undefined,
       restoreId: () => this.#runner.restoreId,
       createLoop: (deps, start) => this.#createLoop(deps, start),
       getSnapshot: (index) => {

@@ -15,6 +15,11 @@ export type Identity = {
   readonly logger: Logger;
   /** True if the storage is opened only for reading. A missing storage then need not be created, and `url` is empty. */
   readonly mustExist?: boolean;
+  /**
+   * The index of a snapshot whose state is damaged. A storage that keeps older data should then restore its newest
+   * snapshot below this index, or none, with all later entries. Other storages ignore this field.
+   */
+  readonly snapshotBefore?: number | undefined;
 };
 
 /** Opens the replica's storage, which is empty at the first start. Only one process may have it open. */
@@ -70,6 +75,8 @@ export type Restored = {
   readonly hardState: HardState;
   /** The entries after the snapshot, without gaps. */
   readonly entries: readonly Entry[];
+  /** The snapshots that were saved after `snapshot`, but cannot be used. The replica checks that `entries` cover them. */
+  readonly skippedSnapshots?: readonly { readonly index: number; readonly term: number }[] | undefined;
   readonly peerInfo?: Uint8Array | undefined;
 };
 

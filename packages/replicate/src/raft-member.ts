@@ -44,6 +44,8 @@ export type Application = {
   readonly members: Members;
   /** The version of the state machine, which is reported to peers. */
   readonly version?: number;
+  /** True if commands need a codec. This is recorded for a recovery. */
+  readonly usesCodec?: boolean;
   /** Returns the restore id from the last loaded snapshot. Only a restored or recovered cluster has such an id. */
   readonly restoreId?: () => string | undefined;
   /** Creates the loop that handles Readys and applies committed entries. */
@@ -237,6 +239,8 @@ export class RaftMember {
       id,
       origin,
       version: application.version ?? 0,
+      usesCodec: application.usesCodec ?? false,
+      configured: [...firstMembers.keys()],
       acceptsStreams: storage.states !== undefined && transport.sendSnapshot !== undefined,
       isFounding: bootstraps && firstMembers.size > 1,
       lineage: { restoreId: application.restoreId?.(), isBlank: log.lastIndex() === 0 && !bootstraps },

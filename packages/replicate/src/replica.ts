@@ -42,6 +42,11 @@ export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array 
    * `apply` throws anything other than a `Rejection`.
    */
   readonly version?: number | undefined;
+  /**
+   * The `version` in which the format of `snapshot` last changed. A replica with an older machine ends with `Outdated`
+   * instead of restoring such a snapshot. By default it restores the snapshot, and logs a warning.
+   */
+  readonly snapshotVersion?: number | undefined;
 };
 
 /** A command as `apply` receives it: bytes are always a copy in an ArrayBuffer of their own. */

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { concatBytes } from "@quorate/base";
 import { MessageType } from "@quorate/proto";
-import { inspectReplica, memoryStorage, type OpenStorage, restoreReplica } from "./library.ts";
+import { inspectReplica, jsonCodec, memoryStorage, type OpenStorage, restoreReplica } from "./library.ts";
 import { Disk } from "./simulation/world.ts";
 import { collect } from "./state-stream.ts";
-import { Cluster, MEMBERS, Sentence, url } from "./testing/cluster.ts";
+import { Cluster, loggerInto, MEMBERS, Sentence, url } from "./testing/cluster.ts";
 
 const NEW = { members: MEMBERS, cluster: "new" };
 const ALONE = { id: 1, members: { 1: url(1) }, cluster: "new" };
@@ -154,13 +154,65 @@ describe("replicate/recover", () => {
     const { term, applied: index } = cluster.at(1).status()!;
     assert.deepEqual(await inspectReplica(from), { term, index });
     const place = { id: 4, members: { 4: url(4) }, cluster: "new" };
-    assert.deepEqual(await world.recover({ ...place, from, machine: new Sentence() }), { index });
+    assert.deepEqual(await world.recover({ ...place, from, machine: new Sentence() }), {
+      index,
+      applied: 1,
+      rejected: 0,
+    });
     await cluster.start(4, { ...place, members: { ...MEMBERS, ...place.members } });
     assert.equal(await cluster.say(1, "old"), "a b old");
     assert.equal(await cluster.say(4, "new"), "a b new");
     assert.equal(await cluster.say(4, "b", { id: "tail" }), "a b");
     assert.ok(cluster.at(4).status()!.term > term);
     assert.deepEqual(await inspectReplica(from), { term, index });
+  });
+
+  it("needs the survivor's codec, and counts rejections, which may be honest", async () => {
+    const { world } = await Cluster.of([]);
+    const codec = jsonCodec();
+    const machine = { apply: ({ seats }) => assert.ok(seats > 0), snapshot: () => new Uint8Array(), restore() {} };
+    const replica = await world.start({ id: 1, members: ALONE.members, machine, codec });
+    const lines: string[] = [];
+    const options = {
+      ...ALONE,
+      from: { id: 1, storage: world.disks.get(1)!.offline },
+      machine,
+      logger: loggerInto(lines),
+    };
+    for (const id of "aab") await assert.rejects(world.until(replica.propose({ seats: 0 }, { id })));
+    await assert.rejects(world.recover(options), { code: "BadOption", message: /pass the program's codec/ });
+    assert.deepEqual(await world.recover({ ...options, codec }), { index: 5, applied: 0, rejected: 2 });
+    assert.match(lines.splice(0).join(), /rejected all 2 commands/);
+    await world.until(replica.propose({ seats: 1 }));
+    assert.deepEqual([await world.recover({ ...options, codec }), lines], [{ index: 6, applied: 1, rejected: 2 }, []]);
+  });
+
+  it("warns on two survivors that were recovered under one name, and list each other", async () => {
+    const cluster = await Cluster.of([1, 2]);
+    await cluster.say(1, "a");
+    const lines: string[] = [];
+    for (const id of [1, 2]) {
+      await cluster.world.kill(id);
+      const from = { id, storage: cluster.world.disks.get(id)!.offline };
+      await cluster.world.recover({ ...NEW, id, members: { [id]: url(id) }, from, machine: new Sentence() });
+      await cluster.start(id, { ...NEW, logger: loggerInto(lines) });
+    }
+    await cluster.wait(1_000);
+    assert.equal(lines.filter((line) => line.includes("two clusters that both accept commands")).length, 2);
+  });
+
+  it("warns of a backup and of a recovery from a diverged replica", async () => {
+    const lines: string[] = [];
+    const logger = loggerInto(lines);
+    const cluster = await Cluster.of([1, 2], { logger });
+    cluster.machines.get(2)!.apply = () => assert.fail();
+    await cluster.say(1, "a");
+    await cluster.wait(500);
+    await cluster.world.until(collect(cluster.at(2).backup()));
+    assert.match(lines.pop()!, /this backup may have a wrong state.*member 1$/);
+    const from = { id: 2, storage: cluster.world.disks.get(2)!.offline };
+    await cluster.world.recover({ ...ALONE, from, machine: new Sentence(), logger });
+    assert.match(lines.pop()!, /the survivor had diverged/);
   });
 
   it("refuses an empty survivor, the old name, and further members", async () => {

@@ -8,7 +8,7 @@ import { CommandIds, MAX_COMMAND_IDS } from "./command-ids.ts";
 import { Rejection } from "./errors.ts";
 import { statusIn } from "./peers/status.ts";
 import { Disk, World } from "./simulation/world.ts";
-import { Cluster, MEMBERS, Sentence, text, textOf, url } from "./testing/cluster.ts";
+import { Cluster, loggerInto, MEMBERS, Sentence, text, textOf, url } from "./testing/cluster.ts";
 
 const ALL = [1, 2, 3];
 const LETTERS = [..."abcdefghijklmno"];
@@ -135,6 +135,34 @@ describe("replicate/upgrades", () => {
     });
   });
 
+  /** Replica 3 has version 1, and is sent a snapshot of version 2. */
+  async function lagBehindUpgrade(snapshotVersion: number | undefined, lines: string[] = []): Promise<Cluster> {
+    const make = () => Object.assign(versioned(2)(), { snapshotVersion });
+    const cluster = await Cluster.of([1, 2], { make, snapshotEvery: 4 });
+    for (const word of LETTERS) await cluster.say(1, word);
+    await cluster.start(3, { make: versioned(1), logger: loggerInto(lines) });
+    return cluster;
+  }
+
+  it("ends an old replica instead of giving it a snapshot of a declared new format", async () => {
+    const cluster = await lagBehindUpgrade(2);
+    await assertEnd(cluster, [3]);
+    await assertFails(cluster, 3, { code: "Outdated" });
+    assert.equal(cluster.machines.get(3)?.restored, 0);
+    // The snapshot's version does not count as a version that commands have used.
+    await cluster.restart(1);
+    await assert.rejects(cluster.say(1, "new", { version: 2 }), { code: "Refused" });
+    await cluster.restart(3);
+    assert.equal(await cluster.wordsAt(3), LETTERS.join(" "));
+    await assert.rejects(lagBehindUpgrade(3), { code: "BadOption" });
+  });
+
+  it("restores a newer version's snapshot with a warning, if no format is declared", async () => {
+    const lines: string[] = [];
+    assert.equal(await (await lagBehindUpgrade(undefined, lines)).wordsAt(3), LETTERS.join(" "));
+    assert.match(lines.join(), /version 1 of the state machine restores .* which version 2 wrote/);
+  });
+
   it("uses neither ids nor learners beside a replica of release 0.1.1", async () => {
     const cluster = await Cluster.of([1, 2]);
     await cluster.lead(1);
@@ -210,6 +238,20 @@ describe("replicate/the machine's memory and time", () => {
     while (cluster.at(1).status()?.learners.length !== 0) await cluster.say(1, "x");
     assert.equal(await cluster.wordsAt(4), await cluster.wordsAt(1));
     assert.deepEqual([cluster.machines.get(4)?.restored, cluster.at(4).status()?.term], [1, term]);
+  });
+
+  it("releases the states that snapshots from the leader have replaced", async () => {
+    const cluster = await Cluster.of([1, 2], { snapshotEvery: 4 });
+    await cluster.lead(1);
+    for (let round = 0; round < 3; round++) {
+      await cluster.world.kill(3);
+      await cluster.wait(2_000);
+      for (const word of LETTERS) await cluster.say(1, word.repeat(30));
+      await cluster.start(3, { snapshotEvery: 1_000 });
+      await cluster.wordsAt(3);
+      await cluster.wait(300);
+    }
+    assert.equal(cluster.world.disks.get(3)?.states.size, 1);
   });
 
   it("gives apply and restore bytes of their own", async () => {

@@ -80,6 +80,8 @@ export class Snapshots {
   /** The index of the newest durable snapshot. */
   #savedIndex: number;
   #receivedIndex = 0;
+  /** The index of the last received snapshot whose predecessors were released. */
+  #releasedIndex = 0;
   #saving: Promise<void> | undefined;
   /** True if the newest snapshot's file could not be read. A new snapshot is then due even without a new entry. */
   #isUnreadable = false;
@@ -156,14 +158,11 @@ export class Snapshots {
 
   /** Starts a snapshot if one is due and none is in progress. Later entries are applied meanwhile. */
   maybeSave(): void {
-    const { applied, onFailed } = this.#loop;
-    const point = this.#saving === undefined ? applied() : undefined;
-    if (point === undefined || !this.#isDue(point.appliedIndex)) return;
+    const point = this.#saving === undefined ? this.#loop.applied() : undefined;
+    if (point === undefined) return;
+    if (!this.#isDue(point.appliedIndex)) return this.#releaseReplaced(point);
     if (this.#isUnreadable) this.#repairTicks = REPAIR_TICKS;
-    this.#saving = this.#save(point).then(() => {
-      this.#saving = undefined;
-      this.maybeSave();
-    }, onFailed);
+    this.#track(this.#save(point));
   }
 
   async settled(): Promise<void> {
@@ -184,6 +183,21 @@ export class Snapshots {
     // change in the entries after the snapshot.
     const metadata = { ...saved.metadata, confState: { ...confState, learners: [...confState.learners, m.to] } };
     return { ...m, snapshot: { ...saved, metadata } };
+  }
+
+  /** Frees what a received snapshot has replaced. It waits for the restore, because an earlier one may be reading. */
+  #releaseReplaced({ appliedIndex }: AppliedPoint): void {
+    const index = this.#receivedIndex;
+    if (index === this.#releasedIndex || appliedIndex < index) return;
+    this.#releasedIndex = index;
+    this.#track(this.#deps.log.release(index));
+  }
+
+  #track(work: Promise<void>): void {
+    this.#saving = work.then(() => {
+      this.#saving = undefined;
+      this.maybeSave();
+    }, this.#loop.onFailed);
   }
 
   #isDue(index: number): boolean {

@@ -22,6 +22,8 @@ export type Restored = {
   readonly hardState: HardState;
   /** Entries after the snapshot. */
   readonly entries: readonly Entry[];
+  /** The newer snapshots that the WAL records, if there are any. Their files are damaged, missing or not wanted. */
+  readonly skippedSnapshots?: readonly WalSnapshot[];
 };
 
 export type MemberStorageOptions = WalOptions & {
@@ -30,6 +32,8 @@ export type MemberStorageOptions = WalOptions & {
   readonly logger: Logger;
   /** How many snapshot files `release` keeps. */
   readonly keepSnapshots?: number;
+  /** Only a snapshot below this index is used. */
+  readonly snapshotBefore?: number | undefined;
 };
 
 export class MemberStorage {
@@ -56,13 +60,14 @@ export class MemberStorage {
       this.restored = { isNew: true, metadata, snapshot: undefined, hardState, entries: [] };
       return;
     }
-    const { snapshot, read } =
-      readFromNewestSnapshot(disk, dir, this.#snapshotter) ?? readFromAnySnapshot(disk, dir, this.#snapshotter);
+    const { snapshot, read } = readSnapshotAndLog(disk, options, (recorded) =>
+      this.#snapshotter.loadNewestAvailable(recorded),
+    );
     const { wal, content } = Wal.open(disk, dir.wal, startAt(snapshot?.metadata), options, read);
     // Free the segment's buffer now, because an idle thread may not collect garbage for a long time.
     freeBytes(new Uint8Array(read.lastBytes.buffer));
     this.#wal = wal;
-    this.restored = { isNew: false, snapshot, ...content };
+    this.restored = { isNew: false, snapshot, ...content, ...skippedIn({ snapshot, read }) };
   }
 
   get stats(): WalStats {
@@ -130,8 +135,39 @@ export class MemberStorage {
 
 type SnapshotAndLog = { readonly snapshot: Snapshot | undefined; readonly read: WalRead };
 
+/** Returns the newest of the recorded snapshots that has a usable file. */
+type Load = (recorded: readonly WalSnapshot[]) => Snapshot | undefined;
+
+/**
+ * Returns what a member would find at its start, but changes nothing on disk.
+ * @throws StorageError.
+ */
+export function readMemberStorage(disk: Disk, options: MemberStorageOptions): Restored {
+  const { dir, logger } = options;
+  const snapshotter = new Snapshotter(disk, dir.snap, logger);
+  const found = readSnapshotAndLog(disk, options, (recorded) =>
+    snapshotter.findNewestAvailable(recorded, (_name, error) => logger.warn(messageOf(error))),
+  );
+  const { metadata, hardState, entries } = found.read;
+  return { isNew: false, snapshot: found.snapshot, metadata, hardState, entries, ...skippedIn(found) };
+}
+
+function readSnapshotAndLog(disk: Disk, options: MemberStorageOptions, load: Load): SnapshotAndLog {
+  const { dir, snapshotBefore } = options;
+  // A copy of a directory may lack the folder of snapshots, if that was empty.
+  if (!disk.exists(dir.snap)) return readFromAnySnapshot(disk, dir, () => undefined);
+  if (snapshotBefore === undefined)
+    return readFromNewestSnapshot(disk, dir, load) ?? readFromAnySnapshot(disk, dir, load);
+  return readFromAnySnapshot(disk, dir, (recorded) => load(recorded.filter(({ index }) => index < snapshotBefore)));
+}
+
+function skippedIn({ snapshot, read }: SnapshotAndLog): Pick<Restored, "skippedSnapshots"> {
+  const skippedSnapshots = validOf(read).filter(({ index }) => index > (snapshot?.metadata.index ?? 0));
+  return skippedSnapshots.length === 0 ? {} : { skippedSnapshots };
+}
+
 /** The fast path at startup: reads only the WAL after the newest snapshot. Returns undefined if that fails. */
-function readFromNewestSnapshot(disk: Disk, dir: DataDir, snapshotter: Snapshotter): SnapshotAndLog | undefined {
+function readFromNewestSnapshot(disk: Disk, dir: DataDir, load: Load): SnapshotAndLog | undefined {
   const newest = disk
     .list(dir.snap)
     .flatMap((name) => parseSnapFileName(name) ?? [])
@@ -139,7 +175,7 @@ function readFromNewestSnapshot(disk: Disk, dir: DataDir, snapshotter: Snapshott
   if (newest === undefined) return undefined;
   try {
     const read = readWal(disk, dir.wal, startAt(newest));
-    const snapshot = snapshotter.loadNewestAvailable(validOf(read).filter(({ index }) => index === newest.index));
+    const snapshot = load(validOf(read).filter(({ index }) => index === newest.index));
     return snapshot && { snapshot, read };
   } catch (error) {
     if (hasCode(error, "SnapshotNotFound") || hasCode(error, "Corrupt")) return undefined;
@@ -148,9 +184,9 @@ function readFromNewestSnapshot(disk: Disk, dir: DataDir, snapshotter: Snapshott
 }
 
 /** Searches all segments for the newest usable snapshot. */
-function readFromAnySnapshot(disk: Disk, dir: DataDir, snapshotter: Snapshotter): SnapshotAndLog {
+function readFromAnySnapshot(disk: Disk, dir: DataDir, load: Load): SnapshotAndLog {
   const whole = readWal(disk, dir.wal, undefined);
-  const snapshot = snapshotter.loadNewestAvailable(validOf(whole));
+  const snapshot = load(validOf(whole));
   if (snapshot === undefined && !isFromStart(whole)) throw noSnapshot(dir);
   return { snapshot, read: snapshot === undefined ? whole : readWal(disk, dir.wal, startAt(snapshot.metadata)) };
 }

@@ -1,5 +1,5 @@
 /**
- * Takes exclusive locks on open files. etcd uses the same kind of lock, so Quorate and etcd exclude each other. A lock
+ * Takes locks on open files. etcd uses the same kind of lock, so Quorate and etcd exclude each other. A lock
  * is released when its file is closed or the process exits.
  *
  * Node has no API for file locks, so this file uses the native addon of `fs-native-extensions`. The addon is loaded
@@ -19,18 +19,23 @@ const TAKEN = 1;
 
 let addon: Addon | null | undefined;
 
-export const lockByAddon: FileLock = (fd) => {
+export const lockByAddon: FileLock = (fd) => tryLock(fd, true);
+
+/** Takes a shared lock, which conflicts only with exclusive ones. The file need only be open for reading. */
+export const shareByAddon: FileLock = (fd) => tryLock(fd, false);
+
+function tryLock(fd: number, isExclusive: boolean): boolean | undefined {
   addon ??= loadAddon() ?? null;
   if (addon === null) return undefined;
   try {
     // Offset 0 and length 0 lock the whole file.
-    addon.tryLock(fd, 0, 0, true);
+    addon.tryLock(fd, 0, 0, isExclusive);
     return true;
   } catch (error) {
     // Any other error means that the file system does not support these locks.
     return TAKEN_CODES.includes((error as NodeJS.ErrnoException).code) ? false : undefined;
   }
-};
+}
 
 /**
  * The fallback for systems that cannot load the addon: the command `flock` locks the open file that it inherits,

@@ -20,11 +20,11 @@ import {
 } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { dirname, join, resolve } from "node:path";
-import { messageOf, platformOf } from "@quorate/base";
+import { hasCode, messageOf, platformOf } from "@quorate/base";
 import { nearestExisting, syncPathNow } from "@quorate/files";
 import { LOCK_NAME } from "./data-dir.ts";
 import { StorageError } from "./errors.ts";
-import { type FileLock, lockByAddon, lockByCommand } from "./node-file-lock.ts";
+import { type FileLock, lockByAddon, lockByCommand, shareByAddon } from "./node-file-lock.ts";
 
 /** A lock that was acquired. */
 export type DataDirLock = { readonly release: () => Promise<void> };
@@ -71,11 +71,30 @@ export async function lockDataDir(
   return { release };
 }
 
+/**
+ * Locks an existing directory like `lockDataDir`. If no lock file can be written, as on a read-only mount, it only
+ * checks that no member is using the directory, for example through another mount.
+ */
+export async function lockDataDirForReading(root: string): Promise<DataDirLock> {
+  try {
+    return await lockDataDir(root);
+  } catch (error) {
+    if (!hasCode(error, "BadDataDir")) throw error;
+  }
+  const path = join(root, LOCK_NAME);
+  if (!existsSync(path)) return { release: async () => {} };
+  const fd = openForLock(root, path, constants.O_RDONLY);
+  if (shareByAddon(fd) ?? !isInProcLocks(fd)) return { release: async () => closeSync(fd) };
+  closeSync(fd);
+  throw inUse(root);
+}
+
 /** Opens and locks the lock file. Returns its descriptor, or undefined if no locking method is available. */
 function holdFile(root: string, ways: readonly FileLock[]): number | undefined {
   const path = join(root, LOCK_NAME);
   for (let tries = 0; tries < MAX_TRIES; tries++) {
-    const fd = openForLock(root, path);
+    // Windows cannot lock a file that is open only for appending.
+    const fd = openForLock(root, path, constants.O_RDWR | constants.O_CREAT);
     const isHeld = firstOf(ways, fd);
     if (isHeld === true && isSameFile(path, fd)) return fd;
     closeSync(fd);
@@ -88,10 +107,9 @@ function holdFile(root: string, ways: readonly FileLock[]): number | undefined {
   throw inUse(root);
 }
 
-function openForLock(root: string, path: string): number {
+function openForLock(root: string, path: string, flags: number): number {
   try {
-    // Windows cannot lock a file that is open only for appending.
-    return openSync(path, constants.O_RDWR | constants.O_CREAT, FILE_MODE);
+    return openSync(path, flags, FILE_MODE);
   } catch (error) {
     throw unusable(root, error);
   }

@@ -7,7 +7,7 @@ import type { MessagePort } from "node:worker_threads";
 import { type Disk, hasCode, type Logger, messageOf } from "@quorate/base";
 import { StorageError, type StorageErrorCode } from "./errors.ts";
 import { type DiskStep, LogWork } from "./log-work.ts";
-import { MemberStorage, type Restored } from "./member-storage.ts";
+import { MemberStorage, type Restored, readMemberStorage } from "./member-storage.ts";
 import { createUnsyncedDisk } from "./node-disk.ts";
 import type { DiskTimes, StorageReply, StorageRequest, StorageThreadInit } from "./storage-protocol.ts";
 
@@ -76,6 +76,13 @@ export function serveLogUnsynced(port: MessagePort, init: StorageThreadInit): vo
   } catch (error) {
     endWithFailure(port, init, error);
   }
+}
+
+/** Replies with what the storage holds, without opening it for writing. */
+export function endWithContent(port: MessagePort, disk: Disk, init: StorageThreadInit): void {
+  const restored = readMemberStorage(disk, { ...init, logger: portLogger(port) });
+  port.postMessage({ kind: "opened", restored } satisfies StorageReply, buffersOf(restored));
+  port.close();
 }
 
 export function endWithFailure(port: MessagePort, { dir }: StorageThreadInit, error: unknown): void {

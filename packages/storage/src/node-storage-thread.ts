@@ -26,6 +26,8 @@ export type StorageThreadOptions = WalOptions & {
   readonly keepSnapshots?: number;
   /** If true, a write to a full disk waits for space instead of failing, until `endWaits` is called. */
   readonly waitsForRoom?: boolean;
+  /** Only a snapshot below this index is used. */
+  readonly snapshotBefore?: number | undefined;
   readonly observer?: LogObserver;
   /** The data is thrown away with the process. It is written on the calling thread, and never synced. */
   readonly isDisposable?: boolean | undefined;
@@ -36,6 +38,20 @@ export type StorageThreadOptions = WalOptions & {
  * @throws StorageError as MemberStorage does.
  */
 export function startStorageThread(options: StorageThreadOptions): Promise<DurableStorage> {
+  return newThread(options, false).opened();
+}
+
+/**
+ * Reads a stopped member's storage on a thread of its own, and changes nothing on disk.
+ * @throws StorageError as MemberStorage does.
+ */
+export async function readStorageOnThread(
+  options: Pick<StorageThreadOptions, "dir" | "logger" | "snapshotBefore">,
+): Promise<Restored> {
+  return (await newThread({ ...options, metadata: new Uint8Array(0) }, true).opened()).restored;
+}
+
+function newThread(options: StorageThreadOptions, isReadOnly: boolean): StorageThread {
   // This speeds up the checksums that the calling thread computes, such as those of HashKV.
   useNativeCrc32c();
   const signal = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
@@ -46,13 +62,15 @@ export function startStorageThread(options: StorageThreadOptions): Promise<Durab
     keepSegments: options.keepSegments ?? KEEP_SEGMENTS,
     keepSnapshots: options.keepSnapshots ?? KEEP_SNAPSHOTS,
     waitsForRoom: options.waitsForRoom ?? false,
+    snapshotBefore: options.snapshotBefore,
+    isReadOnly,
     signal,
     slot: new AppendSlot().memory,
   };
   const worker = options.isDisposable
     ? startInline((port) => serveLogUnsynced(port, init))
     : startThread(new URL("./node-storage-worker-main.js", import.meta.url), { workerData: init });
-  return new StorageThread(worker, init, options).opened();
+  return new StorageThread(worker, init, options);
 }
 
 class StorageThread {

@@ -9,7 +9,7 @@ import { AppendSlot } from "./append-slot.ts";
 import { useNativeCrc32c } from "./node-crc32c.ts";
 import { createNodeDisk } from "./node-disk.ts";
 import { isRoomFor } from "./node-disk-room.ts";
-import { endWithFailure, LogServer, portLogger } from "./node-log-server.ts";
+import { endWithContent, endWithFailure, LogServer, portLogger } from "./node-log-server.ts";
 import { collectStartGarbage, startGarbageDelayMs } from "./node-thread-garbage.ts";
 import type { StorageRequest, StorageThreadInit } from "./storage-protocol.ts";
 
@@ -35,6 +35,7 @@ function main(port: MessagePort, init: StorageThreadInit): void {
     return true;
   };
   try {
+    if (init.isReadOnly) return endWithContent(port, createNodeDisk(), init);
     const server = new LogServer(port, createNodeDisk(waitForSpace), init);
     isOpen = true;
     serve(port, init, server);

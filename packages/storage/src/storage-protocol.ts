@@ -14,6 +14,9 @@ export type StorageThreadInit = {
   readonly keepSegments: number;
   readonly keepSnapshots: number;
   readonly waitsForRoom: boolean;
+  readonly snapshotBefore: number | undefined;
+  /** The thread only replies with what the storage holds, and then ends. */
+  readonly isReadOnly: boolean;
   /**
    * Element 0 counts the posted requests, and the storage thread sleeps until it changes. Element 1 is set to 1 when
    * writes must stop waiting for disk space.

@@ -14,6 +14,8 @@ type Stored = {
    * Marks a restore in progress. It is "" at first, and then "TERM/INDEX" of the snapshot that is about to be saved.
    */
   readonly restoreMark?: string;
+  /** True if the replica last ran with the option `codec`. Releases before 0.5.0 do not record that. */
+  readonly usesCodec?: boolean | undefined;
 };
 
 function storedIn({ isNew, peerInfo }: Restored): Stored | undefined {
@@ -22,6 +24,12 @@ function storedIn({ isNew, peerInfo }: Restored): Stored | undefined {
 
 export function restoreMarkOf(restored: Restored): string | undefined {
   return storedIn(restored)?.restoreMark;
+}
+
+/** Returns what a stopped replica has recorded about itself. */
+export function lastRunOf(restored: Restored): { readonly usesCodec: boolean; readonly hasDiverged: boolean } {
+  const { usesCodec = false, differences = [] } = storedIn(restored) ?? {};
+  return { usesCodec, hasDiverged: differences.length > 0 };
 }
 
 /**
@@ -33,6 +41,12 @@ export async function markRestore(storage: ReplicaStorage, disk: string, restore
   await storage.savePeerInfo?.(toJson(stored));
 }
 
+type PeerStoreDeps = {
+  readonly storage: ReplicaStorage;
+  readonly usesCodec: boolean;
+  readonly onFailed: (error: unknown) => void;
+};
+
 export class PeerStore {
   readonly disk: string;
   readonly startedEmpty: boolean;
@@ -42,6 +56,7 @@ export class PeerStore {
   readonly peers: Map<bigint, PeerRecord>;
   readonly differences: Map<bigint, Difference>;
   readonly #storage: ReplicaStorage;
+  readonly #usesCodec: boolean;
   readonly #onSaved: () => void;
   readonly #onFailed: (error: unknown) => void;
   #saving: Promise<void> | undefined;
@@ -50,10 +65,11 @@ export class PeerStore {
   /**
    * @param run A random string, which becomes the storage's id if it has none.
    */
-  constructor(storage: ReplicaStorage, run: string, onSaved: () => void, onFailed: (error: unknown) => void) {
+  constructor({ storage, usesCodec, onFailed }: PeerStoreDeps, run: string, onSaved: () => void) {
     const { restored } = storage;
     const stored = storedIn(restored);
     this.#storage = storage;
+    this.#usesCodec = usesCodec;
     this.#onSaved = onSaved;
     this.#onFailed = onFailed;
     this.disk = stored?.disk ?? run;
@@ -61,7 +77,7 @@ export class PeerStore {
     this.isUpgraded = this.isPersistent && stored === undefined && !this.startedEmpty;
     this.peers = new Map(stored?.peers.map(([id, record]) => [BigInt(id), record]));
     this.differences = new Map(stored?.differences.map(([id, difference]) => [BigInt(id), difference]));
-    if (stored === undefined) this.save();
+    if (stored === undefined || (stored.usesCodec ?? false) !== usesCodec) this.save();
   }
 
   /** False for a storage without `savePeerInfo`: nothing then survives a restart. */
@@ -90,6 +106,7 @@ export class PeerStore {
       const stored: Stored = {
         disk,
         startedEmpty,
+        usesCodec: this.#usesCodec,
         peers: withStringKeys(this.peers),
         differences: withStringKeys(this.differences),
       };

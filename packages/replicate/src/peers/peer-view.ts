@@ -21,10 +21,13 @@ import { PeerStore } from "./peer-store.ts";
 import { MAX_PEERS, Records } from "./records.ts";
 import { isFromLegacy, type PeerStatus, type StartCheck, statusIn, statusMessage } from "./status.ts";
 
+const ONE_CLUSTER = "if each was recovered, they are two clusters that both accept commands, so stop one of them";
+
 export type PeerViewDeps = {
   readonly id: bigint;
   readonly origin: Uint8Array;
   readonly version: number;
+  readonly usesCodec: boolean;
   readonly acceptsStreams: boolean;
   readonly isFounding: boolean;
   readonly lineage: LineageStatus;
@@ -33,6 +36,8 @@ export type PeerViewDeps = {
   readonly log: MemoryStorage;
   /** Returns the cluster's members, or the members from the options if the log has not named any yet. */
   readonly members: () => Members;
+  /** The ids in the option `members`. */
+  readonly configured: readonly bigint[];
   readonly appliedIndex: () => number;
   readonly host: Pick<Host, "now" | "nextTurn">;
   readonly send: (message: Message) => void;
@@ -70,7 +75,7 @@ export class PeerView {
     this.#deps = deps;
     this.#lineage = new Lineage(deps.lineage);
     this.#run = toHex(deps.origin);
-    this.#store = new PeerStore(deps.storage, this.#run, () => this.#sendDue(), deps.onFailed);
+    this.#store = new PeerStore(deps, this.#run, () => this.#sendDue());
     this.#acks = new PeerAckTracker(deps.log);
     this.#startCommit = deps.storage.restored.hardState.commit;
     this.#bootstrap = new Bootstrap(deps);
@@ -111,7 +116,10 @@ export class PeerView {
   tick(): void {
     const { urls, removed } = this.#deps.members();
     for (const id of removed) this.#forget(id);
-    for (const id of urls.keys()) {
+    // Two survivors may each have been recovered as a cluster of one, under the same name. Neither is a member of the
+    // other's cluster, so they notice the mistake only if they also contact the replicas in their options.
+    const listed = this.#lineage.own.restoreId === undefined ? [] : this.#deps.configured;
+    for (const id of [...urls.keys(), ...listed.filter((other) => !removed.has(other))]) {
       const peer = this.#peerOf(id);
       if (peer !== undefined) peer.isStatusDue = true;
     }
@@ -167,7 +175,7 @@ export class PeerView {
     if (this.isFounding) fail(`restore replica ${self} too, or start it with join: true`);
     else if (2 * foreign.length > voters.length && !foreign.some((voter) => this.statusOf(voter)?.isFounding))
       fail("restore all replicas from one backup");
-    else if (isNewRun) logger.error(`${problem}, so they ignore each other`);
+    else if (isNewRun) logger.error(`${problem}, so they ignore each other; ${ONE_CLUSTER}`);
   }
 
   /**

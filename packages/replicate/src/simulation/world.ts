@@ -5,7 +5,7 @@
 import type { Cancel, Prng } from "@quorate/base";
 import type { Message } from "@quorate/proto";
 import { type MemoryNetwork, memoryNetwork, memoryStorage } from "../memory.ts";
-import type { RecoverOptions, RestoreOptions } from "../offline.ts";
+import type { RecoverOptions, RecoveryReport, RestoreOptions } from "../offline.ts";
 import { openReplica } from "../open-replica.ts";
 import type { Host, OpenStorage, OpenTransport, Receiver, StateStore } from "../ports.ts";
 import { recover } from "../recover.ts";
@@ -72,7 +72,7 @@ export class World {
   /** Gives the replica a new disk, with the survivor's data on it. */
   recover<Result, Command = Uint8Array>(
     options: Omit<RecoverOptions<Result, Command>, "storage">,
-  ): Promise<SnapshotPoint> {
+  ): Promise<RecoveryReport> {
     const host = { ...this.#hostOf(new Run()), nextTurn: (wake: () => void) => wake() };
     return recover({ ...options, storage: this.#newDisk(options.id).offline }, host);
   }

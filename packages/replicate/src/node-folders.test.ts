@@ -1,0 +1,150 @@
+/** Starts and recoveries on folders that are damaged, read-only, or shared with release 0.4.0. */
+import assert from "node:assert/strict";
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, describe, it } from "node:test";
+import { pathToFileURL } from "node:url";
+import { newEntry, newHardState, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
+import { findInstalled, notInstalled, tempFolder } from "@quorate/testkit";
+import { identityOf } from "./identity.ts";
+import * as current from "./library.ts";
+import { collect } from "./state-stream.ts";
+import { Sentence, text, url } from "./testing/cluster.ts";
+
+const RELEASE = findInstalled("quorate-3f41d84/dist/replicate.js");
+const ALONE = { id: 1, members: { 1: url(1) } };
+
+/** Its state gets a file of its own. */
+class Large extends Sentence {
+  override snapshot = () => text(JSON.stringify(this.words).padEnd(2 ** 20));
+}
+
+describe("replicate/node-folders", () => {
+  const root = tempFolder();
+  const running: current.Replica<string>[] = [];
+  afterEach(() => Promise.all(running.splice(0).map((replica) => replica.stop())));
+  const stored = (name: string) => ({ id: 1, storage: current.fileStorage(join(root, name)) });
+  const filesOf = (name: string, ending = "") =>
+    readdirSync(join(root, name), { recursive: true })
+      .filter((path) => path.endsWith(ending))
+      .sort()
+      .map((path) => join(root, name, path));
+  const stampsOf = (name: string) => filesOf(name).map((path) => `${path} ${statSync(path).ctimeMs}`);
+
+  async function start(name: string, options = {}, library = current): Promise<current.Replica<string>> {
+    const ports = { storage: library.fileStorage(join(root, name)), transport: library.memoryNetwork().transport };
+    const replica = await library.startReplica({
+      ...ALONE,
+      ...ports,
+      machine: new Large(),
+      heartbeatMs: 10,
+      timeoutMs: 60_000,
+      ...options,
+    });
+    running.push(replica);
+    return replica;
+  }
+
+  async function recover(name: string): Promise<string> {
+    const machine = new Sentence();
+    await current.recoverReplica({
+      ...ALONE,
+      cluster: "new",
+      storage: current.memoryStorage(),
+      from: stored(name),
+      machine,
+    });
+    return machine.words.join(" ");
+  }
+
+  /** Leaves snapshots after "a" and "b", and "c" in the log. */
+  async function fill(name: string): Promise<void> {
+    const replica = await start(name);
+    for (const word of "ab") await replica.propose(text(word)).then(() => replica.snapshot());
+    await replica.propose(text("c"));
+    await replica.stop();
+  }
+
+  function flipBit(path: string): void {
+    const bytes = readFileSync(path);
+    bytes[bytes.length >> 1]! ^= 1;
+    writeFileSync(path, bytes);
+  }
+
+  const entries = (from: number, count: number, term: number) =>
+    Array.from({ length: count }, (_, i) => newEntry({ index: from + i, term }));
+  for (const [name, before, after] of [
+    ["a short log", 5, 0],
+    ["an old leader's longer log", 70, 0],
+    ["a log with a gap", 5, 2],
+  ] as const)
+    it(`does not replace a damaged snapshot from the leader by ${name}`, async () => {
+      const storage = await stored(name).storage(identityOf(ALONE));
+      await storage.save(newHardState({ term: 2, commit: 5 }), entries(1, before, 2), true);
+      await storage.saveSnapshot(
+        newSnapshot({ metadata: newSnapshotMetadata({ index: 65, term: 3 }), data: new Uint8Array(99) }),
+      );
+      await storage.save(newHardState({ term: 3, commit: 65 }), entries(66, after, 3), true);
+      await storage.close();
+      flipBit(filesOf(name, ".snap")[0]!);
+      // The start sets the damaged file aside, so the second recovery finds it missing.
+      for (const use of [recover, start, recover])
+        await assert.rejects(use(name), (error) => error.code === "Corrupt" && error instanceof current.StorageError);
+    });
+
+  it("rebuilds damaged states from an older snapshot, or from the whole log", async () => {
+    await fill("states");
+    for (const path of filesOf("states", ".state").reverse()) {
+      flipBit(path);
+      assert.equal(await recover("states"), "a b c");
+    }
+    assert.equal(await (await start("states")).propose(text("d")), "a b c d");
+  });
+
+  it("changes no file of a survivor, even if some are damaged", async () => {
+    await fill("unchanged");
+    flipBit(filesOf("unchanged", ".snap").at(-1)!);
+    const before = stampsOf("unchanged");
+    assert.equal(await recover("unchanged"), "a b c");
+    assert.deepEqual(stampsOf("unchanged"), before);
+  });
+
+  it("reads a survivor on a read-only mount, unless it is running", async (t) => {
+    await fill("writable");
+    const mount = join(root, "read-only");
+    mkdirSync(mount);
+    if (spawnSync("mount", ["-o", "bind,ro", join(root, "writable"), mount]).status !== 0)
+      return t.skip("needs Linux with the right to mount a tmpfs or a folder");
+    t.after(() => execFileSync("umount", [mount]));
+    assert.deepEqual(
+      await current.inspectReplica(stored("read-only")),
+      await current.inspectReplica(stored("writable")),
+    );
+    // A crash leaves the lock file behind.
+    writeFileSync(join(root, "writable/.quorate.lock"), "");
+    assert.equal(await recover("read-only"), "a b c");
+    await start("writable");
+    await assert.rejects(recover("read-only"), { code: "Locked" });
+  });
+
+  const skip = RELEASE === undefined && notInstalled("release 0.4.0", "releases");
+  for (const snapshotVersion of [undefined, 2])
+    it(`writes snapshots and backups that 0.4.0 understands, with snapshotVersion ${snapshotVersion}`, {
+      skip,
+    }, async () => {
+      const released = (await import(pathToFileURL(RELEASE!).href)) as typeof current;
+      const name = `released-${snapshotVersion}`;
+      const replica = await start(name, { machine: Object.assign(new Sentence(), { version: 2, snapshotVersion }) });
+      await replica.propose(text("a"));
+      const restored = { cluster: "new", storage: released.memoryStorage() };
+      await released.restoreReplica({ ...ALONE, ...restored, backup: await collect(replica.backup()) });
+      await replica.stop();
+      for (const place of [{}, restored]) {
+        const run = (version: number) =>
+          start(name, { ...place, machine: Object.assign(new Sentence(), { version }) }, released);
+        if (snapshotVersion) await assert.rejects(run(1), { code: "Outdated" });
+        assert.equal(await (await run(snapshotVersion ?? 1)).propose(text("b")), "a b");
+      }
+    });
+});
