@@ -16,7 +16,9 @@ const MAX_RESULTS_LENGTH = 16 * 1024 * 1024;
 type StoredOutcome =
   | readonly ["none"]
   | readonly ["json", unknown]
-  | readonly ["bytes" | "encoded" | "rejected" | "thrown", string];
+  | readonly ["bytes" | "encoded", string]
+  /** Releases before 0.5.0 neither write nor read the fields. */
+  | readonly ["rejected" | "thrown", message: string, fields?: object];
 
 type ResultCodec<Result> = Pick<Codec<unknown, Result>, "encodeResult" | "decodeResult">;
 
@@ -102,8 +104,7 @@ export class CommandIds<Result> {
   }
 
   #store(outcome: Outcome<Result>): StoredOutcome | undefined {
-    if ("thrown" in outcome)
-      return [outcome.thrown instanceof Rejection ? "rejected" : "thrown", messageOf(outcome.thrown)];
+    if ("thrown" in outcome) return storedError(outcome.thrown);
     const { value } = outcome;
     if (this.#codec.encodeResult !== undefined) return ["encoded", base64Encode(this.#codec.encodeResult(value))];
     if (value === undefined) return ["none"];
@@ -112,7 +113,7 @@ export class CommandIds<Result> {
   }
 
   #parse(text: string): Outcome<Result> {
-    const [kind, content] = JSON.parse(text) as StoredOutcome;
+    const [kind, content, fields] = JSON.parse(text) as StoredOutcome;
     switch (kind) {
       case "none":
       case "json":
@@ -123,9 +124,24 @@ export class CommandIds<Result> {
         if (this.#codec.decodeResult === undefined) throw new TypeError("the codec has no decodeResult");
         return { value: this.#codec.decodeResult(base64Decode(content) as Uint8Array) };
       case "rejected":
-        return { thrown: new Rejection(content) };
+        return { thrown: Object.assign(new Rejection(content), fields) };
       case "thrown":
-        return { thrown: new Error(content) };
+        return { thrown: Object.assign(new Error(content), fields) };
     }
   }
+}
+
+/** Keeps an error's message, and those of its fields that are JSON data and fit, beginning with `code`. */
+function storedError(error: unknown): StoredOutcome {
+  const stored = [error instanceof Rejection ? "rejected" : "thrown", messageOf(error)] as const;
+  if (!(error instanceof Error)) return stored;
+  let fields: object | undefined;
+  // The code may be inherited, or come from a getter.
+  for (const key of new Set(["code", ...Object.keys(error)])) {
+    const value: unknown = Reflect.get(error, key);
+    if (!isJsonData(value) || (key === "name" && value === "Rejection")) continue;
+    const more = { ...fields, [key]: value };
+    if (JSON.stringify([...stored, more]).length <= MAX_RESULT_LENGTH) fields = more;
+  }
+  return fields === undefined ? stored : [...stored, fields];
 }

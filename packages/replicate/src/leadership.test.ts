@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { MessageType } from "@quorate/proto";
+import { promiseState } from "@quorate/testkit";
 import type { LeaderTerm } from "./replica.ts";
 import { Cluster, MEMBERS, Sentence, text } from "./testing/cluster.ts";
 
 /** Returns a cluster that replica 1 leads, and the runs of its task. */
-async function withTask(work: (run: number) => void = () => {}): Promise<[Cluster, LeaderTerm<string>[]]> {
+async function withTask(work: (run: number) => unknown = () => {}): Promise<[Cluster, LeaderTerm<string>[]]> {
   const cluster = await Cluster.of([2, 3]);
   await cluster.lead(2);
   const runs: LeaderTerm<string>[] = [];
@@ -93,6 +94,56 @@ describe("replicate/leadership", () => {
     const stopped = cluster.at(1).stop();
     assert.deepEqual(aborted(), [true, true]);
     await cluster.world.until(stopped);
+  });
+
+  it("waits for an aborted task before it starts the next, and before it has stopped", async () => {
+    const finish: (() => void)[] = [];
+    const [cluster, runs] = await withTask(() => new Promise((done) => finish.push(done)));
+    for (const id of [2, 1]) await cluster.lead(id);
+    await cluster.wait(500);
+    assert.equal(runs.length, 1);
+    finish[0]!();
+    await cluster.wait(500);
+    const stopped = cluster.at(1).stop();
+    await cluster.wait(2_000);
+    assert.deepEqual([runs.length, await promiseState(stopped)], [2, "pending"]);
+    finish[1]!();
+    await cluster.wait(20);
+    assert.equal(await promiseState(stopped), "done");
+  });
+
+  it("does not hang for a task that ignores its signal, or that awaits stop()", async () => {
+    const [cluster] = await withTask((run) => (run === 1 ? new Promise(() => {}) : cluster.at(1).stop()));
+    for (const id of [2, 1]) await cluster.lead(id);
+    assert.deepEqual(await cluster.ended(1), { reason: "stopped" });
+  });
+
+  for (const caller of [1, 2])
+    it(`keeps writing while replica ${caller} asks for a transfer to a dead replica`, async () => {
+      const [cluster] = await withTask();
+      const { world } = cluster;
+      await world.kill(3);
+      const failed = assert.rejects(cluster.at(caller).transferLeadership(3), { code: "TimedOut" });
+      while ((await promiseState(failed)) === "pending") {
+        const startedMs = world.nowMs;
+        await cluster.say(1, "b");
+        assert.ok(world.nowMs - startedMs < 500);
+        await cluster.wait(200);
+      }
+      await failed;
+    });
+
+  it("does not make an aborted transfer when its target returns", async () => {
+    const [cluster] = await withTask();
+    await cluster.world.kill(3);
+    const abort = new AbortController();
+    const transfer = cluster.at(1).transferLeadership(3, { signal: abort.signal });
+    await cluster.wait(300);
+    abort.abort();
+    await assert.rejects(transfer, { code: "Aborted" });
+    await cluster.start(3);
+    await cluster.wait(3_000);
+    assert.equal(cluster.at(3).status()?.leader, 1);
   });
 
   it("reports a task's exception for five minutes, and not for the rest of the term", async () => {

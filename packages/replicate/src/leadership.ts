@@ -11,10 +11,15 @@ import type { LeaderChange } from "./replica.ts";
 const RESTART_MS = 1_000;
 /** How long the status shows a failure of the leader task. Otherwise one failure would show until the term ends. */
 const REPORT_MS = 300_000;
+/** How long an aborted task is awaited. There is a limit because a task may ignore its signal, or await `stop()`. */
+const SETTLE_MS = 5_000;
+
+/** One call of the task. `settled` never rejects. */
+type Run = { readonly controller: AbortController; readonly settled: Promise<unknown> };
 
 export type LeadershipDeps = {
   readonly id: bigint;
-  readonly host: Pick<Host, "now" | "nextTurn">;
+  readonly host: Pick<Host, "now" | "nextTurn" | "after">;
   /** Returns raft's current view, or undefined once raft has stopped. */
   readonly current: () => { readonly leader: bigint; readonly term: number } | undefined;
   readonly appliedTerm: () => number;
@@ -32,8 +37,10 @@ export class Leadership {
   #reported = { leader: NONE, term: 0 };
   /** The term in which this replica was elected. It is cleared once the replica has applied an entry of that term. */
   #awaitedTerm: number | undefined;
-  /** Aborts the running leader task, which belongs to the term in `#reported`. */
-  #run: AbortController | undefined;
+  /** The running leader task, which belongs to the term in `#reported`. */
+  #run: Run | undefined;
+  /** Set while an aborted task is awaited. No other task starts meanwhile. */
+  #settling: Promise<void> | undefined;
   #failure: { readonly message: string; readonly atMs: number } | undefined;
 
   constructor(deps: LeadershipDeps) {
@@ -55,6 +62,11 @@ export class Leadership {
   stop(): void {
     this.#state = "stopped";
     this.#report(NONE, this.#deps.current()?.term ?? this.#reported.term);
+  }
+
+  /** Resolves once the aborted task, if any, has settled or is no longer awaited. */
+  async taskSettled(): Promise<void> {
+    await this.#settling;
   }
 
   /** Called after each entry is applied. */
@@ -91,11 +103,12 @@ export class Leadership {
 
   #startTask(term: number): void {
     const { task, host } = this.#deps;
-    if (!task) return;
-    this.#run = new AbortController();
-    const { signal } = this.#run;
+    if (!task || this.#settling !== undefined) return;
+    const controller = new AbortController();
+    const { signal } = controller;
     const run = async (): Promise<unknown> => (signal.aborted ? undefined : task(term, signal));
-    host.nextTurn(() => void run().catch((error: unknown) => this.#taskFailed(signal, error)));
+    const running = new Promise((resolve) => host.nextTurn(() => resolve(run())));
+    this.#run = { controller, settled: running.catch((error: unknown) => this.#taskFailed(signal, error)) };
   }
 
   #taskFailed(signal: AbortSignal, error: unknown): void {
@@ -111,7 +124,23 @@ export class Leadership {
     const run = this.#run;
     if (run === undefined) return;
     this.#run = undefined;
-    run.abort();
+    this.#settling = this.#waitFor(run).then(() => {
+      this.#settling = undefined;
+    });
+    run.controller.abort();
     this.#deps.onTaskEnded();
+  }
+
+  #waitFor({ settled }: Run): Promise<void> {
+    const { host, logger } = this.#deps;
+    return new Promise((done) => {
+      const cancel = host.after(SETTLE_MS, () => {
+        logger.warn(
+          `the leader task still runs ${SETTLE_MS} ms after its signal was aborted, and is no longer awaited`,
+        );
+        done();
+      });
+      void settled.then(cancel).then(done);
+    });
   }
 }

@@ -27,6 +27,19 @@ describe("replicate/member-status", () => {
     );
   });
 
+  it("reports a digest of the wrong type, and keeps running", async () => {
+    let digest: unknown = 7;
+    const cluster = await Cluster.of([1, 2], {
+      make: () => Object.assign(new Sentence(), { digest: () => digest }),
+      digestEvery: 1,
+    });
+    await cluster.say(1, "a");
+    assert.match(cluster.at(1).status()!.digestError!, /not a number$/);
+    digest = "7";
+    await cluster.say(1, "b");
+    assert.equal(cluster.at(1).status()!.digestError, undefined);
+  });
+
   it("reports digests that differ, whenever the snapshots are taken, until they agree again", async () => {
     const lines: string[] = [];
     const cluster = await Cluster.of([], { make: () => new Digested(), digestEvery: 2, logger: loggerInto(lines) });

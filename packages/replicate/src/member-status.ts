@@ -10,7 +10,10 @@ const ROLES = {
   [StateType.Leader]: "leader",
 } as const;
 
-type MemberStatus = Omit<ReplicaStatus, "snapshot" | "snapshotError" | "leaderTaskError" | "certificateExpiresAt">;
+type MemberStatus = Omit<
+  ReplicaStatus,
+  "snapshot" | "snapshotError" | "digestError" | "leaderTaskError" | "certificateExpiresAt"
+>;
 
 /** Returns undefined once the member has ended. */
 export function memberStatus(member: RaftMember): MemberStatus | undefined {

@@ -6,13 +6,17 @@
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
 import { NONE, type Status } from "@quorate/raft";
 import type { Admission } from "./changes.ts";
-import { type Members, votersOf } from "./members.ts";
+import { type Members, urlOf, votersOf } from "./members.ts";
+import type { MembershipBarrier } from "./membership-barrier.ts";
 import type { PeerView } from "./peers/peer-view.ts";
 import { ELECTION_TICKS } from "./start-raft.ts";
 
 export type MembershipPolicyDeps = {
   readonly members: Members;
   readonly peers: Pick<PeerView, "records" | "statusOf" | "liveness">;
+  readonly barrier: Pick<MembershipBarrier, "confirm">;
+  /** The URLs in the option `members`. */
+  readonly configured: ReadonlyMap<bigint, string>;
   readonly leader: () => bigint;
   readonly transfer: (to: bigint) => void;
   readonly now: () => number;
@@ -38,21 +42,31 @@ export class MembershipPolicy {
    * because it may have died just before the request.
    */
   admit(change: ConfChange, requestedMs: number): Admission {
+    const { members, barrier, configured, leader } = this.#deps;
+    if (leader() === NONE || !barrier.confirm(requestedMs)) return { kind: "wait" };
+    // Another member may have moved to the new member's URL through the option `members`. The later check in
+    // `changeProblem` would miss that, because it knows only the members' original URLs.
+    const url = urlOf(change);
+    for (const [id, original] of members.urls)
+      if (id !== change.nodeId && configured.get(id) === url && original !== url)
+        return { kind: "refuse", problem: `member ${id} has moved to ${url}` };
+    return this.#keepQuorum(change, requestedMs);
+  }
+
+  #keepQuorum(change: ConfChange, requestedMs: number): Admission {
     const { members, peers, leader, now, tickMs } = this.#deps;
     const voters = votersOf(members);
-    if (leader() === NONE || voters.length === 0) return { kind: "wait" };
     const { nodeId, type } = change;
     const isAddition = type === ConfChangeType.ConfChangeAddNode;
     // Add new members as learners, unless a voter runs release 0.1.1. As leader, that voter would neither replicate to
     // a learner nor promote it.
     if (isAddition && (members.urls.has(nodeId) || !voters.some((id) => peers.records.of(id)?.isLegacy)))
       return { kind: "propose", change: newConfChange({ ...change, type: ConfChangeType.ConfChangeAddLearnerNode }) };
-    const isLastMember = members.urls.size === 1 && voters.includes(nodeId);
-    // Raft would silently drop the removal of the last member, so refuse it here. But if some other member leads, this
-    // replica's member list must be out of date. In that case the change is proposed below.
-    if (isLastMember && leader() === nodeId) return { kind: "refuse", problem: "the last member cannot be removed" };
+    // Raft would silently drop the removal of the last member, so refuse it here.
+    if (members.urls.size === 1 && voters.includes(nodeId))
+      return { kind: "refuse", problem: "the last member cannot be removed" };
     // A leader of release 0.1.1 does not report which members are alive, so the quorum cannot be checked.
-    if (isLastMember || peers.records.of(leader())?.isLegacy) return { kind: "propose", change };
+    if (peers.records.of(leader())?.isLegacy) return { kind: "propose", change };
     const after = isAddition ? [...voters, nodeId] : voters.filter((id) => id !== nodeId);
     const isAlive = (id: bigint): boolean => peers.liveness.wasActiveAfter(id, requestedMs + tickMs);
     if (hasQuorum(after, isAlive)) {

@@ -9,8 +9,8 @@ type Pem = { readonly cert: string; readonly key: string; readonly ca: string };
 /** Returns the certificates in use. `pem` stays the same object until they are renewed. */
 export type Certificates = () => { readonly pem: Pem; readonly expiresAt: number };
 
-export function fixedCertificates({ cert, key, ca }: Pem): Certificates {
-  const value = withExpiry({ cert, key, ca });
+export function fixedCertificates({ cert, key, ca }: Pem, logger: Logger): Certificates {
+  const value = examine({ cert, key, ca }, logger);
   return () => value;
 }
 
@@ -25,7 +25,7 @@ export function certificateFiles(files: Pem, logger: Logger): Certificates {
     if ("fault" in pair) throw new Error(`${files[pair.in]} ${pair.fault}`);
     const fault = parseCertificates(ca).length === 0 ? "holds no certificate" : certificatesFault(ca);
     if (fault !== undefined) throw new Error(`${files.ca} ${fault}`);
-    return withExpiry({ ...pair, ca });
+    return examine({ ...pair, ca }, logger);
   };
   try {
     const texts = paths.map((path) => readFileSync(path, "latin1"));
@@ -45,12 +45,21 @@ export function certificateFiles(files: Pem, logger: Logger): Certificates {
 /**
  * Adds the time at which the certificate chain or its CA expires. During a CA rotation, the CA file holds several CAs.
  * Only the CAs that issued this chain count.
+ *
+ * A doubtful certificate gets a warning, but is used: the peers decide, and may have other CAs or another time.
  */
-function withExpiry(pem: Pem): ReturnType<Certificates> {
+function examine(pem: Pem, logger: Logger): ReturnType<Certificates> {
   // `String` is needed because JavaScript callers may pass Buffers.
   const chain = parseCertificates(String(pem.cert));
   const issuers = parseCertificates(String(pem.ca)).filter((ca) => chain.some((one) => one.verify(ca.publicKey)));
   const ends = chain.map((one) => validityOf(one).validToMs);
   if (issuers.length > 0) ends.push(Math.max(...issuers.map((ca) => validityOf(ca).validToMs)));
-  return { pem, expiresAt: Math.min(...ends) };
+  const expiresAt = Math.min(...ends);
+  const validAt = Math.max(...chain.map((one) => validityOf(one).validFromMs));
+  const warn = (problem: string): void =>
+    logger.warn(`this replica's certificate ${problem}, so peers may refuse new connections`);
+  if (issuers.length === 0) warn("was not issued by any of the configured CAs");
+  if (expiresAt < Date.now()) warn(`or its CA expired at ${new Date(expiresAt).toISOString()}`);
+  if (validAt > Date.now()) warn(`is not valid before ${new Date(validAt).toISOString()}`);
+  return { pem, expiresAt };
 }

@@ -46,7 +46,9 @@ export function httpTransport(options: HttpTransportOptions = {}): OpenTransport
   return async (self, receiver) => {
     if (self.url.startsWith("https:") !== ((tls ?? tlsFiles) !== undefined))
       throw bad("certificates are for URLs with https, and needed for these");
-    const certificates = tlsFiles ? certificateFiles(tlsFiles, self.logger) : tls && fixedCertificates(tls);
+    const certificates = tlsFiles
+      ? certificateFiles(tlsFiles, self.logger)
+      : tls && fixedCertificates(tls, self.logger);
     return openHttpTransport(self, receiver, { certificates, address });
   };
 }
@@ -101,7 +103,11 @@ export async function openHttpTransport(
       for (const m of messages) if (m.type === MessageType.MsgSnap) transport.sendSnapshot(m);
     },
     sendSnapshot: (message, state) => transport.sendSnapshot(message, state),
-    addPeer: (peer, at) => transport.addPeer(peer, [at]),
+    addPeer: (peer, at) => {
+      if (secure !== undefined && at.startsWith("http:"))
+        logger.warn(`member ${peer} has the URL ${at}, so it is sent commands and snapshots without TLS`);
+      transport.addPeer(peer, [at]);
+    },
     removePeer: (peer) => transport.removePeer(peer),
     certificateExpiresAt: () => certificates?.().expiresAt,
     close: () => {

@@ -108,6 +108,29 @@ describe("replicate/node-operations", () => {
     assert.equal(one.status()?.certificateExpiresAt, renewed.untilMs);
   });
 
+  it("uses an expired certificate, one from an unknown CA and an http URL, each with a warning", async () => {
+    const tlsFiles = { cert: join(root, "doubtful.crt"), key: join(root, "doubtful.key"), ca: join(root, "known.crt") };
+    const issuer = createCertificateAuthority("known");
+    const install = (pair: object) => {
+      for (const name of ["cert", "key", "ca"]) writeFileSync(tlsFiles[name], { ...pair, ca: issuer.ca }[name]);
+    };
+    install(issuer.issue("replica"));
+    const lines: string[] = [];
+    const members = { 1: (await twoMembers("https"))[1] };
+    const one = await start(1, {
+      members,
+      storage: current.memoryStorage(),
+      transport: current.httpTransport({ tlsFiles }),
+      logger: loggerInto(lines),
+    });
+    install(issuer.issue("replica", undefined, { untilMs: Date.now() - 5_000 }));
+    assert.ok(one.status()!.certificateExpiresAt! < Date.now());
+    install(createCertificateAuthority("unknown").issue("replica"));
+    assert.ok(one.status()!.certificateExpiresAt! > Date.now());
+    await one.addMember(2, (await twoMembers())[2]);
+    assert.deepEqual(lines.join().match(/expired|not issued|without TLS/g), ["expired", "not issued", "without TLS"]);
+  });
+
   it("holds each command once on a follower", async () => {
     // It keeps no entries, so only the replicas' own memory counts.
     const storage: current.OpenStorage = async (owner) => ({

@@ -134,7 +134,7 @@ describe("replicate/open-replica", () => {
       await cluster.world.until(cluster.at(3).stop());
       assert.equal(await cluster.say(1, "y"), "x x x y");
       assert.equal(cluster.at(1).status()?.term, term + 1);
-      await assert.rejects(cluster.at(1).transferLeadership(9), { code: "Refused" });
+      await assert.rejects(cluster.world.until(cluster.at(1).transferLeadership(9)), { code: "Refused" });
     });
   });
 

@@ -86,6 +86,7 @@ type Parts = { readonly host: Host; readonly storage: ReplicaStorage; readonly t
 
 class RunningReplica<Result, Command> implements Replica<Result, Command> {
   readonly members = newMembers();
+  readonly ended: Promise<ReplicaEnd>;
   readonly member: RaftMember;
   readonly leadership: Leadership;
   readonly #options: ReplicaOptions<Result, Command>;
@@ -93,6 +94,7 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
   readonly #runner: MachineRunner<Result, Command>;
   readonly #proposals: Proposals<Result>;
   readonly #timeoutMs: number;
+  #digestError: string | undefined;
   /** Set by `#createLoop`, which the constructor of `RaftMember` calls. */
   #loop!: ReadyLoop;
 
@@ -118,11 +120,15 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
       timeoutMs,
       propose: (data, term, done) =>
         term === undefined ? this.member.node.propose(data, done) : this.member.node.proposeAsLeader(data, term, done),
-      check: (conditions, waitedMs) => {
-        const { peers, leader } = this.member;
-        const hasWaited = waitedMs >= Math.min(ELECTION_TICKS * tickMs, timeoutMs / 2);
-        return checkConditions(conditions, { members, peers, hasLeader: leader !== NONE, hasWaited });
-      },
+      check: (conditions, requestedAt) =>
+        checkConditions(conditions, {
+          members,
+          records: this.member.peers.records,
+          confirmMembers: () => this.member.barrier.confirm(requestedAt),
+          commandVersion: this.#runner.commandVersion,
+          hasLeader: this.member.leader !== NONE,
+          hasWaited: host.now() - requestedAt >= Math.min(ELECTION_TICKS * tickMs, timeoutMs / 2),
+        }),
     });
     this.leadership = this.#createLeadership();
     this.member = new RaftMember(
@@ -140,10 +146,7 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
       },
       { ...parts, application: this.#application() },
     );
-  }
-
-  get ended(): Promise<ReplicaEnd> {
-    return this.member.ended;
+    this.ended = this.member.ended.then((end) => this.leadership.taskSettled().then(() => end));
   }
 
   propose(command: Command, options?: ProposeOptions): Promise<Result> {
@@ -171,11 +174,6 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
 
   async addMember(id: number, url: string, options?: CallOptions): Promise<void> {
     const signal = this.#begin("addMember", options);
-    // Another member may have moved to this URL through the option `members`. Refuse the duplicate URL here. The later
-    // check in `changeProblem` would miss it, because that check knows only the members' original URLs.
-    for (const other of this.members.urls.keys())
-      if (other !== idOf(id) && this.#options.members[Number(other)] === url && this.members.urls.get(other) !== url)
-        throw new ReplicaError("Refused", `member ${other} has moved to ${url}`);
     await awaitChange(this.member.changes.add(idOf(id), checkedUrl(url)), signal);
   }
 
@@ -186,9 +184,7 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
 
   async transferLeadership(id: number, options?: CallOptions): Promise<void> {
     const signal = this.#begin("transferLeadership", options);
-    if (!this.member.knownMembers.urls.has(idOf(id)))
-      throw new ReplicaError("Refused", `member ${id} is not in the cluster`);
-    await unlessAborted(this.member.transfers.to(idOf(id), this.#timeoutMs), signal, aborted);
+    await unlessAborted(this.member.transfers.to(idOf(id), this.#timeoutMs, signal), signal, aborted);
   }
 
   async snapshot(options?: CallOptions): Promise<SnapshotPoint> {
@@ -232,6 +228,7 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
       ...status,
       snapshot: savedIndex === 0 ? undefined : { index: savedIndex, bytes: this.#runner.stateBytes },
       snapshotError: problem,
+      digestError: this.#digestError,
       leaderTaskError: this.leadership.taskError,
       certificateExpiresAt: this.#parts.transport.certificateExpiresAt?.(),
     };
@@ -363,17 +360,18 @@ class RunningReplica<Result, Command> implements Replica<Result, Command> {
   }
 
   /**
-   * Records the state's digest if one is due. An exception from `digest` is only logged. All replicas would throw at
-   * the same index, so treating the exception as fatal would stop the whole cluster.
+   * Records the state's digest if one is due. A failure of `digest` is only reported. All replicas would fail at the
+   * same index, so treating it as fatal would stop the whole cluster.
    */
   #takeDigest(index: number): void {
     const { machine, digestEvery, logger } = this.#options;
     if (!digestEvery || index % digestEvery !== 0) return;
     try {
       this.member.peers.divergences.digests.add(index, checkedDigest(machine.digest?.()));
+      this.#digestError = undefined;
     } catch (error) {
-      if (hasCode(error, "BadMachine")) throw error;
-      logger?.error(`the digest at index ${index} failed: ${messageOf(error)}`);
+      this.#digestError = `the digest at index ${index} failed: ${messageOf(error)}`;
+      logger?.error(this.#digestError);
     }
   }
 }

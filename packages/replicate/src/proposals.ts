@@ -12,6 +12,7 @@ import type { Proposal, ProposalDone, RaftError } from "@quorate/raft";
 import { type Conditions, encodeCommand } from "./command-codec.ts";
 import { ReplicaError } from "./errors.ts";
 import type { CommandId } from "./sessions.ts";
+import type { Verdict } from "./version-gate.ts";
 
 const MAX_PENDING_COMMANDS = 16_384;
 /** A command without a result is proposed again after this delay. A shorter delay would add load to a slow disk. */
@@ -27,7 +28,7 @@ export type Outcome<Result> = { readonly value: Result } | { readonly thrown: un
 type Waiter<Result> = {
   readonly resolve: (result: Result) => void;
   readonly reject: (error: unknown) => void;
-  readonly deadline: number;
+  readonly requestedAt: number;
   readonly data: Uint8Array;
   /** For a command of the leader task: the only term in which it may be appended. */
   readonly term: number | undefined;
@@ -46,8 +47,8 @@ export type ProposalsOptions = {
   readonly now: () => number;
   readonly timeoutMs: number;
   readonly propose: (data: Uint8Array, term: number | undefined, done: ProposalDone) => Proposal;
-  /** Returns true if a command with these conditions may be proposed, false to check again later, or an error. */
-  readonly check: (conditions: Conditions, waitedMs: number) => boolean | ReplicaError;
+  /** Decides whether a command with these conditions may be proposed now. */
+  readonly check: (conditions: Conditions, requestedAt: number) => Verdict;
 };
 
 export class Proposals<Result> {
@@ -58,6 +59,8 @@ export class Proposals<Result> {
   #sequence = 0;
   /** A lower bound on the sequence numbers of the pending commands. */
   #oldest = 1;
+  /** The first command that waits for the members to be confirmed. Later ones wait too, so as not to overtake it. */
+  #confirming: number | undefined;
 
   constructor(options: ProposalsOptions) {
     this.#options = options;
@@ -78,10 +81,10 @@ export class Proposals<Result> {
     }
     const sequence = ++this.#sequence;
     const result = new Promise<Result>((resolve, reject) => {
-      const { origin, now, timeoutMs } = this.#options;
+      const { origin, now } = this.#options;
       while (this.#oldest < sequence && !this.#waiting.has(this.#oldest)) this.#oldest++;
       const data = encodeCommand({ id: { origin, sequence, oldest: this.#oldest }, conditions, command }, this.#blocks);
-      const waiter = { resolve, reject, deadline: now() + timeoutMs, data, term, conditions };
+      const waiter = { resolve, reject, requestedAt: now(), data, term, conditions };
       this.#send(sequence, { ...waiter, proposal: undefined, retryAt: undefined, mayBeInLog: false });
     });
     return { result, giveUp: (why) => this.#giveUp(sequence, "Aborted", why) };
@@ -107,8 +110,10 @@ export class Proposals<Result> {
   /** Fails commands that have timed out, and retries those that are due. Called at each tick. */
   expire(): void {
     const now = this.#options.now();
+    this.#confirming = undefined;
     for (const [sequence, waiter] of this.#waiting) {
-      if (waiter.deadline <= now) this.#giveUp(sequence, "TimedOut", "there was no result in time");
+      if (waiter.requestedAt + this.#options.timeoutMs <= now)
+        this.#giveUp(sequence, "TimedOut", "there was no result in time");
       else if (waiter.retryAt !== undefined && waiter.retryAt <= now) this.#send(sequence, waiter);
     }
   }
@@ -124,14 +129,14 @@ export class Proposals<Result> {
 
   #send(sequence: number, waiter: Waiter<Result>): void {
     this.#waiting.set(sequence, waiter);
-    if (waiter.conditions !== undefined) {
-      const { check, now, timeoutMs } = this.#options;
-      const verdict = check(waiter.conditions, now() + timeoutMs - waiter.deadline);
-      waiter.retryAt = now();
-      if (verdict === false) return;
-      if (verdict !== true) return this.#fail(sequence, verdict);
-      waiter.conditions = undefined;
+    const verdict = this.#verdictOn(sequence, waiter);
+    if (verdict instanceof ReplicaError) return this.#fail(sequence, verdict);
+    if (verdict === "confirming") this.#confirming ??= sequence;
+    if (verdict !== "propose") {
+      waiter.retryAt = this.#options.now();
+      return;
     }
+    waiter.conditions = undefined;
     waiter.retryAt = undefined;
     waiter.proposal = this.#options.propose(waiter.data, waiter.term, (error) => {
       waiter.retryAt = this.#options.now();
@@ -139,6 +144,11 @@ export class Proposals<Result> {
       waiter.retryAt = waiter.term === undefined ? waiter.retryAt + RETRY_MS : undefined;
       waiter.mayBeInLog = true;
     });
+  }
+
+  #verdictOn(sequence: number, { conditions, requestedAt }: Waiter<Result>): Verdict {
+    if (this.#confirming !== undefined && sequence > this.#confirming) return "wait";
+    return conditions === undefined ? "propose" : this.#options.check(conditions, requestedAt);
   }
 
   #refused(sequence: number, waiter: Waiter<Result>, error: RaftError): void {

@@ -12,6 +12,7 @@ import { Changes } from "./changes.ts";
 import { LeaderTransfers } from "./leader-transfers.ts";
 import { LinearizableReads } from "./linearizable-reads.ts";
 import { type Members, newMembers, votersOf } from "./members.ts";
+import { MembershipBarrier } from "./membership-barrier.ts";
 import { MembershipPolicy } from "./membership-policy.ts";
 import { Addresses } from "./peers/addresses.ts";
 import { PeerView } from "./peers/peer-view.ts";
@@ -76,6 +77,7 @@ export class RaftMember {
   readonly node: Node;
   readonly changes: Changes;
   readonly reads: LinearizableReads;
+  readonly barrier: MembershipBarrier;
   readonly transfers: LeaderTransfers;
   readonly peers: PeerView;
   readonly addresses: Addresses;
@@ -109,10 +111,10 @@ export class RaftMember {
       admit: (change, requestedAt) => this.#policy.admit(change, requestedAt),
     });
     this.reads = new LinearizableReads({ now, timeoutMs, readIndex: (context) => this.#readIndex(context) });
-    this.transfers = new LeaderTransfers({
+    this.barrier = new MembershipBarrier({
       now,
-      retryMs: ELECTION_TICKS * tickMs,
-      transfer: (to) => this.node.transferLeadership(to),
+      read: () => this.reads.confirm(),
+      onConfirmed: () => this.#guard(() => this.#expire()),
     });
     const { restored } = storage;
     const { snapshot } = restored;
@@ -127,14 +129,10 @@ export class RaftMember {
     else this.reads.applied(index);
     this.peers = this.#createPeerView(log);
     this.peers.divergences.outcomes.restartAt(index);
-    this.#policy = new MembershipPolicy({
-      members,
-      peers: this.peers,
-      leader: () => this.#leader,
-      transfer: (to) => this.node.transferLeadership(to),
-      now,
-      tickMs,
-    });
+    const transfer = (to: bigint): void => this.node.transferLeadership(to);
+    const view = { members, peers: this.peers, barrier: this.barrier, transfer, now, tickMs };
+    this.#policy = new MembershipPolicy({ ...view, configured: firstMembers, leader: () => this.#leader });
+    this.transfers = new LeaderTransfers({ ...view, appliedIndex: () => this.appliedIndex });
     this.node = startRaft(options, restored, log, {
       schedule: (turn) => host.nextTurn(() => this.#guard(turn)),
       onReady: (ready) => this.#loop.serveReady(ready),
@@ -351,6 +349,11 @@ export class RaftMember {
     if (!this.peers.isFounding) this.node.tick();
     if (this.#succession.tick()) this.node.campaign();
     this.#promoteLearner();
+    this.#expire();
+  }
+
+  /** Retries the calls that are due, and fails those that have timed out. */
+  #expire(): void {
     this.#parts.application.expire();
     this.reads.expire();
     this.changes.expire();
@@ -397,6 +400,9 @@ export class RaftMember {
     const status = this.node.status();
     const since = this.#parts.host.now() - ELECTION_TICKS * tickMs;
     const successor = status && chooseSuccessor(status, (id) => this.peers.liveness.wasActiveAfter(id, since));
-    if (successor !== undefined) await this.transfers.to(successor, ELECTION_TICKS * tickMs).catch(() => undefined);
+    if (successor === undefined) return;
+    // Begin at once, without a new sign of life: this member must give up the leadership in any case.
+    this.node.transferLeadership(successor);
+    await this.transfers.to(successor, ELECTION_TICKS * tickMs).catch(() => undefined);
   }
 }

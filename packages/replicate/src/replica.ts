@@ -20,7 +20,8 @@ export type State = Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array
 export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array = Uint8Array> = {
   /**
    * Applies a command synchronously. The caller of `propose` gets what it returns or throws. After a restart, the
-   * commands since the last snapshot are applied again. `index` grows with every command.
+   * commands since the last snapshot are applied again. `index` grows with every command. The result is not copied, so
+   * it must share no object with the state that a later command changes.
    */
   readonly apply: (command: Command, index: number) => Result;
   /**
@@ -130,7 +131,7 @@ export type ProposeOptions = CallOptions & {
    * return the first command's result.
    */
   readonly id?: string | undefined;
-  /** The command is refused unless the state machine of every member has at least this version. */
+  /** The first command of a version is refused unless the state machine of every member has at least that version. */
   readonly version?: number | undefined;
 };
 
@@ -179,6 +180,8 @@ export type ReplicaStatus = {
   readonly snapshot: (SnapshotPoint & { readonly bytes: number }) | undefined;
   /** Why the last snapshot failed or cannot be read. The next successful snapshot clears this error. */
   readonly snapshotError: string | undefined;
+  /** Why the last `digest` failed. States are not compared until a digest succeeds. */
+  readonly digestError?: string | undefined;
   /** The last exception of the leader task in this term. It is cleared after five minutes. */
   readonly leaderTaskError: string | undefined;
   /** When this replica's certificate or its CA expires, in milliseconds like `Date.now()`. Undefined without TLS. */
@@ -201,7 +204,10 @@ export type Replica<Result, Command = Uint8Array> = {
   addMember(id: number, url: string, options?: CallOptions): Promise<void>;
   /** Removes a member. The call is refused if too few of the remaining voters are reachable to form a quorum. */
   removeMember(id: number, options?: CallOptions): Promise<void>;
-  /** Resolves once that member is the leader. */
+  /**
+   * Resolves once that member is the leader. The transfer begins when the member responds and has caught up. An abort
+   * or a timeout prevents further attempts, but cannot recall one that has begun.
+   */
   transferLeadership(id: number, options?: CallOptions): Promise<void>;
   /** Saves a snapshot of all that this replica knows to be committed. It needs no quorum, and has no timeout. */
   snapshot(options?: CallOptions): Promise<SnapshotPoint>;
@@ -214,7 +220,7 @@ export type Replica<Result, Command = Uint8Array> = {
   status(): ReplicaStatus | undefined;
   /** Resolves when the replica has ended, whatever the reason, and never rejects. */
   readonly ended: Promise<ReplicaEnd>;
-  /** Stops gracefully; a leader transfers its leadership first. */
+  /** Stops gracefully; a leader transfers its leadership first. It waits up to five seconds for the leader task. */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 };

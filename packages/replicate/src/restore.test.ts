@@ -45,6 +45,17 @@ describe("replicate/restore", () => {
     assert.equal(await cluster.say(4, "b"), "a b");
   });
 
+  it("accepts the version of the backup's commands, but no newer one, before the third member has started", async () => {
+    const make = () => Object.assign(new Sentence(), { version: 3 });
+    const old = await Cluster.of([1], { members: ALONE.members, make });
+    await old.say(1, "a", { version: 2 });
+    const backup = await old.world.until(collect(old.at(1).backup()));
+    const cluster = await Cluster.of([], { ...NEW, make });
+    for (const id of [1, 2]) await cluster.world.restore({ ...NEW, id, backup }).then(() => cluster.start(id));
+    assert.equal(await cluster.say(1, "b", { version: 2 }), "a b");
+    await assert.rejects(cluster.say(1, "c", { version: 3 }), /member 3 has not reported its version/);
+  });
+
   it("forms no cluster from different backups, until the odd replica is restored from the right one", async () => {
     const [backup, other] = [await backupOf("a"), await backupOf("z")];
     const cluster = await restored([backup, other]);

@@ -127,7 +127,8 @@ describe("replicate/upgrades", () => {
       code: "Outdated",
       message: /^command \d+ needs version 2 of the state machine; this one has 1$/,
     });
-    for (const word of LETTERS) await cluster.say(1, word);
+    // The others still accept that version.
+    for (const word of LETTERS) await cluster.say(1, word, { version: 2 });
     await cluster.wait(200);
     await assert.rejects(cluster.restart(2), {
       code: "Outdated",
@@ -453,6 +454,13 @@ describe("replicate/command ids and codecs", () => {
     });
     bigints.add("big", { value: 5n });
     assert.deepEqual(bigints.outcomeOf("big"), { value: 5n });
+  });
+
+  it("keeps the code of a Rejection, and its other fields that are small JSON data", () => {
+    const ids = new CommandIds<unknown>({});
+    const rejection = () => Object.assign(new Rejection("taken"), { code: "SeatTaken", seats: [1] });
+    ids.add("a", { thrown: Object.assign(rejection(), { big: 1n, long: "x".repeat(70_000) }) });
+    assert.deepEqual(ids.outcomeOf("a"), { thrown: rejection() });
   });
 
   it("remembers a bounded number of ids, and fewer large results", () => {

@@ -53,8 +53,13 @@ export class Liveness {
     }
   }
 
+  /**
+   * Lists only this replica's own contacts. A report makes a contact seem newer by its time in transit. So a dead peer
+   * would seem alive if replicas passed their reports back and forth.
+   */
   report(): PeerStatus["silentMs"] {
-    const active = [...this.#contacts].filter(([, { activeMs }]) => Number.isFinite(activeMs));
-    return active.map(([id, { activeMs }]) => [`${id}`, Math.ceil(this.#now() - activeMs)]);
+    return [...this.#contacts].flatMap(([id, { receivedMs }]) =>
+      receivedMs === undefined ? [] : [[`${id}`, Math.ceil(this.#now() - receivedMs)] as const],
+    );
   }
 }

@@ -7,7 +7,7 @@
  */
 import { type Logger, toHex } from "@quorate/base";
 import { formatProgressReport, PeerAckTracker } from "@quorate/control";
-import type { Message } from "@quorate/proto";
+import { type Message, MessageType } from "@quorate/proto";
 import type { MemoryStorage } from "@quorate/raft";
 import { ReplicaError } from "../errors.ts";
 import { type Members, votersOf } from "../members.ts";
@@ -108,7 +108,8 @@ export class PeerView {
     if (peer.hasAccepted) this.#fail(this.#bootstrap.checkAppend(message));
     if (this.#isStopped) return false;
     this.#acks.note(message);
-    if (peer.hasAccepted) this.liveness.received(from);
+    // A request for a transfer names its target as the sender, whoever has sent it.
+    if (peer.hasAccepted && message.type !== MessageType.MsgTransferLeader) this.liveness.received(from);
     return peer.hasAccepted;
   }
 

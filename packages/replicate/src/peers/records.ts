@@ -23,6 +23,13 @@ export class Records {
     this.#presumesLegacy = store.isUpgraded;
   }
 
+  /** True if some peer may run release 0.1.1. That includes peers whose addition this replica has not applied yet. */
+  get mayHaveLegacy(): boolean {
+    for (const [id, { isLegacy }] of this.#store.peers)
+      if (isLegacy && !this.#deps.members().removed.has(id)) return true;
+    return this.#presumesLegacy;
+  }
+
   of(id: bigint): PeerRecord | undefined {
     return id === this.#deps.id ? { version: this.#deps.version, isLegacy: false } : this.#store.peers.get(id);
   }
