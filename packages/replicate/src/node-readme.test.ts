@@ -150,7 +150,7 @@ describe("replicate/readme", () => {
   });
 
   it("shows TypeScript programs that compile against the package's types, and run", async () => {
-    const files = ["queue.mts", "simulate.mts"];
+    const files = ["queue.mts", "simulate.mts", "upgrade.mts"];
     for (const file of files) writeFileSync(join(bank.folder, file), program(file));
     const flags = ["--strict", "--module", "nodenext", "--target", "es2022", "--types", "node"];
     const args = [
@@ -161,7 +161,7 @@ describe("replicate/readme", () => {
     ];
     const compiled = spawnSync(process.execPath, [...args, ...files], { cwd: bank.folder, encoding: "utf8" });
     assert.equal(compiled.status, 0, compiled.stdout);
-    for (const name of ["queue", "simulate"]) {
+    for (const name of ["queue", "simulate", "upgrade"]) {
       const { exited, output } = spawnNode([`${name}.mjs`], join(bank.folder, `${name}.log`), bank.folder);
       assert.equal((await exited).code, 0, output());
     }

@@ -20,6 +20,9 @@ describe("replicate/random-schedules", () => {
       restores: 0,
       failedSnapshots: 0,
       taskCommands: 0,
+      earlyCalls: 0,
+      rebuiltSurvivors: 0,
+      corruptSurvivors: 0,
       recoveries: 0,
       restoredBackups: 0,
     };

@@ -3,11 +3,17 @@ import { messageOf } from "@quorate/base";
 
 const MAX_SHOWN = 200;
 
+/** Which version of the user's program a machine belongs to. Without an upgrade, all machines are "new". */
+export type Generation = "old" | "new";
+
+type AppliedCommand = { readonly bytes: Uint8Array; readonly text: string; readonly isRejected: boolean };
+
 export type Observation = {
   readonly what: "result" | "state";
   /** The index of the last command that the machine's state includes. */
   readonly index: number;
   readonly value: string;
+  readonly generation: Generation;
   /** The machine's state began with a snapshot. */
   readonly wasRestored: boolean;
 };
@@ -18,8 +24,13 @@ export class Observations {
   snapshots = 0;
   restores = 0;
   /** The applied commands, by index. */
-  readonly commands: Map<number, { readonly text: string; readonly isRejected: boolean }> = new Map();
-  readonly #first = { result: new Map<number, Observation>(), state: new Map<number, Observation>() };
+  readonly commands: Map<number, AppliedCommand> = new Map();
+  /** Each generation has its own states, because their snapshots and digests may differ. Their results may not. */
+  readonly #first: Record<"result" | Generation, Map<number, Observation>> = {
+    result: new Map(),
+    old: new Map(),
+    new: new Map(),
+  };
 
   fail(message: string, cause?: unknown): void {
     this.mistake ??= { message: cause === undefined ? message : `${message}: ${messageOf(cause)}`, cause };
@@ -30,11 +41,13 @@ export class Observations {
    */
   add(seen: Observation, problem?: string): void {
     const { what, index, value } = seen;
-    const first = this.#first[what].get(index) ?? seen;
-    this.#first[what].set(index, first);
+    const known = this.#first[what === "result" ? what : seen.generation];
+    const first = known.get(index) ?? seen;
+    known.set(index, first);
     if (first.value === value) return;
     const orSnapshot = first.wasRestored || seen.wasRestored ? ", or a snapshot lacks a part of the state" : "";
-    const cause = problem ?? `replicas have diverged, so apply() is not deterministic${orSnapshot}`;
+    const fault = first.generation === seen.generation ? "is not deterministic" : "differs between the two versions";
+    const cause = problem ?? `replicas have diverged, so apply() ${fault}${orSnapshot}`;
     this.fail(`${cause}. After ${this.commandAt(index)}, the ${what} is ${difference(first.value, value)}`);
   }
 
@@ -45,7 +58,7 @@ export class Observations {
 
   /** Drops the observations after `index`. After a restore from a backup, those indexes get different commands. */
   forgetAfter(index: number): void {
-    for (const map of [this.commands, this.#first.result, this.#first.state])
+    for (const map of [this.commands, ...Object.values(this.#first)])
       for (const at of map.keys()) if (at > index) map.delete(at);
   }
 }

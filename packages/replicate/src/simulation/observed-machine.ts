@@ -10,11 +10,17 @@ import { checkedDigest } from "../machine-runner.ts";
 import type { StateMachine } from "../replica.ts";
 import { splitLength, withLength } from "../snapshot-data.ts";
 import { chunksOf } from "../state-stream.ts";
-import type { Observations } from "./observations.ts";
+import type { Generation, Observations } from "./observations.ts";
 import { realTurn } from "./world.ts";
 
 const BAD_SNAPSHOT = "a snapshot does not restore to the state at the call of snapshot()";
 const BAD_RESTORE = "a restore does not replace the whole state of a machine that has applied commands";
+const MISREAD = {
+  old: "the old machine misreads a snapshot of the new one, which must declare a snapshotVersion above the old version",
+  new: "the new machine gets another state from a snapshot of the old one than from the same commands",
+};
+/** The number of recent results that are checked for changes after each command. */
+const MAX_WATCHED = 32;
 
 /** One of the user's machines, with the callbacks that belong to it. */
 export type Subject<Command> = {
@@ -24,6 +30,9 @@ export type Subject<Command> = {
 };
 
 export type ObservedMachineDeps<Command> = {
+  readonly generation: Generation;
+  /** Returns a new copy of a command. */
+  readonly decode: (bytes: Uint8Array) => Command;
   readonly create: () => Subject<Command>;
   /** Returns copies of a few commands that were proposed earlier. */
   readonly someCommands: () => Command[];
@@ -33,13 +42,16 @@ export type ObservedMachineDeps<Command> = {
   readonly pause: () => Promise<void>;
 };
 
-export class ObservedMachine<Command> implements StateMachine<unknown, Command> {
+export class ObservedMachine<Command> implements StateMachine<unknown> {
   readonly version: number | undefined;
+  readonly snapshotVersion: number | undefined;
   readonly #deps: ObservedMachineDeps<Command>;
   readonly #subject: Subject<Command>;
-  /** The index of the last applied command. Each snapshot stores this index before the user's bytes. */
+  /** The index of the last applied command. Each snapshot stores it and the generation before the user's bytes. */
   #index = 0;
   #wasRestored = false;
+  /** The recent results that are objects, with their text at the time when `apply` returned them. */
+  readonly #results: { readonly index: number; readonly value: unknown; readonly text: string }[] = [];
   /** Reads the rest of the snapshot that is in progress. */
   #readRest: (() => Promise<Uint8Array>) | undefined;
 
@@ -47,18 +59,25 @@ export class ObservedMachine<Command> implements StateMachine<unknown, Command> 
     this.#deps = deps;
     this.#subject = deps.create();
     this.version = this.#subject.machine.version;
+    this.snapshotVersion = this.#subject.machine.snapshotVersion;
   }
 
-  apply(command: Command, index: number): unknown {
+  apply(bytes: Uint8Array, index: number): unknown {
+    const command = this.#deps.decode(bytes);
     const text = describe(command);
+    const { observations } = this.#deps;
     this.#index = index;
     try {
       const value = this.#subject.machine.apply(command, index);
-      this.#applied(text, describe(value), false);
+      const result = describe(value);
+      observations.commands.set(index, { bytes, text, isRejected: false });
+      this.#applied(result);
+      if (typeof value === "object" && this.#results.push({ index, value, text: result }) > MAX_WATCHED)
+        this.#results.shift();
       return value;
     } catch (error) {
-      this.#applied(text, `the exception ${describe(messageOf(error))}`, true);
-      const { observations } = this.#deps;
+      observations.commands.set(index, { bytes, text, isRejected: true });
+      this.#applied(`the exception ${describe(messageOf(error))}`);
       if (this.version !== undefined && !(error instanceof Rejection))
         observations.fail(`apply() threw something other than a Rejection for ${observations.commandAt(index)}`, error);
       throw error;
@@ -79,19 +98,24 @@ export class ObservedMachine<Command> implements StateMachine<unknown, Command> 
       const again = await this.#verify(bytes, index, (machine) => this.#snapshotUnderLoad(machine, index));
       await this.#verify(again, index, async () => this.#deps.observations.snapshots++);
     });
-    return concatBytes([withLength(toJson(index)), bytes]);
+    return concatBytes([withLength(toJson([index, this.#deps.generation])), bytes]);
   }
 
   restore(data: Uint8Array): Promise<void> {
-    const [index, bytes] = splitLength(data);
-    return this.#run("restoring a snapshot", async () => {
+    const [head, bytes] = splitLength(data);
+    const [index, writer] = fromJson(head) as [number, Generation];
+    const { generation } = this.#deps;
+    const isForeign = writer !== generation;
+    return this.#run(isForeign ? `${MISREAD[generation]}; the restore` : "restoring a snapshot", async () => {
+      if (isForeign) await this.#observeReplay(index);
+      this.#results.length = 0;
       await restoreInto(this.#subject.machine, bytes);
       // Ignore errors from a snapshot that was in progress during the restore, because the replica discards it.
       await this.#finishSnapshot().catch(() => undefined);
-      this.#index = fromJson(index) as number;
+      this.#index = index;
       this.#wasRestored = true;
       this.#deps.observations.restores++;
-      await this.#observeState(BAD_RESTORE);
+      await this.#observeState(isForeign ? MISREAD[generation] : BAD_RESTORE);
     });
   }
 
@@ -106,17 +130,48 @@ export class ObservedMachine<Command> implements StateMachine<unknown, Command> 
     await this.#subject.close();
   }
 
-  #applied(text: string, result: string, isRejected: boolean): void {
-    const { observations } = this.#deps;
+  #applied(result: string): void {
+    const { observations, generation } = this.#deps;
     const { machine, check } = this.#subject;
-    const point = { index: this.#index, wasRestored: this.#wasRestored };
-    observations.commands.set(point.index, { text, isRejected });
+    const point = { index: this.#index, generation, wasRestored: this.#wasRestored };
+    this.#checkEarlierResults();
     observations.add({ ...point, what: "result", value: result });
     try {
       if (machine.digest !== undefined) observations.add({ ...point, what: "state", value: digestOf(machine) });
       check();
     } catch (error) {
       observations.fail(`check() or digest() failed after ${observations.commandAt(point.index)}`, error);
+    }
+  }
+
+  #checkEarlierResults(): void {
+    const { observations } = this.#deps;
+    const changed = this.#results.find(({ value, text }) => describe(value) !== text);
+    if (changed === undefined) return;
+    const [earlier, later] = [changed.index, this.#index].map((index) => observations.commandAt(index));
+    observations.fail(
+      `apply() must return a copy, and not a part of its state: ${later} changed the result of ${earlier}`,
+    );
+  }
+
+  /**
+   * Observes the state that a machine of this generation gets from the commands up to `index`. A snapshot of the other
+   * generation must restore to that state, which no running machine of this generation may have had.
+   */
+  async #observeReplay(index: number): Promise<void> {
+    const { create, decode, observations, generation } = this.#deps;
+    const { machine, close } = create();
+    try {
+      for (const [at, { bytes }] of observations.commands) {
+        try {
+          if (at <= index) machine.apply(decode(bytes), at);
+        } catch {
+          // The command is rejected. If it should not be, the states will differ.
+        }
+      }
+      observations.add({ what: "state", index, generation, value: await stateOf(machine), wasRestored: false });
+    } finally {
+      await close();
     }
   }
 
@@ -144,11 +199,14 @@ export class ObservedMachine<Command> implements StateMachine<unknown, Command> 
     index: number,
     use: (machine: Subject<Command>["machine"]) => Promise<T>,
   ): Promise<T> {
-    const { create, observations } = this.#deps;
+    const { create, observations, generation } = this.#deps;
     const { machine, close } = create();
     try {
       await restoreInto(machine, bytes);
-      observations.add({ what: "state", index, value: await stateOf(machine), wasRestored: true }, BAD_SNAPSHOT);
+      observations.add(
+        { what: "state", index, generation, value: await stateOf(machine), wasRestored: true },
+        BAD_SNAPSHOT,
+      );
       return await use(machine);
     } finally {
       await close();
@@ -157,7 +215,8 @@ export class ObservedMachine<Command> implements StateMachine<unknown, Command> 
 
   async #observeState(problem?: string): Promise<void> {
     const value = await stateOf(this.#subject.machine);
-    this.#deps.observations.add({ what: "state", index: this.#index, value, wasRestored: this.#wasRestored }, problem);
+    const { observations, generation } = this.#deps;
+    observations.add({ what: "state", index: this.#index, generation, value, wasRestored: this.#wasRestored }, problem);
   }
 
   #run<T>(what: string, work: () => Promise<T>): Promise<T> {

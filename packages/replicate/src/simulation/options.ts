@@ -5,6 +5,7 @@ import type { Applied, StateMachine } from "../replica.ts";
 export type SimulationOptions<
   Command = Uint8Array,
   Machine extends StateMachine<unknown, Applied<Command>, OwnBytes> = StateMachine<unknown, Applied<Command>, OwnBytes>,
+  OldMachine extends StateMachine<unknown, never, OwnBytes> = StateMachine<unknown, never, OwnBytes>,
 > = {
   /** A whole number. The same seed gives the same commands and faults. */
   readonly seed: number;
@@ -19,6 +20,20 @@ export type SimulationOptions<
   readonly check?: ((machine: Machine) => void) | undefined;
   /** Called when a machine is no longer used. A promise is awaited. */
   readonly close?: ((machine: Machine) => unknown) | undefined;
+  /**
+   * The previous version of your program. The replicas then begin with its machine, and are upgraded one at a time while
+   * one of them lags. The upgrade proposes some commands in addition to `commands`.
+   */
+  readonly upgradeFrom?:
+    | {
+        readonly machine: () => OldMachine;
+        /** Returns the commands until all replicas are upgraded. Default: the new version's `command`. */
+        readonly command?: ((random: (n: number) => number) => Command) | undefined;
+        /** The old machines are passed only to this `check` and this `close`. */
+        readonly check?: ((machine: OldMachine) => void) | undefined;
+        readonly close?: ((machine: OldMachine) => unknown) | undefined;
+      }
+    | undefined;
 };
 
 /** What happened in a simulation that found no mistake. */

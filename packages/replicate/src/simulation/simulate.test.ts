@@ -73,6 +73,15 @@ const MISTAKES: Record<string, readonly [typeof Tickets, RegExp]> = {
     },
     /does not replace the whole state/,
   ],
+  "a result that is a part of the state": [
+    class extends Tickets {
+      override apply(guest: number) {
+        super.apply(guest);
+        return { all: this.tickets };
+      }
+    },
+    /must return a copy.*changed the result of/,
+  ],
   "an exception that would end every replica": [
     class extends Tickets {
       override note = (guest: number) => Number(1n / BigInt(guest - 2));
@@ -118,6 +127,41 @@ describe("replicate/simulate", () => {
       const running = simulate({ ...options, commands: 2_000, machine: () => new Machine() });
       await assert.rejects(running, { code: "BadMachine", message });
     });
+
+  describe("with an upgrade that renames a field of the snapshot", () => {
+    class Renamed extends Tickets {
+      override readonly version = 2;
+      override snapshot = () => toJson({ number: this.next, tickets: this.tickets });
+      override restore(bytes: Uint8Array) {
+        const { next, number = next, tickets } = fromJson(bytes);
+        Object.assign(this, { next: number, tickets });
+      }
+    }
+    const upgrade = (changes: object) =>
+      simulate({
+        ...options,
+        commands: 5,
+        machine: () => Object.assign(new Renamed(), changes),
+        upgradeFrom: { machine: () => new Tickets(), command: () => 1 },
+      });
+
+    it("finds that the old machine misreads it", async () => {
+      await assert.rejects(upgrade({}), { code: "BadMachine", message: /old machine misreads.*snapshotVersion/ });
+    });
+
+    it("finds a new machine that misreads the old format", async () => {
+      function restore(bytes: Uint8Array) {
+        const { number = 1, tickets } = fromJson(bytes);
+        Object.assign(this, { next: number, tickets });
+      }
+      await assert.rejects(upgrade({ snapshotVersion: 2, restore }), /new machine gets another state/);
+    });
+
+    it("passes if the format is declared, or stays the same", async () => {
+      for (const changes of [{ snapshotVersion: 2 }, { snapshot: Tickets.prototype.snapshot }])
+        assert.ok((await upgrade(changes)).applied >= 36);
+    });
+  });
 
   it("reports a broken invariant with its seed, and refuses options that would test nothing", async () => {
     const [machine, shared] = [() => new Tickets(), new Tickets()];

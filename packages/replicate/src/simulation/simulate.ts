@@ -1,5 +1,5 @@
 /** Runs the user's machine on three simulated replicas, and chooses the faults from one seed. */
-import { Prng } from "@quorate/base";
+import { hasCode, Prng } from "@quorate/base";
 import {
   bad,
   checkCommand,
@@ -13,7 +13,7 @@ import type { OwnBytes } from "../codec.ts";
 import { ReplicaError } from "../errors.ts";
 import type { Applied, Replica, StateMachine } from "../replica.ts";
 import { collect } from "../state-stream.ts";
-import { Observations } from "./observations.ts";
+import { type Generation, Observations } from "./observations.ts";
 import { ObservedMachine, type Subject } from "./observed-machine.ts";
 import type { SimulationOptions, SimulationReport } from "./options.ts";
 import { World } from "./world.ts";
@@ -23,36 +23,68 @@ const MEMBERS = Object.fromEntries(IDS.map((id) => [id, `http://replica-${id}:1`
 const DEFAULT_COMMANDS = 100;
 /** The timeout of calls, which is longer than any simulated fault. */
 const TIMEOUT_MS = 300_000;
+/** The commands at each step of an upgrade. Two steps are more than a leader keeps for a lagging replica. */
+const UPGRADE_COMMANDS = 12;
 const FAULTS = ["partition", "crash", "partition", "crashAll", "restore"] as const;
 
 /**
  * Tests a state machine under crashes, partitions and restores, with simulated time, disks and network. States are
  * compared by their `digest` or, without one, by the bytes of their snapshots.
  * @throws ReplicaError `BadMachine`, with the seed, if results or states differ between replicas, if a snapshot does
- * not restore to the same state, or if `check` throws.
+ * not restore to the same state, if a later command changes a result, or if `check` throws.
  */
 export async function simulate<
-  Command = Uint8Array,
+  const Command = Uint8Array,
   Machine extends StateMachine<unknown, Applied<Command>, OwnBytes> = StateMachine<unknown, Applied<Command>, OwnBytes>,
->(options: SimulationOptions<Command, Machine>): Promise<SimulationReport> {
-  checkNames("simulate", options, ["seed", "machine", "command", "codec", "commands", "check", "close"]);
+  OldMachine extends StateMachine<unknown, never, OwnBytes> = StateMachine<unknown, never, OwnBytes>,
+>(options: SimulationOptions<Command, Machine, OldMachine>): Promise<SimulationReport> {
+  checkNames("simulate", options, ["seed", "machine", "command", "codec", "commands", "check", "close", "upgradeFrom"]);
   if (!Number.isSafeInteger(options.seed)) throw bad(`seed is a whole number, not ${String(options.seed)}`);
-  checkFunctions("the argument of simulate", options, ["machine", "command"]);
   checkNumber("commands", options.commands);
+  const { upgradeFrom, command, codec } = options;
+  const program = programOf<Command, Machine>("the argument of simulate", options);
+  if (upgradeFrom === undefined) return new Simulation<Command>({ ...options, program }).run();
+  checkNames("simulate's upgradeFrom", upgradeFrom, ["machine", "command", "check", "close"]);
+  const old = programOf<Command, OldMachine>("upgradeFrom", {
+    ...upgradeFrom,
+    command: upgradeFrom.command ?? command,
+    codec,
+  });
+  return new Simulation<Command>({ ...options, program, old }).run();
+}
+
+/** One version of the user's program. */
+type Program<Command> = Pick<SimulationOptions<Command>, "command"> & {
+  readonly create: () => Subject<Applied<Command>>;
+};
+
+type ProgramOptions<Command, Machine> = Pick<SimulationOptions<Command>, "command" | "codec"> & {
+  readonly machine: () => Machine;
+  readonly check?: ((machine: Machine) => void) | undefined;
+  readonly close?: ((machine: Machine) => unknown) | undefined;
+};
+
+function programOf<Command, Machine extends object>(
+  what: string,
+  options: ProgramOptions<Command, Machine>,
+): Program<Command> {
+  checkFunctions(what, options, ["machine", "command"]);
   for (const name of ["check", "close"] as const) checkType(name, options[name], "function");
   const used = new WeakSet<Machine>();
   const create = (): Subject<Applied<Command>> => {
-    const machine = options.machine();
+    // The type of an old machine may lack the new commands, which it is never given.
+    const machine = options.machine() as Machine & Subject<Applied<Command>>["machine"];
     checkMachine<unknown, Command>({ machine, codec: options.codec });
     if (used.has(machine)) throw bad("machine must return a new state machine at each call");
     used.add(machine);
     return { machine, check: () => options.check?.(machine), close: () => options.close?.(machine) };
   };
-  return new Simulation<Command>({ ...options, create }).run();
+  return { create, command: options.command };
 }
 
-type Plan<Command> = Pick<SimulationOptions<Command>, "seed" | "command" | "codec" | "commands"> & {
-  readonly create: () => Subject<Applied<Command>>;
+type Plan<Command> = Pick<SimulationOptions<Command>, "seed" | "codec" | "commands"> & {
+  readonly program: Program<Command>;
+  readonly old?: Program<Command>;
 };
 
 class Simulation<Command> {
@@ -62,7 +94,9 @@ class Simulation<Command> {
   readonly #world: World;
   readonly #observations = new Observations();
   readonly #machines = new Map<number, ObservedMachine<Applied<Command>>>();
-  readonly #replicas = new Map<number, Replica<unknown, Command>>();
+  readonly #replicas = new Map<number, Replica<unknown>>();
+  /** The program of each replica that is not upgraded yet. */
+  readonly #oldPrograms = new Map<number, Program<Command>>();
   readonly #proposed: Uint8Array[] = [];
   /** The number of commands that are still to be proposed. */
   #remaining: number;
@@ -76,12 +110,14 @@ class Simulation<Command> {
     this.#commandPrng = this.#prng.fork("commands");
     this.#world = new World(this.#prng.fork("world"));
     this.#remaining = plan.commands ?? DEFAULT_COMMANDS;
+    if (plan.old !== undefined) for (const id of IDS) this.#oldPrograms.set(id, plan.old);
   }
 
   async run(): Promise<SimulationReport> {
     const observations = this.#observations;
     try {
       await this.#heal();
+      if (this.#plan.old !== undefined) await this.#upgrade(this.#prng.pick(IDS));
       // The faults take turns, so that even a short run has each kind.
       for (let n = this.#prng.below(FAULTS.length); this.#remaining > 0 && observations.mistake === undefined; n++) {
         await this.#propose(1 + this.#prng.below(8));
@@ -119,6 +155,51 @@ class Simulation<Command> {
     }
   }
 
+  /**
+   * Upgrades the replicas one at a time, so that each version restores a snapshot of the other. The last replica is cut
+   * off meanwhile, and catches up before its own upgrade.
+   */
+  async #upgrade(lagging: number): Promise<void> {
+    const others = IDS.filter((id) => id !== lagging);
+    await this.#proposeAndSnapshot(IDS);
+    this.#partitions++;
+    this.#world.network.cut(lagging);
+    for (const id of others) {
+      await this.#restartUpgraded(id);
+      await this.#proposeAndSnapshot(others);
+    }
+    this.#world.network.heal(lagging);
+    const refusal = (error: Error): boolean => {
+      // A machine that declares its new format ends the old replica, which is correct.
+      if (hasCode(error.cause, "Outdated")) return false;
+      throw error;
+    };
+    const hasCaughtUp = await this.#until(
+      this.#replicas
+        .get(lagging)!
+        .read()
+        .then(() => true, refusal),
+    );
+    if (hasCaughtUp) await this.#proposeAndSnapshot(IDS);
+    await this.#restartUpgraded(lagging);
+    await this.#read(IDS);
+  }
+
+  async #proposeAndSnapshot(ids: readonly number[]): Promise<void> {
+    await this.#read(ids);
+    this.#remaining += UPGRADE_COMMANDS;
+    await this.#until(Promise.all(await this.#propose(UPGRADE_COMMANDS, ids)));
+    await this.#read(ids);
+    // The machine reports the failure of a snapshot itself.
+    await this.#until(Promise.allSettled(ids.map((id) => this.#replicas.get(id)!.snapshot())));
+  }
+
+  async #restartUpgraded(id: number): Promise<void> {
+    await this.#kill([id]);
+    this.#oldPrograms.delete(id);
+    await this.#start(id);
+  }
+
   /** Proposes commands while one replica is absent, often so many that it needs a snapshot to catch up. */
   async #continueWithout(absent: number): Promise<void> {
     await this.#read(IDS.filter((id) => id !== absent));
@@ -135,8 +216,11 @@ class Simulation<Command> {
     }
   }
 
-  async #propose(count: number): Promise<void> {
-    const { codec, command: draw } = this.#plan;
+  /** Returns a promise for the end of each call. */
+  async #propose(count: number, ids: readonly number[] = [...this.#replicas.keys()]): Promise<Promise<unknown>[]> {
+    const { codec, program } = this.#plan;
+    const [{ command: draw } = program] = this.#oldPrograms.values();
+    const calls: Promise<unknown>[] = [];
     for (let n = 0; n < count && this.#remaining > 0; n++) {
       this.#remaining--;
       const command = draw((bound) => this.#commandPrng.below(bound));
@@ -145,10 +229,11 @@ class Simulation<Command> {
       checkCommand(bytes);
       this.#decode(bytes);
       this.#proposed.push(new Uint8Array(bytes));
-      const replica = this.#prng.pick([...this.#replicas.values()]);
-      replica.propose(command).catch(() => undefined);
+      const replica = this.#replicas.get(this.#prng.pick(ids))!;
+      calls.push(replica.propose(bytes).catch(() => undefined));
       await this.#world.pass(this.#prng.below(100));
     }
+    return calls;
   }
 
   #decode(bytes: Uint8Array): Applied<Command> {
@@ -182,16 +267,20 @@ class Simulation<Command> {
 
   async #start(id: number): Promise<void> {
     const world = this.#world;
+    const old = this.#oldPrograms.get(id);
+    const generation: Generation = old === undefined ? "new" : "old";
     const machine = new ObservedMachine({
-      create: this.#plan.create,
+      generation,
+      create: (old ?? this.#plan.program).create,
+      decode: (bytes) => this.#decode(bytes),
       someCommands: () => this.#proposed.slice(0, 3).map(() => this.#decode(this.#prng.pick(this.#proposed))),
       observations: this.#observations,
       exclusively: (work) => world.exclusively(work),
       pause: () => world.sleep(id, this.#prng.below(300)),
     });
     this.#machines.set(id, machine);
-    const settings = { codec: this.#plan.codec, snapshotEvery: 4 + this.#prng.below(12), timeoutMs: TIMEOUT_MS };
-    const starting = world.start<unknown, Command>({ ...this.#placeOf(id), ...settings, machine });
+    const settings = { snapshotEvery: 4 + this.#prng.below(12), timeoutMs: TIMEOUT_MS };
+    const starting = world.start<unknown>({ ...this.#placeOf(id), ...settings, machine });
     this.#replicas.set(id, await this.#until(starting));
   }
 

@@ -31,10 +31,15 @@ class Run {
 const MIN_STATE_BYTES = 200;
 
 export class Disk {
-  readonly open: OpenStorage = memoryStorage();
+  readonly open: OpenStorage;
   readonly states: Map<number, readonly Uint8Array[]> = new Map();
   /** Opens the disk for `restore` or `recover`. Writes complete at once. */
-  readonly offline: OpenStorage = storageOn(this, (_what, save) => save());
+  readonly offline: OpenStorage;
+
+  constructor(open: OpenStorage = memoryStorage()) {
+    this.open = open;
+    this.offline = storageOn(this, (_what, save) => save());
+  }
 }
 
 export class World {
@@ -44,11 +49,13 @@ export class World {
   /** Replaces a message in transit, or drops it by returning undefined. */
   filter: (message: Message) => Message | undefined = (message) => message;
   readonly #prng: Prng;
+  readonly #createDisk: () => Disk;
   readonly #runs = new Map<number, Run>();
   readonly #exclusive: (() => Promise<void>)[] = [];
   #nowMs = 0;
 
-  constructor(prng: Prng) {
+  constructor(prng: Prng, createDisk: () => Disk = () => new Disk()) {
+    this.#createDisk = createDisk;
     this.#prng = prng;
   }
 
@@ -155,7 +162,7 @@ export class World {
   }
 
   #newDisk(id: number): Disk {
-    const disk = new Disk();
+    const disk = this.#createDisk();
     this.disks.set(id, disk);
     return disk;
   }

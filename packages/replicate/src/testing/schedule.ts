@@ -1,7 +1,8 @@
 /**
  * One random schedule for whole replicas: clients write, retry and read while replicas crash, lose their disks, are
  * replaced and upgraded, and save and restore snapshots slowly. Nothing acknowledged may be lost, and nothing may be
- * applied twice. Some schedules then lose the whole cluster, and continue from one survivor or from a backup.
+ * applied twice. Some schedules then lose the whole cluster, and continue from a backup or from one survivor, whose
+ * files may be damaged.
  */
 import { assert, hasCode, messageOf, Prng } from "@quorate/base";
 import { EntryType, type Message, MessageType } from "@quorate/proto";
@@ -9,17 +10,17 @@ import { jsonCodec } from "../codec.ts";
 import { decodeCommand } from "../command-codec.ts";
 import { Rejection } from "../errors.ts";
 import { fromJson } from "../json.ts";
+import type { OpenStorage } from "../ports.ts";
 import { inspectReplica } from "../recover.ts";
-import type { LeaderTerm, Replica, ReplicaEnd, StateMachine } from "../replica.ts";
+import type { LeaderTerm, Replica, ReplicaEnd } from "../replica.ts";
 import { type Disk, World } from "../simulation/world.ts";
 import { collect } from "../state-stream.ts";
+import { ArchivingDisk } from "./archiving-disk.ts";
+import { type Command, type Hooks, Journal } from "./journal.ts";
 
 const STEPS = 150;
 const FIRST = [1, 2, 3];
 const MAX_ID = 7;
-
-/** A command that is `isNew` makes version 1 throw a TypeError. One with a `term` comes from the leader task. */
-type Command = { readonly n: number; readonly isNew?: boolean; readonly isRejected?: boolean; readonly term?: number };
 
 type Running = { readonly replica: Replica<number, Command>; readonly journal: Journal };
 
@@ -36,6 +37,9 @@ export type Tally = Record<
   | "restores"
   | "failedSnapshots"
   | "taskCommands"
+  | "earlyCalls"
+  | "rebuiltSurvivors"
+  | "corruptSurvivors"
   | "recoveries"
   | "restoredBackups",
   number
@@ -44,49 +48,6 @@ export type Tally = Record<
 const url = (id: number): string => `http://10.0.0.${id}:7000`;
 const membersOf = (ids: readonly number[]): Record<number, string> =>
   Object.fromEntries(ids.map((id) => [id, url(id)]));
-
-/** A machine calls these in its `apply`, `snapshot` and `restoreStream`. They take time, and `snapshot` may throw. */
-type Hooks = {
-  readonly apply?: () => void;
-  readonly snapshot?: () => Promise<void>;
-  readonly restore?: () => Promise<void>;
-};
-
-/** Records the commands that it applies. The result is a command's position. */
-class Journal implements StateMachine<number, Command> {
-  commands: number[] = [];
-  readonly version: number;
-  readonly #hooks: Hooks;
-
-  constructor(version: number, hooks: Hooks) {
-    this.version = version;
-    this.#hooks = hooks;
-  }
-
-  digest(): string {
-    return this.commands.join();
-  }
-
-  apply({ n, isNew, isRejected }: Command): number {
-    this.#hooks.apply?.();
-    if (isNew && this.version < 2) throw new TypeError("an unknown command");
-    if (isRejected) throw new Rejection("rejected");
-    return this.commands.push(n);
-  }
-
-  async *snapshot(): AsyncGenerator<Uint8Array> {
-    const bytes = new TextEncoder().encode(JSON.stringify(this.commands));
-    yield bytes.subarray(0, 100);
-    await this.#hooks.snapshot?.();
-    yield bytes.subarray(100);
-  }
-
-  async restoreStream(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    this.commands = [];
-    await this.#hooks.restore?.();
-    this.commands = JSON.parse(new TextDecoder().decode(await collect(chunks))) as number[];
-  }
-}
 
 class Schedule {
   readonly #prng: Prng;
@@ -101,6 +62,7 @@ class Schedule {
   #disasters = 0;
   /** The newest leader task of each running replica, also after it has ended. */
   readonly #tasks = new Map<number, LeaderTerm<number, Command>>();
+  readonly #downSinceMs = new Map<number, number>();
   readonly #versions = new Map<number, number>();
   /** The original disks of wiped replicas. They are put back when the faults end. */
   readonly #lostDisks = new Map<number, Disk>();
@@ -117,7 +79,7 @@ class Schedule {
   constructor(prng: Prng, tally: Tally) {
     this.#prng = prng;
     this.#tally = tally;
-    this.#world = new World(prng.fork("world"));
+    this.#world = new World(prng.fork("world"), () => new ArchivingDisk());
     this.#removable = prng.pick(FIRST);
     this.#snapshotEvery = prng.pick([3, 10, 40]);
     // Raft relies on the transport's report for a snapshot, so those are not dropped here.
@@ -128,7 +90,8 @@ class Schedule {
   }
 
   async run(): Promise<void> {
-    for (const id of FIRST) this.#start(id);
+    if (this.#prng.chance(0.2)) await this.#growFromOne();
+    else for (const id of FIRST) this.#start(id);
     await this.#world.pass(0);
     await this.#steps(STEPS);
     this.#check(await this.#heal());
@@ -138,6 +101,47 @@ class Schedule {
       await this.#steps(STEPS / 3);
       this.#check(await this.#heal());
     }
+  }
+
+  /**
+   * Begins with one replica, whose snapshot lacks the two that join it. That replica is then upgraded, possibly while
+   * another is down.
+   */
+  async #growFromOne(): Promise<void> {
+    this.#first = [1];
+    this.#ids = [];
+    for (const id of FIRST) {
+      const founder = this.#running.get(1)?.replica;
+      if (id === 2) await this.#world.until(founder!.snapshot().catch(ignore));
+      if (id > 1) await this.#world.until(founder!.addMember(id, url(id)));
+      this.#ids.push(id);
+      this.#versions.set(id, 1);
+      this.#start(id);
+      await this.#heal();
+    }
+    if (this.#prng.chance(0.3)) await this.#kill(this.#prng.pick([2, 3]));
+    await this.#upgrade(1);
+  }
+
+  /** Makes a call that depends on the members, before the replica has applied the log after its snapshot. */
+  #callEarly(running: Running): void {
+    this.#tally.earlyCalls++;
+    const isOtherDown = FIRST.some((id) => id !== this.#removable && this.#downSinceMs.has(id));
+    if (isOtherDown && this.#ids.length === FIRST.length) this.#remove(running, this.#removable);
+    else this.#send(running, { n: ++this.#last, isNew: true, isRejected: false });
+  }
+
+  /** While no fourth member was ever added, a removal must leave no voter that has been down since the call. */
+  #remove({ replica }: Running, leaving: number): void {
+    const calledMs = this.#world.nowMs;
+    replica.removeMember(leaving).then(() => {
+      this.#tally.removals++;
+      const { members = {}, learners = [] } = replica.status() ?? {};
+      const isDeadVoter = (id: number): boolean =>
+        id in members && !learners.includes(id) && (this.#downSinceMs.get(id) ?? calledMs) < calledMs;
+      if (this.#ids.length === FIRST.length && FIRST.some(isDeadVoter))
+        this.#problems.push(`removing member ${leaving} left no quorum`);
+    }, ignore);
   }
 
   async #steps(count: number): Promise<void> {
@@ -159,14 +163,29 @@ class Schedule {
     for (const [id, disk] of new Map([...this.#world.disks, ...this.#lostDisks])) {
       const from = { id, cluster: this.#cluster, storage: disk.offline };
       const end = await inspectReplica(from).catch(ignore);
-      if (end) survivors.push({ from, ...end });
+      if (end) survivors.push({ from, disk: disk as ArchivingDisk, ...end });
     }
     const [newest] = survivors.toSorted((a, b) => b.term - a.term || b.index - a.index);
-    const { from } = this.#prng.pick(survivors);
+    const { from, disk } = this.#prng.pick(survivors);
     const applied = running.get(from.id)?.journal.commands.length ?? 0;
     this.#beginCluster([1], from === newest?.from ? Number.POSITIVE_INFINITY : applied);
     const place = { id: 1, members: membersOf([1]), cluster: this.#cluster };
-    await this.#world.recover({ ...place, from, machine: new Journal(2, {}), codec: jsonCodec<Command>() });
+    const recover = async (storage: OpenStorage): Promise<string> => {
+      const machine = new Journal(2, {});
+      const { index } = await this.#world.recover({
+        ...place,
+        from: { ...from, storage },
+        machine,
+        codec: jsonCodec<Command>(),
+      });
+      return `${index}: ${machine.digest()}`;
+    };
+    const damaged = await recover(disk.damaged(this.#prng)).catch((error: unknown) =>
+      assert(hasCode(error, "Corrupt"), messageOf(error)),
+    );
+    const whole = await recover(from.storage);
+    assert((damaged ?? whole) === whole, "a damaged survivor gives all that it held, or an error");
+    this.#tally[damaged === undefined ? "corruptSurvivors" : "rebuiltSurvivors"]++;
     this.#tally.recoveries++;
   }
 
@@ -270,7 +289,9 @@ class Schedule {
     const started = (replica: Replica<number, Command>): void => {
       this.#running.set(id, { replica, journal });
       void replica.ended.then((end) => this.#ended(id, end));
+      if (replica.status()?.snapshot !== undefined && this.#prng.chance(0.5)) this.#callEarly({ replica, journal });
     };
+    this.#downSinceMs.delete(id);
     this.#running.set(id, undefined);
     this.#world
       .start({ ...options, machine: journal, codec: jsonCodec<Command>(), snapshotEvery: this.#snapshotEvery })
@@ -286,6 +307,7 @@ class Schedule {
 
   async #kill(id: number): Promise<void> {
     this.#tally.crashes++;
+    this.#downSinceMs.set(id, this.#world.nowMs);
     this.#running.delete(id);
     this.#tasks.delete(id);
     await this.#world.kill(id);
@@ -320,7 +342,8 @@ class Schedule {
     for (const id of this.#ids) this.#world.network.heal(id);
   }
 
-  #changeMembers({ replica }: Running): void {
+  #changeMembers(running: Running): void {
+    const { replica } = running;
     const members = Object.keys(replica.status()?.members ?? {}).map(Number);
     const id = this.#ids.length + 1;
     if (members.length > 3 || this.#lostDisks.size > 0) {
@@ -328,17 +351,21 @@ class Schedule {
         members.includes(lost),
       );
       if (FIRST.includes(leaving) && leaving !== this.#removable) return;
-      replica.removeMember(leaving).then(() => this.#tally.removals++, ignore);
+      this.#remove(running, leaving);
     } else if (id <= MAX_ID) {
       this.#ids.push(id);
       replica.addMember(id, url(id)).catch(ignore);
     }
   }
 
-  #write({ replica }: Running): void {
+  #write(running: Running): void {
     const retried = this.#toRetry.pop();
     if (retried !== undefined) this.#tally.retries++;
     const command = retried ?? { n: ++this.#last, isNew: this.#prng.chance(0.15), isRejected: this.#prng.chance(0.1) };
+    this.#send(running, command);
+  }
+
+  #send({ replica }: Running, command: Command): void {
     const { n, isNew } = command;
     const id = n % 2 === 0 ? `job-${n}` : undefined;
     // A client may retry at any time, such as after its own connection broke.
