@@ -11,6 +11,17 @@ const page = readFileSync(join(PACKAGE, "README.md"), "utf8");
 /** Generous: only a failing test waits this long. */
 const WITHIN_MS = 60_000;
 
+/** It is only compiled. */
+const TYPES = `
+import { jsonCodec, type Logger, simulate, type SimulationOptions, type StateMachine, StorageError } from "quorate/replicate";
+type Command = { kind: "sell"; seats: number[] } | { kind: "count" };
+declare const machine: () => StateMachine<number, Command>;
+await simulate({ seed: 1, machine, codec: jsonCodec<Command>(), command: (n) => (n(2) ? { kind: "sell", seats: [1] } : { kind: "count" }) });
+export const generic = <C,>(options: SimulationOptions<C>) => simulate(options);
+export const logger: Logger = console;
+export const isCorrupt = (error: unknown) => error instanceof StorageError && error.code === "Corrupt";
+`;
+
 function program(name: string): string {
   const text = page.split(new RegExp(`\`\`\`[jt]s ${name}\n`))[1]?.split("```")[0];
   assert.ok(text !== undefined, `the page has no program ${name}`);
@@ -152,6 +163,7 @@ describe("replicate/readme", () => {
   it("shows TypeScript programs that compile against the package's types, and run", async () => {
     const files = ["queue.mts", "simulate.mts", "upgrade.mts"];
     for (const file of files) writeFileSync(join(bank.folder, file), program(file));
+    writeFileSync(join(bank.folder, "types.mts"), TYPES);
     const flags = ["--strict", "--module", "nodenext", "--target", "es2022", "--types", "node"];
     const args = [
       join(ROOT, "node_modules/typescript/bin/tsc"),
@@ -159,7 +171,10 @@ describe("replicate/readme", () => {
       "--typeRoots",
       join(ROOT, "node_modules/@types"),
     ];
-    const compiled = spawnSync(process.execPath, [...args, ...files], { cwd: bank.folder, encoding: "utf8" });
+    const compiled = spawnSync(process.execPath, [...args, ...files, "types.mts"], {
+      cwd: bank.folder,
+      encoding: "utf8",
+    });
     assert.equal(compiled.status, 0, compiled.stdout);
     for (const name of ["queue", "simulate", "upgrade"]) {
       const { exited, output } = spawnNode([`${name}.mjs`], join(bank.folder, `${name}.log`), bank.folder);

@@ -75,7 +75,7 @@ export type Restored = {
   readonly hardState: HardState;
   /** The entries after the snapshot, without gaps. */
   readonly entries: readonly Entry[];
-  /** The snapshots that were saved after `snapshot`, but cannot be used. The replica checks that `entries` cover them. */
+  /** The snapshots after `snapshot`, which cannot be used. The replica checks that `entries` cover them. */
   readonly skippedSnapshots?: readonly { readonly index: number; readonly term: number }[] | undefined;
   readonly peerInfo?: Uint8Array | undefined;
 };

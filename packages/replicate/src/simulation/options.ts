@@ -2,6 +2,11 @@
 import type { Codec, OwnBytes } from "../codec.ts";
 import type { Applied, StateMachine } from "../replica.ts";
 
+/**
+ * Accepts every value. As a constraint, it keeps TypeScript from inferring the arrays in a command as readonly.
+ */
+export type AnyCommand = [] | AnyCommand[] | { [key: string]: AnyCommand } | NonNullable<unknown> | null | undefined;
+
 export type SimulationOptions<
   Command = Uint8Array,
   Machine extends StateMachine<unknown, Applied<Command>, OwnBytes> = StateMachine<unknown, Applied<Command>, OwnBytes>,
@@ -21,8 +26,8 @@ export type SimulationOptions<
   /** Called when a machine is no longer used. A promise is awaited. */
   readonly close?: ((machine: Machine) => unknown) | undefined;
   /**
-   * The previous version of your program. The replicas then begin with its machine, and are upgraded one at a time while
-   * one of them lags. The upgrade proposes some commands in addition to `commands`.
+   * The previous version of your program. The replicas then begin with its machine, and are upgraded one at a time
+   * while one of them lags. The upgrade proposes some commands in addition to `commands`.
    */
   readonly upgradeFrom?:
     | {

@@ -15,7 +15,7 @@ import type { Applied, Replica, StateMachine } from "../replica.ts";
 import { collect } from "../state-stream.ts";
 import { type Generation, Observations } from "./observations.ts";
 import { ObservedMachine, type Subject } from "./observed-machine.ts";
-import type { SimulationOptions, SimulationReport } from "./options.ts";
+import type { AnyCommand, SimulationOptions, SimulationReport } from "./options.ts";
 import { World } from "./world.ts";
 
 const IDS = [1, 2, 3];
@@ -34,7 +34,7 @@ const FAULTS = ["partition", "crash", "partition", "crashAll", "restore"] as con
  * not restore to the same state, if a later command changes a result, or if `check` throws.
  */
 export async function simulate<
-  const Command = Uint8Array,
+  const Command extends AnyCommand = Uint8Array,
   Machine extends StateMachine<unknown, Applied<Command>, OwnBytes> = StateMachine<unknown, Applied<Command>, OwnBytes>,
   OldMachine extends StateMachine<unknown, never, OwnBytes> = StateMachine<unknown, never, OwnBytes>,
 >(options: SimulationOptions<Command, Machine, OldMachine>): Promise<SimulationReport> {
@@ -188,7 +188,7 @@ class Simulation<Command> {
   async #proposeAndSnapshot(ids: readonly number[]): Promise<void> {
     await this.#read(ids);
     this.#remaining += UPGRADE_COMMANDS;
-    await this.#until(Promise.all(await this.#propose(UPGRADE_COMMANDS, ids)));
+    await this.#until((await this.#propose(UPGRADE_COMMANDS, ids)).settled);
     await this.#read(ids);
     // The machine reports the failure of a snapshot itself.
     await this.#until(Promise.allSettled(ids.map((id) => this.#replicas.get(id)!.snapshot())));
@@ -216,8 +216,11 @@ class Simulation<Command> {
     }
   }
 
-  /** Returns a promise for the end of each call. */
-  async #propose(count: number, ids: readonly number[] = [...this.#replicas.keys()]): Promise<Promise<unknown>[]> {
+  /** Proposes commands without waiting for their results. `settled` resolves once all these calls have ended. */
+  async #propose(
+    count: number,
+    ids: readonly number[] = [...this.#replicas.keys()],
+  ): Promise<{ readonly settled: Promise<unknown> }> {
     const { codec, program } = this.#plan;
     const [{ command: draw } = program] = this.#oldPrograms.values();
     const calls: Promise<unknown>[] = [];
@@ -233,7 +236,7 @@ class Simulation<Command> {
       calls.push(replica.propose(bytes).catch(() => undefined));
       await this.#world.pass(this.#prng.below(100));
     }
-    return calls;
+    return { settled: Promise.all(calls) };
   }
 
   #decode(bytes: Uint8Array): Applied<Command> {

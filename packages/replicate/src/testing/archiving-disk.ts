@@ -23,7 +23,7 @@ export class ArchivingDisk extends Disk {
 
   /** Returns a view for reading in which the newest snapshot is damaged, and possibly older ones. */
   damaged(prng: Prng): OpenStorage {
-    const first = this.#saved.length - prng.pick([1, 1, 2, 5]);
+    const first = this.#saved.length - prng.pick([1, 2, 5, this.#saved.length]);
     const files = this.#saved.map((saved, i) => ({
       ...saved,
       damage: i < first ? "none" : prng.pick(["snap", "state"]),

@@ -10,6 +10,7 @@ import { jsonCodec } from "../codec.ts";
 import { decodeCommand } from "../command-codec.ts";
 import { Rejection } from "../errors.ts";
 import { fromJson } from "../json.ts";
+import type { StoredReplica } from "../offline.ts";
 import type { OpenStorage } from "../ports.ts";
 import { inspectReplica } from "../recover.ts";
 import type { LeaderTerm, Replica, ReplicaEnd } from "../replica.ts";
@@ -72,7 +73,7 @@ class Schedule {
   readonly #problems: string[] = [];
   readonly #snapshotEvery: number;
   /** Two of the first members stay. last-voter.test.ts has the step from two voters to one. */
-  readonly #removable: number;
+  #removable: number;
   #last = 0;
   #loss = 0;
 
@@ -109,6 +110,7 @@ class Schedule {
    */
   async #growFromOne(): Promise<void> {
     this.#first = [1];
+    this.#removable = 1;
     this.#ids = [];
     for (const id of FIRST) {
       const founder = this.#running.get(1)?.replica;
@@ -119,8 +121,10 @@ class Schedule {
       this.#start(id);
       await this.#heal();
     }
-    if (this.#prng.chance(0.3)) await this.#kill(this.#prng.pick([2, 3]));
+    if (this.#prng.chance(0.5)) await this.#kill(this.#prng.pick([2, 3]));
     await this.#upgrade(1);
+    // Leave time for a slow restore and for the first call, before the random steps start the other replica again.
+    for (let n = 0; n < 30; n++) await this.#world.pass(100);
   }
 
   /** Makes a call that depends on the members, before the replica has applied the log after its snapshot. */
@@ -163,30 +167,34 @@ class Schedule {
     for (const [id, disk] of new Map([...this.#world.disks, ...this.#lostDisks])) {
       const from = { id, cluster: this.#cluster, storage: disk.offline };
       const end = await inspectReplica(from).catch(ignore);
-      if (end) survivors.push({ from, disk: disk as ArchivingDisk, ...end });
+      if (end === undefined) continue;
+      survivors.push({ from, ...end });
+      await this.#checkDamaged(from, disk as ArchivingDisk);
     }
     const [newest] = survivors.toSorted((a, b) => b.term - a.term || b.index - a.index);
-    const { from, disk } = this.#prng.pick(survivors);
+    const { from } = this.#prng.pick(survivors);
     const applied = running.get(from.id)?.journal.commands.length ?? 0;
     this.#beginCluster([1], from === newest?.from ? Number.POSITIVE_INFINITY : applied);
     const place = { id: 1, members: membersOf([1]), cluster: this.#cluster };
+    await this.#world.recover({ ...place, from, machine: new Journal(2, {}), codec: jsonCodec<Command>() });
+    this.#tally.recoveries++;
+  }
+
+  async #checkDamaged(from: StoredReplica, disk: ArchivingDisk): Promise<void> {
     const recover = async (storage: OpenStorage): Promise<string> => {
       const machine = new Journal(2, {});
-      const { index } = await this.#world.recover({
-        ...place,
-        from: { ...from, storage },
-        machine,
-        codec: jsonCodec<Command>(),
-      });
+      const options = { id: 1, members: membersOf([1]), cluster: "trial", machine, codec: jsonCodec<Command>() };
+      const { index } = await new World(this.#prng).recover({ ...options, from: { ...from, storage } });
       return `${index}: ${machine.digest()}`;
     };
     const damaged = await recover(disk.damaged(this.#prng)).catch((error: unknown) =>
       assert(hasCode(error, "Corrupt"), messageOf(error)),
     );
-    const whole = await recover(from.storage);
-    assert((damaged ?? whole) === whole, "a damaged survivor gives all that it held, or an error");
+    assert(
+      damaged === undefined || damaged === (await recover(from.storage)),
+      "a damaged survivor gives all that it held, or an error",
+    );
     this.#tally[damaged === undefined ? "corruptSurvivors" : "rebuiltSurvivors"]++;
-    this.#tally.recoveries++;
   }
 
   async #restore(): Promise<void> {
@@ -289,7 +297,7 @@ class Schedule {
     const started = (replica: Replica<number, Command>): void => {
       this.#running.set(id, { replica, journal });
       void replica.ended.then((end) => this.#ended(id, end));
-      if (replica.status()?.snapshot !== undefined && this.#prng.chance(0.5)) this.#callEarly({ replica, journal });
+      if (replica.status()?.snapshot !== undefined && this.#prng.chance(0.8)) this.#callEarly({ replica, journal });
     };
     this.#downSinceMs.delete(id);
     this.#running.set(id, undefined);
