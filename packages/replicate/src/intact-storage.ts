@@ -43,7 +43,8 @@ export function checkLog({ snapshot, entries, hardState, skippedSnapshots = [] }
   for (const { index, term } of skippedSnapshots)
     if (entries[index - start - 1]?.term !== term)
       throw corrupt(`the snapshot at index ${index} cannot be read, and the log does not have its commands`);
-  if ((entries[0]?.index ?? start + 1) > start + 1) throw corrupt(`its log lacks entry ${start + 1}`);
+  const gap = entries.findIndex(({ index }, i) => index > start + 1 + i);
+  if (gap >= 0) throw corrupt(`its log lacks entry ${start + 1 + gap}`);
   const last = entries.at(-1)?.index ?? start;
   if (hardState.commit > last)
     throw corrupt(`entries up to ${hardState.commit} were committed, but its log ends at ${last}`);

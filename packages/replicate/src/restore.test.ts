@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { concatBytes } from "@quorate/base";
-import { MessageType } from "@quorate/proto";
+import { MessageType, newEntry } from "@quorate/proto";
 import { inspectReplica, jsonCodec, memoryStorage, type OpenStorage, restoreReplica } from "./library.ts";
 import { Disk } from "./simulation/world.ts";
 import { collect } from "./state-stream.ts";
@@ -224,6 +224,16 @@ describe("replicate/recover", () => {
     const from = { id: 2, storage: cluster.world.disks.get(2)!.offline };
     await cluster.world.recover({ ...ALONE, from, machine: new Sentence(), logger });
     assert.match(lines.pop()!, /the survivor had diverged/);
+  });
+
+  it("refuses a storage whose log has a gap in the middle", async () => {
+    const storage = memoryStorage();
+    await (await storage(undefined as never)).save(
+      undefined,
+      [1, 2, 4].map((index) => newEntry({ index, term: 2 })),
+      true,
+    );
+    await assert.rejects(inspectReplica({ id: 1, storage }), { code: "Corrupt", message: /lacks entry 3;/ });
   });
 
   it("refuses an empty survivor, the old name, and further members", async () => {
