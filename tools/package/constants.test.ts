@@ -15,3 +15,8 @@ test("a named number is inlined, except where its name means something else", ()
   const inlined = withInlinedNumbers('const MAX = 2e3;\nf(MAX, "MAX", x.MAX, (MAX) => MAX);');
   assert.match(inlined, /^f\(2e3, "MAX", x\.MAX, \((\w+)\) => \1\);\n$/);
 });
+
+test("the values of an enum are inlined, and its object still serves other uses", () => {
+  const inlined = withInlinedNumbers('const Kind = { A: 0, B: 1 };\nf(Kind.B, "Kind.B", Kind[x]);');
+  assert.equal(inlined, 'const Kind$ = { A: 0, B: 1 };\nf(1, "Kind.B", Kind$[x]);\n');
+});

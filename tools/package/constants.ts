@@ -5,6 +5,9 @@
  */
 import { transformSync } from "esbuild";
 
+/** Matches an object of numbers whose name is in PascalCase. */
+const ENUM = /^const ([A-Z][a-z]\w*) = \{((?:\s+\w+: \d+,?)+)\s*\};\n/gm;
+
 /** @param sources the modules that went into the bundle: what any of them declares as a variable stays one. */
 export function withConstants(bundle: string, sources: readonly string[]): string {
   const declared = sources.flatMap((source) => [...source.matchAll(/^(?:export )?(?:let|var) (\w+)/gm)]);
@@ -21,7 +24,13 @@ export function withInlinedNumbers(bundle: string): string {
     define[name] = value;
     return "";
   });
-  return transformSync(rest, { define }).code;
+  // esbuild replaces only undeclared names, so the enum's object gets another name. Bundlers drop it if it is unused.
+  const renamed = rest.replaceAll(ENUM, (_, name: string, body: string) => {
+    for (const [, key, value = ""] of body.matchAll(/(\w+): (\d+)/g)) define[`${name}.${key}`] = value;
+    define[name] = `${name}$`;
+    return `const ${name}$ = {${body} };\n`;
+  });
+  return transformSync(renamed, { define }).code;
 }
 
 /** Equal names of several modules get numbers. */
