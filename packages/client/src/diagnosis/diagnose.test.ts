@@ -240,6 +240,11 @@ const CASES: readonly (readonly [title: string, changes: Partial<Observations>, 
     ],
     ["a full disk", withThird(member(3, { isDiskLow: true, isAway: true })), ["error DiskSpace"], /serves no clients/],
     [
+      "a full disk on which a write waits",
+      withThird(member(3, { isDiskLow: true, isAway: true, slowness: { cause: "disk", ownMs: 9_000, peersMs: 2 } })),
+      ["error DiskSpace"],
+    ],
+    [
       "a member with a full disk that remembers a leader",
       { members: [leaderless(1), member(2, { isDiskLow: true, isAway: true })] },
       ["error NoLeader", "error DiskSpace"],
