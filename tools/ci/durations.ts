@@ -9,9 +9,10 @@ export type Durations = ReadonlyMap<string, Times>;
 
 /** A job that is not in the table counts as a typical test of a real cluster. */
 const DEFAULT_TIMES: Times = { wallMs: 20_000, cpuMs: 10_000 };
-/** While tests run side by side, this many cores are busy on average, and this many tests that only wait overlap. */
+/** While tests run side by side, this many cores are busy on average. */
 const BUSY_CORES = 1.7;
-const OVERLAPPING_TESTS = 4;
+/** Other tests use the time in which a test waits, so only this part of its wall time counts. */
+const WAITING_WEIGHT = 0.1;
 /** Shorter jobs are measured too roughly to compare two machines, and so are fewer jobs. */
 const MIN_COMPARED_MS = 2_000;
 const MIN_COMPARED_JOBS = 10;
@@ -28,7 +29,7 @@ export function estimateMs(jobs: readonly Job[], durations: Durations): number {
 function addedMs({ part }: Job, { wallMs, cpuMs }: Times): number {
   switch (part) {
     case "files":
-      return Math.max(cpuMs / BUSY_CORES, wallMs / OVERLAPPING_TESTS);
+      return Math.max(cpuMs / BUSY_CORES, wallMs * WAITING_WEIGHT);
     // These parts compute beside another step, so their wall time says little.
     case "sample":
     case "install":
