@@ -22,7 +22,7 @@ const REFUSALS = {
 };
 
 /** Starts a watch after revision 5, and stalls its connection until it has opened a second stream. */
-function stalled(listener = {}) {
+function stalled(listener = {}, channel = {}) {
   const members = new ScriptedMembers({ a: "up" });
   const [seen, statuses] = [[], []];
   const control = members.core.watch(newWatchCreateRequest({ key: encodeUtf8("k") }), {
@@ -34,6 +34,7 @@ function stalled(listener = {}) {
     ...listener,
   });
   const old = members.last;
+  Object.assign(old.connection, channel);
   create(old, 5);
   old.connection.condition = "frozen";
   while (members.last === old) members.advance(100);
@@ -68,6 +69,16 @@ describe("client/standby", () => {
       }
     });
   }
+
+  it("does not return to a silent stream with its own socket just because other sockets respond", () => {
+    const { members, seen, statuses, next, recover } = stalled({}, { hasSocketPerCall: true });
+    REFUSALS.Compacted(next, members);
+    recover();
+    members.advance(10_000);
+    assert.equal(statuses.at(-1), "interrupted");
+    REFUSALS.Compacted(members.last, members);
+    assert.deepEqual(seen, ["canceled", "Compacted"]);
+  });
 
   it("returns to the old stream if new ones keep failing", () => {
     const { members, statuses, next, recover } = stalled();

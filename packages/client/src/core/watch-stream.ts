@@ -58,9 +58,10 @@ export class WatchStream {
     return this.isOpen && this.#signsOfLife !== this.#signsAtDoubt && !this.#connection.isLeaderless;
   }
 
-  /** A counter. Without heartbeats an idle stream receives nothing, so any response on its connection must do. */
+  /** A counter. If the stream has its own socket, responses on other sockets say nothing about it. */
   get #signsOfLife(): number {
-    return (this.slot.progress ?? 0) + (this.heartbeatMs > 0 ? 0 : this.#connection.responses);
+    const { channel, responses } = this.#connection;
+    return (this.slot.progress ?? 0) + (this.heartbeatMs > 0 || channel.hasSocketPerCall ? 0 : responses);
   }
 
   /**
@@ -101,7 +102,6 @@ export class WatchStream {
     const { connection, endpoint } = this.route;
     if (!connection.channel.hasSocketPerCall || !connection.channel.isClosing) return;
     connection.responded();
-    this.#signsAtDoubt = undefined;
     this.#follow(endpoint.connection() ?? this.#connection);
   }
 
