@@ -1,10 +1,11 @@
 /** Starts and recoveries on folders that are damaged, read-only, or shared with release 0.4.0. */
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, it } from "node:test";
 import { pathToFileURL } from "node:url";
+import { silentLogger } from "@quorate/base";
 import { newEntry, newHardState, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
 import { findInstalled, notInstalled, tempFolder } from "@quorate/testkit";
 import { identityOf } from "./identity.ts";
@@ -100,6 +101,30 @@ describe("replicate/node-folders", () => {
       assert.equal(await recover("states"), "a b c");
     }
     assert.equal(await (await start("states")).propose(text("d")), "a b c d");
+  });
+
+  it("recovers a snapshot beyond the end of a truncated log, unless the log has continued without it", async () => {
+    const first = await start("cut");
+    for (const word of ["a", "cut-here", "b", "c", "d"]) await first.propose(text(word));
+    await first.snapshot();
+    await first.stop();
+    const wal = filesOf("cut", ".wal")[0]!;
+    truncateSync(wal, readFileSync(wal).indexOf("cut-here"));
+    assert.equal(await recover("cut"), "a cut-here b c d");
+    const warnings: string[] = [];
+    const second = await start("cut", { logger: { ...silentLogger, warn: (line: string) => warnings.push(line) } });
+    assert.match(warnings.join(), /the log has lost its end/);
+    await second.propose(text("e"));
+    await second.stop();
+    assert.equal(await recover("cut"), "a e");
+  });
+
+  it("does not start empty on a folder that has snapshots but no log", async () => {
+    await fill("no-log");
+    rmSync(filesOf("no-log", ".wal")[0]!);
+    for (const use of [start, recover]) await assert.rejects(use("no-log"), { code: "Corrupt" });
+    rmSync(join(root, "no-log/member/wal"), { recursive: true });
+    for (const use of [start, recover]) await assert.rejects(use("no-log"), { code: "Corrupt" });
   });
 
   it("changes no file of a survivor, even if some are damaged", async () => {

@@ -6,6 +6,7 @@ import { hasCode } from "@quorate/base";
 import { decodeWalMetadata, encodeWalMetadata, newWalMetadata } from "@quorate/proto";
 import {
   crc32,
+  type DataDir,
   type DurableStorage,
   dataDir,
   lockDataDir,
@@ -13,6 +14,7 @@ import {
   openFileSink,
   readStorageOnThread,
   StorageError,
+  snapshotsBeyond,
   startStorageThread,
   withRemedy,
 } from "@quorate/storage";
@@ -38,12 +40,19 @@ export async function openFiles(folder: string, owner: Identity): Promise<Durabl
   const lock = await lockDataDir(folder);
   let opened: DurableStorage | undefined;
   try {
+    await checkLogExists(dir);
     const metadata = encodeWalMetadata(newWalMetadata({ nodeId, clusterId }));
     const storage = await startStorageThread({ dir, metadata, logger, snapshotBefore });
     opened = storage;
     checkOwner(folder, owner, storage.restored.metadata);
     checkLog(storage.restored, folder);
     const names = await readdir(dir.snap);
+    const unused = snapshotsBeyond(storage.restored, names).at(-1);
+    if (unused !== undefined)
+      logger.warn(
+        `the log in ${folder} ends before its snapshot at index ${unused.index}, which is ignored; ` +
+          "unless a crash interrupted the saving of that snapshot, the log has lost its end",
+      );
     for (const name of names) if (name.startsWith("tmp")) await rm(join(dir.snap, name));
     const peerInfo = names.includes(PEER_INFO_NAME) ? await readPeerInfo(join(dir.snap, PEER_INFO_NAME)) : undefined;
     return {
@@ -72,6 +81,7 @@ export async function openFiles(folder: string, owner: Identity): Promise<Durabl
 export async function readFiles(folder: string, owner: Identity): Promise<ReplicaStorage> {
   const { logger, snapshotBefore } = owner;
   const dir = dataDir(folder);
+  await checkLogExists(dir);
   if (!existsSync(dir.wal)) throw new ReplicaError("BadOption", `${folder} is not the folder of a replica`);
   const lock = await lockDataDirForReading(folder);
   try {
@@ -95,6 +105,18 @@ export async function readFiles(folder: string, owner: Identity): Promise<Replic
     await lock.release();
     throw replicaError(error);
   }
+}
+
+/** The log is created before any snapshot. A folder that has only snapshots must therefore not count as new. */
+async function checkLogExists({ root, wal, snap }: DataDir): Promise<void> {
+  const has = async (path: string, ending: string): Promise<boolean> =>
+    existsSync(path) && (await readdir(path)).some((name) => name.endsWith(ending));
+  // A folder that cannot be listed is reported when the storage is opened.
+  const [hasSnapshot, hasLog] = await Promise.all([has(snap, ".snap"), has(wal, ".wal")]).catch(() => []);
+  if (hasSnapshot && !hasLog)
+    throw new StorageError("Corrupt", `${root} is damaged: it has snapshots, but no log; ${REPLACE_REPLICA}`, {
+      path: root,
+    });
 }
 
 /** Gives a storage's error the advice for a replica, and reports a lost snapshot like any other damage. */

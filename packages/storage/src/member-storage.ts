@@ -139,17 +139,37 @@ type SnapshotAndLog = { readonly snapshot: Snapshot | undefined; readonly read: 
 type Load = (recorded: readonly WalSnapshot[]) => Snapshot | undefined;
 
 /**
- * Returns what a member would find at its start, but changes nothing on disk.
+ * Returns what a stopped member holds, and changes nothing on disk. Unlike a start, it also uses a snapshot beyond the
+ * end of the log, because no leader will send that state again.
  * @throws StorageError.
  */
 export function readMemberStorage(disk: Disk, options: MemberStorageOptions): Restored {
-  const { dir, logger } = options;
+  const { dir, logger, snapshotBefore = Number.POSITIVE_INFINITY } = options;
   const snapshotter = new Snapshotter(disk, dir.snap, logger);
-  const found = readSnapshotAndLog(disk, options, (recorded) =>
-    snapshotter.findNewestAvailable(recorded, (_name, error) => logger.warn(messageOf(error))),
-  );
+  const load: Load = (wanted) =>
+    snapshotter.findNewestAvailable(wanted, (_name, error) => logger.warn(messageOf(error)));
+  const found = readSnapshotAndLog(disk, options, load);
   const { metadata, hardState, entries } = found.read;
-  return { isNew: false, snapshot: found.snapshot, metadata, hardState, entries, ...skippedIn(found) };
+  const restored = { isNew: false, snapshot: found.snapshot, metadata, hardState, entries, ...skippedIn(found) };
+  if (!disk.exists(dir.snap)) return restored;
+  const snapshot = load(snapshotsBeyond(restored, disk.list(dir.snap)).filter(({ index }) => index < snapshotBefore));
+  if (snapshot === undefined) return restored;
+  logger.warn(
+    `the log in ${dir.root} ends before its snapshot at index ${snapshot.metadata.index}, so any later entries are lost`,
+  );
+  return { isNew: false, snapshot, metadata, hardState, entries: [] };
+}
+
+/**
+ * Lists the snapshots among these file names that are newer than the whole log. Either the log has lost its end, or
+ * the member crashed while it saved a snapshot from the leader. In both cases their state was committed.
+ */
+export function snapshotsBeyond({ snapshot, entries }: Restored, names: readonly string[]): WalSnapshot[] {
+  const end = startAt(entries.at(-1) ?? snapshot?.metadata);
+  return names
+    .flatMap((name) => parseSnapFileName(name) ?? [])
+    .filter(({ index, term }) => index > end.index && term >= end.term)
+    .map(startAt);
 }
 
 function readSnapshotAndLog(disk: Disk, options: MemberStorageOptions, load: Load): SnapshotAndLog {
