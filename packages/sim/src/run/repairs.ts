@@ -266,10 +266,18 @@ export class Repairs {
     if (leader === undefined || waiting.includes(leader) || leader.version === OLD_VERSION || isChanging) return false;
     return (
       leader.running?.host.machine.parts.alarms.has(AlarmType.CORRUPT) === false &&
-      waiting.every((member) => ids.includes(member.id) && this.mayRepair(member)) &&
+      waiting.every((member) => ids.includes(member.id) && this.mayRepair(member) && !mustKeepData(member, leader)) &&
       ids.every((id) => isSound(roster.byId(id)))
     );
   }
+}
+
+/**
+ * A directory of an earlier release is never overwritten from a history that began empty or from a restore, because it
+ * may be the only copy of older data (ADR 8). That also applies if the two releases founded the cluster together.
+ */
+function mustKeepData(member: SimMember, { history }: SimMember): boolean {
+  return member.history.kind === "unmarked" && history.kind === "known" && history.origin !== "upgrade";
 }
 
 function listedBy({ running }: SimMember): readonly ClusterMember[] {
