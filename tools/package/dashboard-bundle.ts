@@ -29,7 +29,11 @@ const UNUSED_RECIPES: Readonly<Record<string, readonly string[]>> = {
   transaction: ["Transaction"],
   view: ["View"],
   increment: ["increment"],
+  session: ["Leased", "Session", "Lock", "Leadership"],
+  "job-op": ["pushRequest", "pushResult", "ackRequest"],
   "core/lock": ["acquireLock", "tryLock"],
+  "core/queue/claim": ["Claim", "appliedBy", "jobLost", "jobAcked"],
+  "core/queue/leftovers": ["freeIdIfDone", "removeLeftover", "removeAbandoned"],
 };
 
 const WITHOUT_RECIPES: Plugin = {
