@@ -48,6 +48,7 @@ export class MemoryBackend implements HostBackend {
   #isCommitRequested = false;
   #committed: AppliedPosition;
   #gone: string | undefined;
+  #borrowed: Uint8Array | undefined;
 
   constructor() {
     this.#tables = newTables();
@@ -73,6 +74,13 @@ export class MemoryBackend implements HostBackend {
   get(bucket: BucketName, key: Uint8Array): Uint8Array | undefined {
     this.#check();
     return this.#tables[bucket].get(latin1FromBytes(key))?.value;
+  }
+
+  /** Overwrites the value that was borrowed before, as a real backend does, so that tests notice if it is still used. */
+  borrow(bucket: BucketName, key: Uint8Array): Uint8Array | undefined {
+    this.#borrowed?.fill(0xff);
+    this.#borrowed = this.get(bucket, key)?.slice();
+    return this.#borrowed;
   }
 
   range(

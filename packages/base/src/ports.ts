@@ -169,6 +169,8 @@ export interface BackendSnapshot extends BackendReader {
  * call blocks. Nothing is durable before the next commit; after a crash, the WAL restores what was lost.
  */
 export interface Backend extends BackendReader {
+  /** Like `get`, but saves a copy. The value is valid only until the next call of any backend on this thread. */
+  borrow?(bucket: BucketName, key: Uint8Array): Uint8Array | undefined;
   /** Buffers a copy of a row, so the caller may reuse both arrays. */
   put(bucket: BucketName, key: Uint8Array, value: Uint8Array): void;
   /** Buffers the removal of a row, which need not exist. Keeps no reference to `key`. */

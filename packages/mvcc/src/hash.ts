@@ -8,7 +8,8 @@
  * - its revision is at or below the compacted revision, and a read at `rev` does not see the row; or
  * - it is a tombstone at the compacted revision.
  */
-import { assert, crc32c } from "@quorate/base";
+import { assert } from "@quorate/base";
+import { BatchedCrc } from "./batched-crc.ts";
 import { isTombstone, mainOf, subOf } from "./revision.ts";
 import { RowWalk, revisionsOfRow } from "./row-walk.ts";
 import type { StoreState } from "./store-state.ts";
@@ -122,7 +123,7 @@ export class RowHasher {
   readonly #index: TreeIndex;
   readonly #rows: RowWalk;
   readonly #scope: HashScope;
-  #hash: number = crc32c(BUCKET_NAME);
+  readonly #crc = new BatchedCrc();
   /** True once a key has been found that exists at the hashed revision. */
   #anySeen = false;
   /** True if a key was deleted at exactly the hashed revision, so that the compaction keeps its tombstone. */
@@ -136,13 +137,16 @@ export class RowHasher {
     this.#rows = new RowWalk(backend, scope.rev);
     this.#index = index;
     this.#scope = scope;
+    this.#crc.add(BUCKET_NAME);
   }
 
   /** Reads up to `budget` keys or rows. Returns true when the hash is complete. */
   step(budget: number): boolean {
     if (!this.#prepare(budget)) return false;
     return this.#rows.step(budget, (key, row) => {
-      if (this.#counts(key, row)) this.#hash = crc32c(row, crc32c(key, this.#hash));
+      if (!this.#counts(key, row)) return;
+      this.#crc.add(key);
+      this.#crc.add(row);
     });
   }
 
@@ -167,7 +171,7 @@ export class RowHasher {
   result(): HashResult {
     const { rev, compactRev } = this.#scope;
     const isComparable = this.#anySeen || compactRev < 0;
-    return { hash: this.#hash, compactRevision: compactRev, revision: rev, isComparable };
+    return { hash: this.#crc.value(), compactRevision: compactRev, revision: rev, isComparable };
   }
 
   #counts(key: Uint8Array, row: Uint8Array): boolean {

@@ -3,6 +3,7 @@
  * its lease id. `#byLease` holds each lease id followed by an attached key, so that a lease's keys are adjacent.
  */
 
+import { Slab } from "@quorate/base";
 import type { LeaseAttachments } from "./lease-attachments.ts";
 import { KeyBuffer } from "./pages/key-buffer.ts";
 import type { Page } from "./pages/page.ts";
@@ -14,6 +15,7 @@ const ID_BYTES = 8;
  * An iterator copies keys out of the tree in batches of this size, so that the tree may change during the iteration.
  */
 const BATCH_KEYS = 64;
+const SLAB_BYTES = 8 * 1024;
 const KEY = new KeyBuffer();
 const PAIR = new KeyBuffer();
 
@@ -50,6 +52,20 @@ export class LeaseIndex implements LeaseAttachments {
   /** A live view of the keys of a lease, in byte order. */
   keysOf(lease: bigint): ReadonlySet<string> {
     return new AttachedKeys(this.#byLease, lease);
+  }
+
+  /** Returns a copy of the keys of a lease, in byte order. */
+  copyKeysOf(lease: bigint): Uint8Array[] {
+    const slab = new Slab(SLAB_BYTES);
+    const keys: Uint8Array[] = [];
+    this.#byLease.walk(prefixOf(lease), endOf(lease), (leaf, slot) => {
+      const { bytes, length } = leaf.readKey(slot, PAIR);
+      const key = slab.allocate(length - ID_BYTES);
+      for (let i = ID_BYTES; i < length; i++) key[i - ID_BYTES] = bytes[i]!;
+      keys.push(key);
+      return true;
+    });
+    return keys;
   }
 
   setLease(key: string, lease: bigint): void {
@@ -103,8 +119,7 @@ class AttachedKeys implements ReadonlySet<string> {
   constructor(pairs: PageTree, lease: bigint) {
     this.#pairs = pairs;
     this.#from = prefixOf(lease);
-    // Lease -1 is encoded as all 0xff bytes and sorts last, so its range has no upper bound.
-    this.#to = lease === -1n ? undefined : prefixOf(lease + 1n);
+    this.#to = endOf(lease);
   }
 
   get size(): number {
@@ -146,6 +161,11 @@ class AttachedKeys implements ReadonlySet<string> {
 
 function leaseAt(leaf: Page, slot: number): bigint {
   return leaf.view.getBigInt64(leaf.valueAt(slot));
+}
+
+/** Returns the end of a lease's range in `#byLease`. Lease -1 is all 0xff bytes and sorts last, so it has no end. */
+function endOf(lease: bigint): string | undefined {
+  return lease === -1n ? undefined : prefixOf(lease + 1n);
 }
 
 function prefixOf(lease: bigint): string {

@@ -3,9 +3,11 @@ import { describe, it } from "node:test";
 import { bytesFromLatin1, compareBytes, MemoryBackend, type Prng } from "@quorate/base";
 import { decodeKeyValue, type KeyValue, newRangeRequest, SortOrder, SortTarget } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
+import { endless } from "./budget.ts";
 import type { RangeQuery } from "./range-query.ts";
 import { openStore } from "./restore.ts";
 import type { Store } from "./store.ts";
+import { CountingBackend, putKey } from "./testing/stores.ts";
 
 const KEYS = 60;
 const NO_END = bytesFromLatin1("\0");
@@ -131,6 +133,20 @@ describe("mvcc/range-run", () => {
       store.range(request);
       assert.equal(reads, 10, "and at none again");
     }
+  });
+
+  it("does not clear the row cache with a range that is larger than the cache", () => {
+    const backend = new CountingBackend();
+    const store = openStore(backend);
+    for (let i = 0; i < 10_000; i++) putKey(store, `k${i}`, "v".repeat(900));
+    const rowsReadByList = () => {
+      backend.rowsRead = 0;
+      const sink = { borrowsRows: true, push: () => {} };
+      assert.ok(store.beginRange(newRangeRequest({ key: NO_END, rangeEnd: NO_END }), sink).step(endless()));
+      return backend.rowsRead;
+    };
+    assert.equal(rowsReadByList(), 10_000);
+    assert.ok(rowsReadByList() < 5_000);
   });
 });
 

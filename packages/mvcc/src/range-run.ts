@@ -16,11 +16,14 @@ import type { KeyIndex } from "./key-index.ts";
 import { type KeyRange, keyRange } from "./key-range.ts";
 import type { RangeQuery, ReadView } from "./range-query.ts";
 import { readRowHead } from "./row-head.ts";
+import { cacheBytes, RANGE_CACHE_BYTES } from "./row-reader.ts";
 import { Selection } from "./selection.ts";
 
 /** Receives the encoded KeyValues of a range response, in order. A plain array will do. */
 export type RowSink = {
   push(row: Uint8Array): unknown;
+  /** True if the next `push` keeps no reference to its row. The row then need not be copied out of the backend. */
+  readonly borrowsRows?: boolean;
   /**
    * Returns a Writer into which the next KeyValue is encoded directly, which saves an allocation. If it returns
    * undefined, the KeyValue is passed to `push` instead.
@@ -49,6 +52,8 @@ export class RangeRun {
   #scanned = 0;
   #passed = 0;
   #givenBytes = 0;
+  /** How much more of the row cache this range may fill. */
+  #cacheBytesLeft = RANGE_CACHE_BYTES;
   /** The key at which the next step continues, or undefined once no more keys need to be visited. */
   #cursor: string | undefined;
   #done = false;
@@ -206,8 +211,12 @@ export class RangeRun {
     this.#wanted = this.#passed + 1;
   }
 
+  /** Reads a row, which may be valid only until the next one is read. */
   #rowAt(main: number, sub: number, budget: Budget): Uint8Array {
-    const row = this.#view.rows.get(main, sub);
+    const { rows } = this.#view;
+    const row =
+      this.#sink.borrowsRows === true ? rows.borrow(main, sub, this.#cacheBytesLeft > 0) : rows.get(main, sub);
+    this.#cacheBytesLeft -= cacheBytes(row);
     budget.left -= rowUnits(row);
     return row;
   }

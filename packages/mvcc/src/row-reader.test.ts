@@ -16,7 +16,8 @@ describe("mvcc/row-reader", () => {
       const reader = new RowReader(backend);
       for (let i = 0; i < 30_000; i++) {
         const revision = revisions[prng.below(revisions.length)];
-        assert.deepEqual(reader.get(revision.main, revision.sub), rowOf(revision));
+        const { main, sub } = revision;
+        assert.deepEqual(i % 3 === 0 ? reader.get(main, sub) : reader.borrow(main, sub, i % 3 === 1), rowOf(revision));
       }
     });
   });

@@ -21,6 +21,22 @@ const SLAB_BYTES = 32 * 1024;
  * covers etcd's default limit of 128 operations, and is odd so that consecutive revisions differ in the low bits.
  */
 const SUBS = 129;
+/**
+ * One range may fill only this much of the cache. A longer range would clear the cache again and again, and none of its
+ * rows would stay long enough to be read a second time.
+ */
+export const RANGE_CACHE_BYTES: number = 0.75 * MAX_BYTES;
+
+/** Returns the memory that a row takes in the cache, or 0 if it is too long to be cached. */
+export function cacheBytes(row: Uint8Array): number {
+  return row.length > MAX_KEPT_BYTES ? 0 : row.length + ENTRY_BYTES;
+}
+
+/** Returns a revision's key in the cache, or undefined if it has none. */
+function placeOf(main: number, sub: number): number | undefined {
+  const place = main * SUBS + sub;
+  return sub >= SUBS || place > Number.MAX_SAFE_INTEGER ? undefined : place;
+}
 
 export class RowReader {
   readonly valueless: ValuelessRows;
@@ -41,14 +57,29 @@ export class RowReader {
    * @throws MvccError `Corrupt` if the backend has no such row.
    */
   get(main: number, sub: number): Uint8Array {
-    const place = main * SUBS + sub;
-    if (sub >= SUBS || place > Number.MAX_SAFE_INTEGER) return this.#read(main, sub);
-    return this.#rows.get(place) ?? this.#keep(place, this.#read(main, sub));
+    const place = placeOf(main, sub);
+    if (place === undefined) return this.#read(main, sub, false);
+    return this.#rows.get(place) ?? this.#keep(place, this.#read(main, sub, false));
   }
 
-  #read(main: number, sub: number): Uint8Array {
-    writeRevision(this.#key, main, sub);
-    const row = this.#backend.get("key", this.#key);
+  /**
+   * Like `get`, but the row is valid only until the next read.
+   * @param mayCache false if the row must not be added to the cache.
+   */
+  borrow(main: number, sub: number, mayCache: boolean): Uint8Array {
+    const place = placeOf(main, sub);
+    if (place === undefined) return this.#read(main, sub, true);
+    const cached = this.#rows.get(place);
+    if (cached !== undefined) return cached;
+    const row = this.#read(main, sub, true);
+    return mayCache ? this.#keep(place, row) : row;
+  }
+
+  #read(main: number, sub: number, mayBorrow: boolean): Uint8Array {
+    const backend = this.#backend;
+    const key = this.#key;
+    writeRevision(key, main, sub);
+    const row = mayBorrow && backend.borrow !== undefined ? backend.borrow("key", key) : backend.get("key", key);
     if (row === undefined) throw new MvccError("Corrupt", `mvcc: the backend has no row at revision ${main}/${sub}`);
     return row;
   }
@@ -61,7 +92,7 @@ export class RowReader {
     }
     const copy = this.#slab.copy(row);
     this.#rows.add(place, copy);
-    this.#keptBytes += row.length + ENTRY_BYTES;
+    this.#keptBytes += cacheBytes(row);
     return copy;
   }
 }

@@ -3,7 +3,7 @@
  * parts, as they are read. The parts are sent at the client's pace, and each part is released once it is sent. So
  * memory holds at most one copy of the response.
  */
-import { EMPTY_BYTES, StatusCode } from "@quorate/base";
+import { EMPTY_BYTES, freeBytes, StatusCode } from "@quorate/base";
 import type { PackedRows, RowBuffer } from "@quorate/machine";
 import { Writer } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
@@ -21,8 +21,15 @@ export class ResponseRows implements RowBuffer {
   #rows: Uint8Array[] = [];
   #rowBytes = 0;
   #partBytes = 0;
-  /** The buffer into which rows are currently written directly. While it is set, `#rows` is empty. */
+  /**
+   * Once the result is long, rows are written directly into this buffer, and `#rows` stays empty. A part is a copy of
+   * the buffer's used bytes, because only an array that covers its whole buffer is freed as soon as it is sent.
+   */
   #open: Writer | undefined = undefined;
+
+  get borrowsRows(): boolean {
+    return this.#open !== undefined;
+  }
 
   get rows(): readonly Uint8Array[] {
     return this.#rows;
@@ -33,16 +40,19 @@ export class ResponseRows implements RowBuffer {
    */
   get packed(): PackedRows | undefined {
     this.#closePart();
+    if (this.#open !== undefined) freeBytes(this.#open.bytes);
     return this.#partBytes === 0 ? undefined : { parts: this.#parts, byteLength: this.#partBytes };
   }
 
   push(row: Uint8Array): void {
-    const w = this.#open && this.reserve(row.length);
+    const w = this.reserve(row.length);
     if (w !== undefined) {
       w.bytes.set(row, w.pos);
       w.pos += row.length;
       return;
     }
+    // The row is longer than the buffer, so it becomes a part of its own.
+    if (this.#open !== undefined) return this.#addPart(encodeRows([row]));
     this.#rows.push(row);
     this.#rowBytes += row.length;
     if (this.#rowBytes >= PART_BYTES || this.#rows.length >= PART_ROWS) this.#packRows();
@@ -50,27 +60,26 @@ export class ResponseRows implements RowBuffer {
 
   /**
    * Returns a writer that puts a row of `length` bytes directly into the encoded response. Returns undefined while the
-   * response is still short, and the caller must then use `push`.
+   * response is still short, or if the row is longer than a part. The caller must then use `push`.
    */
   reserve(length: number): Writer | undefined {
-    if (this.#open !== undefined && beginRow(this.#open, length)) return this.#open;
-    if (this.#partBytes === 0) return undefined;
+    const w = this.#open;
+    if (w === undefined || beginRow(w, length)) return w;
     this.#closePart();
-    if (this.#rows.length > 0) this.#packRows();
-    this.#open = new Writer(new Uint8Array(PART_BYTES + length));
-    beginRow(this.#open, length);
-    return this.#open;
+    return beginRow(w, length) ? w : undefined;
   }
 
   #packRows(): void {
     this.#addPart(encodeRows(this.#rows));
     this.#rows = [];
-    this.#rowBytes = 0;
+    this.#open = new Writer(new Uint8Array(PART_BYTES));
   }
 
   #closePart(): void {
-    if (this.#open !== undefined) this.#addPart(this.#open.bytes.subarray(0, this.#open.pos));
-    this.#open = undefined;
+    const w = this.#open;
+    if (w === undefined || w.pos === 0) return;
+    this.#addPart(w.bytes.slice(0, w.pos));
+    w.pos = 0;
   }
 
   #addPart(part: Uint8Array): void {

@@ -135,6 +135,41 @@ describe("api/kv-reads", () => {
   });
 
   const HOST = { front: "grpc", address: "192.0.2.1", port: 1 } as const;
+
+  /** Starts a list on each of `origins`, and returns for each a promise of the turns that it took. */
+  const turnsOfLists = (lab, origins, request = range()) =>
+    origins.map(async (origin) => {
+      const { messages } = lab.net.send(Methods.range, request, { origin });
+      let turns = 0;
+      for (; messages.length === 0; turns++) await nextTurn();
+      assert.equal(messages[0].kvs.length, request.limit || messages[0].count);
+      return turns;
+    });
+  const largeLab = (t) => {
+    const lab = new Lab(t, 1);
+    const txn = lab.server.machine.parts.store.write();
+    for (let i = 0; i < 10 * KEYS; i++) txn.put(newPutRequest({ key: bytesFromLatin1(`more${i}`) }));
+    txn.end();
+    return lab;
+  };
+
+  it("finishes the large reads of a client one after the other, instead of holding all responses at once", async (t) => {
+    const origins = Array.from({ length: 8 }, (_, port) => ({ ...HOST, port }));
+    const turns = await Promise.all(turnsOfLists(largeLab(t), origins));
+    assert.ok(Math.min(...turns) < Math.max(...turns) / 4, `${turns}`);
+  });
+
+  it("lets no large read wait for a much larger one, and takes no slice from another client", async (t) => {
+    const lab = largeLab(t);
+    const others = [
+      { ...HOST, port: 2 },
+      { ...HOST, address: "192.0.2.2" },
+    ];
+    const lists = [...turnsOfLists(lab, [HOST]), ...turnsOfLists(lab, others, range({ limit: KEYS }))];
+    const [largest, sameClient, otherClient] = await Promise.all(lists);
+    assert.ok(2 * otherClient < sameClient && sameClient < largest, `${[largest, sameClient, otherClient]}`);
+  });
+
   const FLOOD = 200;
   for (const [name, floodFrom, other] of [
     ["one connection", () => HOST, { origin: { ...HOST, port: 2 } }],

@@ -7,6 +7,10 @@
  * read has to wait for a longer read to finish. Both the queue and the rotation alternate between clients, so no client
  * can starve the others.
  *
+ * A response is built in memory before it is sent. If twenty large lists advanced at the same pace, all twenty
+ * responses would be in memory together. So the large reads of a client give most of their slices to the oldest among
+ * them. They keep the rest, so that a very long read slows the later ones but never stops them.
+ *
  *     read --fits into the turn--> respond
  *          --longer--> queue --a slot is free--> rotation: a slice each --done--> respond
  */
@@ -35,6 +39,10 @@ const MAX_ROTATION = 64;
  * other is for connections that have no running read.
  */
 const RESERVED_SLOTS = 8;
+/** A read is large after this many slices, in which it reads about 2,000 short rows, or 3 MB of long ones. */
+const LARGE_SLICES = 40;
+/** A large read keeps one in this many of its slices. */
+const SLICES_PER_KEPT = 4;
 
 /**
  * A generator that performs a read within `KvReads.budget` and then responds. It may start in a later turn, and
@@ -52,6 +60,10 @@ type Read = Sender & {
   work: Work<void> | undefined;
   /** Undoes `store.hold()`. It is set once the read spans more than one turn of the event loop. */
   release: (() => void) | undefined;
+  /** How often it has been this read's turn in the rotation. */
+  slices: number;
+  /** True once the read has ended. If that was during another read's turn, it is still in the rotation. */
+  isEnded: boolean;
 };
 
 export class KvReads {
@@ -60,6 +72,8 @@ export class KvReads {
   readonly #server: EtcdServer;
   readonly #rotation = new FairQueue<Read>();
   readonly #queue = new FairQueue<Read>();
+  /** The large reads of the rotation, oldest first. */
+  readonly #large = new Set<Read>();
   readonly #pace: ReadPace;
   #turnLeft: number;
   #isWaking = false;
@@ -99,8 +113,11 @@ export class KvReads {
       store,
       work: undefined,
       release: undefined,
+      slices: 0,
+      isEnded: false,
     };
-    if (this.hasBudget && this.#step(read)) return;
+    if (this.hasBudget) this.#step(read);
+    if (read.isEnded) return;
     this.#queue.push(read);
     this.#wakeNextTurn();
   }
@@ -122,9 +139,18 @@ export class KvReads {
       if (next !== undefined) this.#rotation.push(next);
       const read = this.#rotation.shift();
       if (read === undefined) return;
-      if (!this.#step(read)) this.#rotation.push(read);
+      if (!read.isEnded) this.#step(this.#takerOfSlice(read));
+      if (!read.isEnded) this.#rotation.push(read);
     } while (this.#turnLeft > this.#pace.turnUnits / 2 && this.#server.now() < untilMs);
     this.#wakeNextTurn();
+  }
+
+  /** Counts a turn of `read`, and returns the read that runs in it. */
+  #takerOfSlice(read: Read): Read {
+    if (++read.slices === LARGE_SLICES) this.#large.add(read);
+    if (read.slices < LARGE_SLICES || read.slices % SLICES_PER_KEPT === 0) return read;
+    for (const older of this.#large) if (older.client === read.client) return older;
+    return read;
   }
 
   readonly #hasSlot = (read: Read): boolean => {
@@ -134,10 +160,10 @@ export class KvReads {
   };
 
   /**
-   * Runs a read until it finishes or must yield. Returns true if the call has ended.
+   * Runs a read until it finishes or must yield.
    * @throws any unexpected error, which must stop the member.
    */
-  #step(read: Read): boolean {
+  #step(read: Read): void {
     const { call } = read;
     const { store } = this.#server.machine.parts;
     if (read.store !== store) {
@@ -161,11 +187,12 @@ export class KvReads {
     this.spend(units - this.budget.left);
     if (state === "running") {
       read.release ??= store.hold();
-      return false;
+      return;
     }
+    read.isEnded = true;
+    if (read.slices >= LARGE_SLICES) this.#large.delete(read);
     read.release?.();
     this.#server.observer?.read(read.kind, state === "done", this.#server.now() - read.startedMs);
-    return true;
   }
 }
 

@@ -14,9 +14,13 @@ it("api/response-rows: keeps the order of rows that are pushed and rows that are
       const buffer = new ResponseRows();
       for (const row of rows) {
         const w = prng.chance(0.5) ? buffer.reserve(row.length) : undefined;
-        if (w === undefined) buffer.push(row);
+        const [pushed, isBorrowed] = [row.slice(), buffer.borrowsRows];
+        if (w === undefined) buffer.push(pushed);
         else for (const byte of row) w.bytes[w.pos++] = byte;
+        if (isBorrowed) pushed.fill(0xff);
       }
+      // Only such a part is freed when it has been sent.
+      for (const part of buffer.packed?.parts ?? []) assert.equal(part.length, part.buffer.byteLength);
       const packed = concatBytes(buffer.packed?.parts ?? []);
       assert.equal(packed.length, buffer.packed?.byteLength ?? 0);
       assert.ok(equalBytes(concatBytes([packed, encodeRows(buffer.rows)]), encodeRows(rows)));

@@ -25,13 +25,12 @@ export function* allHold(view: ReadView, compares: readonly Compare[], budget: B
 }
 
 function holds(view: ReadView, compare: Compare): boolean {
-  const { key, target } = compare;
+  const { key } = compare;
   const index = view.index.get(latin1FromBytes(key));
   // The index describes the key's newest change. That change may belong to a transaction that is still open. In that
   // case the compare must read the older revision from the backend.
   const isNewest = index === undefined || index.modMain <= view.currentRev;
-  const needsRow = target === CompareTarget.VALUE || target === CompareTarget.LEASE;
-  if (isNewest && !needsRow) return relates(compare, compareIndexed(index, compare));
+  if (isNewest && !needsRow(compare)) return relates(compare, compareIndexed(index, compare));
   const row = evaluateRange(view, newRangeRequest({ key })).rows[0];
   return row === undefined ? holdsForMissingKey(compare) : holdsOf(row, compare);
 }
@@ -41,14 +40,21 @@ function* holdsOfAll(view: ReadView, compare: Compare, budget: Budget): Work<boo
   let keys = 0;
   let isEach = true;
   const comparer = {
+    borrowsRows: true,
     push(row: Uint8Array): void {
       keys++;
       isEach &&= holdsOf(row, compare);
     },
   };
-  const run = new RangeRun(view, newRangeRequest({ key, rangeEnd, revision: view.currentRev }), comparer);
+  const request = newRangeRequest({ key, rangeEnd, revision: view.currentRev, keysOnly: !needsRow(compare) });
+  const run = new RangeRun(view, request, comparer);
   while (isEach && !run.step(budget)) yield;
   return keys === 0 ? holdsForMissingKey(compare) : isEach;
+}
+
+/** Returns true if the compared field is not in the index of the keys. */
+function needsRow({ target }: Compare): boolean {
+  return target === CompareTarget.VALUE || target === CompareTarget.LEASE;
 }
 
 function holdsOf(row: Uint8Array, compare: Compare): boolean {

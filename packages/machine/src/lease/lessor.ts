@@ -8,7 +8,7 @@
  * A new primary cannot know which leases the old primary has renewed. So it gives every lease its full TTL, or the
  * remaining TTL from the last checkpoint, plus one election timeout.
  */
-import { assert, type Backend, bytesFromLatin1, compareIds } from "@quorate/base";
+import { assert, type Backend, compareIds } from "@quorate/base";
 import { type LeaseAttachments, LeaseIndex } from "@quorate/mvcc";
 import { decodeLease, encodeLease, type LeaseCheckpoint } from "@quorate/proto";
 import { MachineError } from "../errors.ts";
@@ -152,7 +152,7 @@ export class Lessor implements LeaseAttachments {
    * @throws MachineError `LeaseNotFound`.
    */
   keysOf(id: bigint): Uint8Array[] {
-    return Array.from(this.attachedTo(id), bytesFromLatin1);
+    return this.attachments.copyKeysOf(this.#find(id).id);
   }
 
   /**

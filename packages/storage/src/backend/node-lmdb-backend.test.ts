@@ -31,6 +31,7 @@ describe("storage/node-lmdb-backend", () => {
     assert.deepEqual(backend.get("key", bytes(1, 2)), bytes(3));
     assert.deepEqual(backend.get("lease", bytes(0)), NOTHING);
     assert.deepEqual(backend.get("auth", bytes(0)), new Uint8Array(3_000_000).fill(7));
+    assert.deepEqual(backend.borrow("auth", bytes(0)), new Uint8Array(3_000_000).fill(7));
     assert.equal(backend.get("key", bytes(9)), undefined);
     const meta = (name: string): string => toHex(backend.get("meta", new TextEncoder().encode(name)) ?? NOTHING);
     assert.equal(meta("consistent_index"), "0000000000000102");
@@ -66,6 +67,7 @@ describe("storage/node-lmdb-backend", () => {
         } else if (what < 800) {
           const key = someKey();
           assert.deepEqual(lab.backend.get(bucket, key)?.slice(), model.get(bucket, key)?.slice());
+          assert.deepEqual(lab.backend.borrow(bucket, key)?.slice(), model.get(bucket, key)?.slice());
         } else if (what < 950) {
           const from = prng.chance(0.2) ? NOTHING : someKey();
           const to = prng.chance(0.3) ? undefined : someKey();

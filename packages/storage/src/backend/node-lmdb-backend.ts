@@ -188,6 +188,12 @@ class LmdbBackend implements HostBackend {
     return change === undefined ? reader.get(bucket, key) : change.value;
   }
 
+  borrow(bucket: BucketName, key: Uint8Array): Uint8Array | undefined {
+    const reader = this.#check();
+    const change = this.#buffer.overlay.get(bucket, key);
+    return change === undefined ? reader.borrow(bucket, key) : change.value;
+  }
+
   range(
     bucket: BucketName,
     from: Uint8Array,

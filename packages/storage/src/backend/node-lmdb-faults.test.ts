@@ -153,6 +153,7 @@ function describeFaults(): void {
       const { backend } = await openAt(file);
       writeFileSync(file, image, { flag: "r+" });
       assert.throws(() => backend.get("key", rowKey(123)), { code: "Corrupt", message: /row 000000000000007b/ });
+      assert.throws(() => backend.borrow("key", rowKey(123)), { code: "Corrupt", message: /row 000000000000007b/ });
       assert.throws(() => countRows(backend), { code: "Corrupt" });
       assert.deepEqual(backend.get("key", rowKey(124))?.slice(), rowValue(124));
       await backend.close();

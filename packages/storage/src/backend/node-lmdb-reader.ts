@@ -84,6 +84,17 @@ export class LmdbReader {
     }
   }
 
+  /** Like `get`, but the next read overwrites the value. */
+  borrow(bucket: BucketName, key: Uint8Array): Uint8Array | undefined {
+    if (this.#view !== undefined) return this.#view.get(bucket, key);
+    try {
+      const stored = this.#lmdb.tables[bucket].getBinaryFast(key, this.#latest());
+      return stored && checkedValue(this.#file, bucket, key, stored);
+    } catch (error) {
+      throw readFailure(this.#file, error);
+    }
+  }
+
   /** The committed rows of a range. */
   rows(bucket: BucketName, from: Uint8Array, to: Uint8Array | undefined, transaction?: Transaction): RowCursor {
     if (this.#view !== undefined) return this.#view.rows(bucket, from, to);

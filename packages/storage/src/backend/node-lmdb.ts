@@ -13,6 +13,8 @@ export type Transaction = {
 
 export type LmdbTable = {
   readonly get: (key: Uint8Array, options?: { readonly transaction: Transaction }) => Uint8Array | undefined;
+  /** Returns the stored bytes without decoding them, in a buffer that the next read of any table overwrites. */
+  readonly getBinaryFast: LmdbTable["get"];
   readonly getRange: (options: RangeOptions) => Iterable<{ readonly key: Uint8Array; readonly value: Uint8Array }>;
   readonly getKeys: (options: RangeOptions) => Iterable<Uint8Array>;
   /** Call it inside `transactionSync`. Returns false if `append` is set and the key is not above the last key. */
