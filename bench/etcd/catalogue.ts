@@ -1,5 +1,6 @@
 /** The scenarios: which rows each one measures, and how often. */
 
+import { largeStoreCalls, smallStoreCalls } from "./calls.ts";
 import { endurance, repeatedCompaction } from "./compaction.ts";
 import { deployed } from "./deployed.ts";
 import { distantVoters } from "./distant-voters.ts";
@@ -46,6 +47,8 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: "a silent leader", rows: ["silent"], kind: "each round", run: silentLeader },
   { name: "at rest", rows: rowsNamed("rest"), kind: "each round", run: atRest },
   { name: "mutual TLS", rows: rowsNamed("deployed"), kind: "prepared", run: deployed },
+  { name: "calls on a small store", rows: rowsNamed("small-calls"), kind: "prepared", run: smallStoreCalls },
+  { name: "calls on a large store", rows: rowsNamed("large-calls"), kind: "prepared", run: largeStoreCalls },
   { name: "a heavy neighbour", rows: rowsNamed("fair"), kind: "each round", run: neighbours },
   { name: "long values", rows: ["put10k", "put1m"], kind: "each round", run: longValues },
   { name: "distant voters", rows: ["far", "far1m"], kind: "each round", run: distantVoters },

@@ -36,18 +36,27 @@ export async function compactAgain(
   const overwritten = Array.from({ length: REMOVED_ROWS }, (_, i) => (i * step + round) % keys);
   while (overwritten.length > 0) await connections.call(0, TXN, requests.request(overwritten.splice(0, TXN_PUTS)));
   // Each background write creates a key, so that it leaves no row for a compaction to remove.
+  const create = (n: number): Promise<unknown> =>
+    connections.call(0, PUT, encodePutRequest(put(`/created/${round}/${n}`, "x".repeat(VALUE_BYTES))));
+  return { ...(await compactBesideWrites(job.port, create)), refused: connections.refused };
+}
+
+/** Times a compaction, and the writes that are sent at a fixed rate while it runs. */
+export async function compactBesideWrites(
+  port: number,
+  write: (n: number) => Promise<unknown>,
+): Promise<{ elapsedMs: number; p99Ms: number }> {
   const writes: Promise<number>[] = [];
   const timer = setInterval(() => {
-    const request = put(`/created/${round}/${writes.length}`, "x".repeat(VALUE_BYTES));
-    writes.push(millisecondsOf(() => connections.call(0, PUT, encodePutRequest(request))));
+    writes.push(millisecondsOf(() => write(writes.length)));
   }, 1_000 / BACKGROUND_WRITES_PER_SECOND);
   await delay(LEAD_IN_MS);
   // The last earlier write counts too, so that even the shortest compaction has one.
   const firstMeasured = writes.length - 1;
-  const elapsedMs = await LabClient.with(job.port, compactAll);
+  const elapsedMs = await LabClient.with(port, compactAll);
   clearInterval(timer);
   const latencies = (await Promise.all(writes)).slice(firstMeasured);
-  return { elapsedMs, p99Ms: percentile(latencies, 0.99), refused: connections.refused };
+  return { elapsedMs, p99Ms: percentile(latencies, 0.99) };
 }
 
 type EnduranceJob = {

@@ -1,5 +1,6 @@
 /** The process of one load. Its arguments are the load's name and its job as JSON; it prints the result as JSON. */
 
+import { compactBusy, compactOften, fillForCalls, saveSnapshot, timeCall } from "./call-loads.ts";
 import { compactAgain, endure } from "./compaction-loads.ts";
 import { fillListed, grantLeases, listAll, renewLeases, resumeWatchers, writeHistory } from "./deployed-loads.ts";
 import { everydayLoad } from "./everyday-load.ts";
@@ -11,9 +12,12 @@ import { watchAndList, writeSteadily } from "./replica-loads.ts";
 export type Loads = {
   readonly compactAgain: typeof compactAgain;
   readonly compactAtFullSpeed: typeof compactAtFullSpeed;
+  readonly compactBusy: typeof compactBusy;
+  readonly compactOften: typeof compactOften;
   readonly endure: typeof endure;
   readonly everydayLoad: typeof everydayLoad;
   readonly fill: typeof fill;
+  readonly fillForCalls: typeof fillForCalls;
   readonly fillListed: typeof fillListed;
   readonly fillObjects: typeof fillObjects;
   readonly grantLeases: typeof grantLeases;
@@ -24,8 +28,10 @@ export type Loads = {
   readonly putAtRate: typeof putAtRate;
   readonly renewLeases: typeof renewLeases;
   readonly resumeWatchers: typeof resumeWatchers;
+  readonly saveSnapshot: typeof saveSnapshot;
   readonly scan: typeof scan;
   readonly steadyState: typeof steadyState;
+  readonly timeCall: typeof timeCall;
   readonly watch: typeof watch;
   readonly watchAndList: typeof watchAndList;
   readonly writeHistory: typeof writeHistory;
@@ -35,9 +41,12 @@ export type Loads = {
 const loads: Loads = {
   compactAgain,
   compactAtFullSpeed,
+  compactBusy,
+  compactOften,
   endure,
   everydayLoad,
   fill,
+  fillForCalls,
   fillListed,
   fillObjects,
   grantLeases,
@@ -48,8 +57,10 @@ const loads: Loads = {
   putAtRate,
   renewLeases,
   resumeWatchers,
+  saveSnapshot,
   scan,
   steadyState,
+  timeCall,
   watch,
   watchAndList,
   writeHistory,

@@ -19,7 +19,8 @@ const TAIL_FACTOR = 2;
 export function neighbours(turn: Turn): Promise<void> {
   return withCluster(turn, { members: 3 }, async (cluster) => {
     await fillLoad(turn, cluster, LISTED);
-    if (turn.wants("fair-list")) await beside(turn, cluster, "fair-list", (heavy) => lists(heavy, cluster));
+    if (turn.wants("fair-list", "list-rate"))
+      await beside(turn, cluster, "fair-list", (heavy) => lists(heavy, cluster));
     if (!turn.wants("fair-put")) return;
     await warmUp(turn, cluster);
     await beside(turn, cluster, "fair-put", async (heavy) => (await putLoad(heavy, cluster)).perSecond);
@@ -48,5 +49,6 @@ async function lists(turn: Turn, cluster: Cluster): Promise<number> {
   const { perSecond, answerBytes } = await h2loadThroughput({ ...h2loadJob(turn, cluster), ...shape });
   // Responses that began before the measured time lower the average.
   if (answerBytes < (LISTED.keys * LISTED.valueBytes) / 10) throw new Error(`a list has only ${answerBytes} bytes`);
+  turn.record("list-rate", perSecond);
   return perSecond;
 }

@@ -6,11 +6,26 @@ type ScaleRowName = `${"many" | "big"}-${"fill" | "anon" | "restart" | "loop"}`;
 export type EverydayPrefix = "" | "slow-";
 type EverydayRowName = `${EverydayPrefix}${`load-${"cpu" | "disk" | "anon" | "p99"}` | `quiet-${"cpu" | "disk"}`}`;
 
+/** These rows are the mean time of one kind of call. */
+export const SMALL_CALLS = [
+  "compact-small",
+  "defrag-small",
+  "defrag-twice",
+  "snapshot-small",
+  "hashkv-small",
+  "lease-ttl",
+] as const;
+export const LARGE_CALLS = ["range-sorted", "txn-compare", "list-events", "list-several", "hashkv-large"] as const;
+export type TimedCall = (typeof SMALL_CALLS | typeof LARGE_CALLS)[number];
+
 export type RowName =
+  | TimedCall
+  | `compact-${"longest" | "busy" | "p99"}`
+  | "restore-small"
   | EverydayRowName
   | `lease-${"cpu" | "p99"}`
   | `resume-${"cpu" | "time"}`
-  | `list-${"cpu" | "time" | "keys" | "p99"}`
+  | `list-${"cpu" | "time" | "keys" | "p99" | "rate"}`
   | "recompact"
   | "recompact-p99"
   | "recompact-scale"
@@ -179,8 +194,30 @@ function scaleRows(prefix: "many" | "big", store: string, size: keyof Scale): Ro
   return rows.map((row) => ({ ...row, against: "tenth" }));
 }
 
+const SMALL_STORE: readonly Row[] = [
+  { name: "compact-small", work: "a put and a physical Compact", ...MILLIS, must: 1.5, aim: 1 },
+  { name: "compact-longest", work: "the longest of 20, beside puts", ...MILLIS, mustBe: 1_000 },
+  { name: "defrag-small", work: "a put and Defragment", ...MILLIS, must: 5, aim: 2 },
+  { name: "defrag-twice", work: "two calls of Defragment at once", ...MILLIS },
+  { name: "snapshot-small", work: "a put and Snapshot", ...MILLIS, must: 5, aim: 2 },
+  { name: "restore-small", work: "the command `snapshot restore`", ...MILLIS, must: 8, aim: 5 },
+  { name: "hashkv-small", work: "HashKV", ...MILLIS, must: 4, aim: 1.5 },
+  { name: "lease-ttl", work: "TimeToLive with all keys", ...MILLIS, must: 2, aim: 1 },
+];
+
+const LARGE_STORE: readonly Row[] = [
+  { name: "range-sorted", work: "20,000 keys in descending order", ...MILLIS, must: 1.3, aim: 0.9 },
+  { name: "txn-compare", work: "a put if all of 400 keys exist", ...MILLIS, must: 1.3, aim: 0.9 },
+  { name: "list-events", work: "list of 100,000 keys of 400 bytes", ...MILLIS, must: 1.3, aim: 0.9 },
+  { name: "list-several", work: "four lists of 50 MB at once", ...MILLIS, must: 1.3, aim: 0.9 },
+  { name: "hashkv-large", work: "HashKV", ...MILLIS, must: 4, aim: 1.5 },
+  { name: "compact-busy", work: "compaction of 20,000 old versions, at 100 puts/s", ...MILLIS, must: 1, aim: 0.7 },
+  { name: "compact-p99", work: "p99 of those puts", ...MILLIS, must: 1 },
+];
+
 const FAIR: readonly Row[] = [
-  { name: "fair-list", work: "p99 beside lists of 50 MB on 20 connections", ...MILLIS, must: 1, aim: 0.5 },
+  { name: "fair-list", work: "p99 beside lists of 50 MB on 20 connections", ...MILLIS, must: 0.2, aim: 0.1 },
+  { name: "list-rate", work: "the rate of those lists", ...RATE, must: 0.5, aim: 1 },
   { name: "fair-put", work: "p99 beside puts on 100 connections x 10 streams", ...MILLIS, must: 1, aim: 0.5 },
 ];
 
@@ -249,6 +286,8 @@ export const GROUPS: readonly Group[] = [
   { name: "many", title: "Scale: many keys", rows: scaleRows("many", "# keys", "scaleKeys"), isOptional: true },
   { name: "big", title: "Scale: many bytes", rows: scaleRows("big", "# GB", "scaleGb"), isOptional: true },
   { name: "endurance", title: "A large store, compacted every minute", rows: ENDURANCE, isOptional: true },
+  { name: "small-calls", title: "Single calls on a store of 1,000 keys", rows: SMALL_STORE },
+  { name: "large-calls", title: "Single calls on a store of 100 MB", rows: LARGE_STORE },
   { name: "fair", title: "One small call at a time, beside a heavy client", rows: FAIR },
   { name: "cold", title: "Three members that have just started", rows: COLD },
   { name: "rest", title: "Three members without requests", rows: REST },
@@ -262,7 +301,8 @@ const RELEASE: readonly RowName[] = [
   ...(["load-cpu", "load-disk", "load-anon", "load-p99", "quiet-cpu", "lease-cpu", "list-time"] as const),
   ...(["rest-first", "rest-settled"] as const),
   ...(["recompact", "recompact-p99", "anon", "restart", "put3", "kube", "lone3", "get3"] as const),
-  ...(["slow-load-p99", "join", "steady-rate", "fair-list"] as const),
+  ...(["slow-load-p99", "join", "steady-rate", "fair-list", "list-rate"] as const),
+  ...[...SMALL_STORE, ...LARGE_STORE].map(({ name }) => name),
   ...(["many-fill", "many-anon", "many-restart", "big-fill", "big-restart"] as const),
   ...(["first", "idle", "failover", "silent", "far", "watch"] as const),
 ];

@@ -37,7 +37,7 @@ export type Scale = {
 
 export const FULL: Scale = {
   rounds: 3,
-  warmUpSeconds: 8,
+  warmUpSeconds: 20,
   seconds: 4,
   watchedEvents: 1_000,
   memoryPuts: 1_000_000,
