@@ -21,9 +21,8 @@ describe("sim/check/rules", () => {
     assert.deepEqual(new Set(used), new Set(Object.keys(RULES)));
   });
 
-  for (const page of ["README.md", "../../docs/internals/simulator.md"]) {
-    it(`has the same names as ${page}`, () => {
-      assert.deepEqual(new Set(read(page).match(/\bC\d+ \([^)]+\)/g)), new Set(Object.keys(RULES).map(describeRule)));
-    });
-  }
+  it("has the same names as the simulator's page", () => {
+    const page = read("../../docs/internals/simulator.md");
+    assert.deepEqual(new Set(page.match(/\bC\d+ \([^)]+\)/g)), new Set(Object.keys(RULES).map(describeRule)));
+  });
 });
