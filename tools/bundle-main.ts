@@ -5,7 +5,7 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { type BuildOptions, type BuildResult, build, type Plugin } from "esbuild";
+import { type BuildOptions, type BuildResult, build, type Plugin, transform } from "esbuild";
 import { bundleBackupLibraries } from "./package/backup-libraries.ts";
 import { withLazyBuiltins } from "./package/builtins.ts";
 import { clientFields } from "./package/client-fields.ts";
@@ -19,6 +19,7 @@ import { PROGRAM_GUARD, requiring, withLibraryGuard } from "./package/node-guard
 import { buildPlaygroundPage } from "./package/playground-page.ts";
 import { REAL_TIME, realTimerPromises } from "./package/real-time/bundling.ts";
 import { replaceFolder } from "./package/replace-folder.ts";
+import { shiftedMap, withInlineMap, withSeparateMap } from "./package/source-maps.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const PACKAGES = join(ROOT, "packages");
@@ -26,6 +27,9 @@ const PACKAGES = join(ROOT, "packages");
 const NATIVE = ["lmdb"];
 /** Loaded only when there is a configuration file, or when there are users. */
 const SELDOM = ["yaml", "@node-rs/bcrypt"];
+const MAP = { sourcemap: "external", sourcesContent: false } as const;
+/** Bundlers for browsers warn about a map whose sources they cannot find. */
+const MAP_WITH_SOURCES = { sourcemap: "external" } as const;
 
 const programs = {
   quorate: "cli/quorate-main",
@@ -86,11 +90,17 @@ const tableCodec: Plugin = {
 const outdir = join(ROOT, "dist");
 const { "client-fetch": forBrowsers, raft, ...forNode } = { ...libraries, ...lazy };
 const results = await Promise.all([
-  bundleModules({ ...programs, ...Object.fromEntries(threads), raft }),
-  bundleModules(forNode, { plugins: [sharedClient, realTimerPromises], inject: [REAL_TIME.node] }),
-  bundleModules({ "client-fetch": forBrowsers }, { plugins: [tableCodec], inject: [REAL_TIME.web] }),
+  bundleModules({ ...programs, ...Object.fromEntries(threads) }),
+  bundleModules({ raft }, MAP_WITH_SOURCES),
+  bundleModules(forNode, { ...MAP, plugins: [sharedClient, realTimerPromises], inject: [REAL_TIME.node] }),
+  bundleModules(
+    { "client-fetch": forBrowsers },
+    { ...MAP_WITH_SOURCES, plugins: [tableCodec], inject: [REAL_TIME.web] },
+  ),
 ]);
-const outputFiles = results.flatMap((result) => result.outputFiles);
+const outputs = new Map(
+  results.flatMap(({ outputFiles }) => outputFiles.map(({ path, text }) => [basename(path), text])),
+);
 const inputs = [...new Set(results.flatMap(({ metafile }) => Object.keys(metafile.inputs)))];
 // commander's licence comes with the client commands.
 const foreign = inputs.filter((path) => /node_modules\/(?!commander\/)/.test(path));
@@ -98,17 +108,18 @@ if (foreign.length > 0)
   throw new Error(`these are others' work, whose licences the package lacks: ${foreign.join(", ")}`);
 
 /** Node can require an ES module, but Jest cannot. The other libraries find their threads through `import.meta`. */
-const { outputFiles: forJest } = await build({
-  stdin: { contents: outputFiles.find(({ path }) => path === join(outdir, "client.js"))?.text ?? "" },
+const forJest = await transform(withInlineMap(outputs.get("client.js")!, outputs.get("client.js.map")!), {
+  ...MAP,
+  sourcemap: "inline",
   format: "cjs",
   platform: "node",
   logLevel: "warning",
-  write: false,
 });
-const commonJs = Object.keys(libraries).map((name) => {
-  const text = name === "client" ? forJest[0]!.text : requiring(`./${name}.js`);
-  return [`${name}.cjs`, text] as const;
-});
+const commonJs = Object.keys(libraries).flatMap((name) =>
+  name === "client"
+    ? withSeparateMap("client.cjs", forJest.code)
+    : [[`${name}.cjs`, requiring(`./${name}.js`)] as const],
+);
 
 const types = standaloneDeclarations(
   Object.values(libraries).map((module) => `${module}.d.ts`),
@@ -118,7 +129,8 @@ const sources = inputs.map((path) => readFileSync(path, "utf8"));
 replaceFolder(
   outdir,
   new Map<string, string | Uint8Array>([
-    ...outputFiles.map(({ path, text }) => finished(basename(path, ".js"), text)),
+    ...[...Object.keys(programs), ...threads.map(([name]) => name)].map(finished),
+    ...Object.keys({ ...libraries, ...lazy }).flatMap((name) => withSeparateMap(`${name}.js`, finishedLibrary(name))),
     ...[...types].map(([path, text]) => [join("types", path), text] as const),
     ...entryDeclarations(libraries),
     ...commonJs,
@@ -129,10 +141,17 @@ replaceFolder(
   ]),
 );
 
+// The guide of 0.4.0 copies the SQLite example from this folder of the package.
+const sqliteFiles = ["database.mjs", "service.mjs", "simulate.mjs"];
+replaceFolder(
+  join(PACKAGES, "replicate/example"),
+  new Map(sqliteFiles.map((name) => [name, readFileSync(join(ROOT, "examples/sqlite", name))])),
+);
+
 /** @param modules by the names of their bundles. */
 function bundleModules(
   modules: Readonly<Record<string, string>>,
-  options: Pick<BuildOptions, "plugins" | "inject"> = {},
+  options: Pick<BuildOptions, "plugins" | "inject" | "sourcemap" | "sourcesContent"> = {},
 ): Promise<BuildResult<{ metafile: true; write: false }>> {
   return build({
     entryPoints: Object.entries(modules).map(([out, module]) => ({ in: fileOf(module, "js"), out })),
@@ -150,11 +169,20 @@ function bundleModules(
 }
 
 /** Returns the file's name and its text. */
-function finished(name: string, bundle: string): readonly [string, string] {
+function finished(name: string): readonly [string, string] {
+  const bundle = outputs.get(`${name}.js`)!;
   const isThread = threads.some(([thread]) => thread === name);
   if (name !== "server-main" && !isThread) return [`${name}.js`, guarded(name, tuned(bundle))];
   const text = withBuiltinsOnFirstUse(tuned(withPlainFields(bundle)));
   return isThread ? [`${name}.js`, withPlainClock(text)] : [`${name}.script.js`, asCachedScript(text)];
+}
+
+/** Returns a library's text, with its source map inline. */
+function finishedLibrary(name: string): string {
+  const [text, map] = [tuned(outputs.get(`${name}.js`)!), outputs.get(`${name}.js.map`)!];
+  if (name === "client-fetch") return withInlinedNumbers(withInlineMap(text, map), { sourcemap: "inline" });
+  const withGuard = withLibraryGuard(text);
+  return withInlineMap(withGuard, withGuard === text ? map : shiftedMap(map));
 }
 
 function tuned(bundle: string): string {
@@ -162,8 +190,6 @@ function tuned(bundle: string): string {
 }
 
 function guarded(name: string, text: string): string {
-  if (name === "client-fetch") return withInlinedNumbers(text);
-  if (name in libraries) return withLibraryGuard(text);
   if (name === "quorate" || name === "raftexample") return PROGRAM_GUARD + text;
   // commander is CommonJS, and requires Node's modules.
   return /^(backup|deploy|ui)-main$/.test(name) ? `const require = process.getBuiltinModule;\n${text}` : text;

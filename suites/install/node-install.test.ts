@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readdirSync, statSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, sep } from "node:path";
 import { before, describe, it } from "node:test";
 import { npm, ownToolchain, type Packed, packBuilt, tempFolder } from "@quorate/testkit";
@@ -19,10 +20,14 @@ const BESIDE = [
   "README.md",
   "package.json",
   "bench/README.md",
+  "contrib/grafana/dashboard.json",
   "docs/reference/openapi.json",
   "packages/raft/README.md",
   "packages/replicate/README.md",
   ...["database", "service", "simulate"].map((name) => `packages/replicate/example/${name}.mjs`),
+  ...readdirSync(join(ROOT, "examples"), { recursive: true, encoding: "utf8" })
+    .filter((path) => /\.(mjs|md)$/.test(path))
+    .map((path) => `examples/${path.replaceAll(sep, "/")}`),
 ];
 
 const toolchain = ownToolchain();
@@ -60,14 +65,14 @@ describe("suites/install/node-install", () => {
     const others = paths.filter(
       (path) =>
         !BESIDE.includes(path) &&
-        !/^(bin\/[a-z.]+|contrib\/(prometheus\/)?[a-z.]+|dist\/[a-z-]+\.(c?js|html|script\.js|d\.c?ts|LICENSE)|dist\/ui\/[\w-]+\.[a-z]+|dist\/types\/(.+\.d\.ts|package\.json)|docs\/.+\.(md|png|svg))$/.test(
+        !/^(bin\/[a-z.]+|contrib\/(prometheus\/)?[a-z.]+|dist\/[a-z-]+\.(c?js(\.map)?|html|script\.js|d\.c?ts|LICENSE)|dist\/ui\/[\w-]+\.[a-z]+|dist\/types\/(.+\.d\.ts|package\.json)|docs\/.+\.(md|png|svg))$/.test(
           path,
         ),
     );
     assert.deepEqual(others, []);
     assert.deepEqual(
       paths.filter((path) => /test/.test(path)),
-      [],
+      ["examples/cluster.test.mjs"],
     );
   });
 
@@ -106,6 +111,24 @@ describe("suites/install/node-install", () => {
   });
 
   withPackages("gives every library to require", () => requireLibraries(toolchain, installed));
+
+  withPackages("names the TypeScript file and line of an error, with --enable-source-maps", () => {
+    const calls = [
+      '(await import("quorate")).startCluster({ size: 0 })',
+      '(await import("quorate/client")).connect({ endpoints: [] })',
+      'require("./node_modules/quorate/dist/client.cjs").connect({ endpoints: [] })',
+      '(await import("quorate/client/fetch")).connect({ endpoints: [] })',
+      'new (await import("quorate/raft")).MemoryStorage().term(5)',
+      '(await import("quorate/replicate")).startReplica({ id: 0 })',
+    ];
+    for (const call of calls) {
+      const args = ["--enable-source-maps", "-e", `(async () => ${call})().catch((error) => console.log(error.stack))`];
+      const stack = execFileSync(toolchain.node, args, { cwd: installed, encoding: "utf8" });
+      const [, file, line, column] = /^ +at .*quorate.(packages.+\.ts):(\d+):(\d+)/m.exec(stack) ?? assert.fail(stack);
+      const source = readFileSync(join(ROOT, file), "utf8").split("\n")[line - 1];
+      assert.match(source.slice(column - 1), /^new \w*(Error|Violation)\(/, stack);
+    }
+  });
 
   withPackages("gives types that stand alone", () => {
     compileAgainst(

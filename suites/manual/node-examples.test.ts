@@ -4,11 +4,11 @@
  */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, describe, it } from "node:test";
 import { suiteCluster } from "@quorate/harness";
-import { type CodeBlock, manualBlocks, spawnNode, tempFolder } from "@quorate/testkit";
+import { type CodeBlock, freePort, manualBlocks, spawnNode, tempFolder } from "@quorate/testkit";
 import { ROOT } from "../common/root.ts";
 import { allDrivers } from "./drivers.ts";
 import { isForShell } from "./run-page.ts";
@@ -24,14 +24,30 @@ const isTypeScriptExample = ({ language, name, runBy, isOutput }: CodeBlock): bo
 const hasOwnTest = ({ runBy }: CodeBlock): boolean =>
   runBy !== undefined && readFileSync(join(ROOT, runBy), "utf8").includes(`examplesRunBy("${runBy}")`);
 
+/** Returns each `@example` in the package's types. */
+function commentExamples() {
+  const pages = readdirSync(join(ROOT, "dist/types"), { recursive: true, encoding: "utf8" });
+  return pages
+    .filter((page) => page.endsWith(".d.ts"))
+    .flatMap((page) => {
+      const source = readFileSync(join(ROOT, "dist/types", page), "utf8");
+      return [...source.matchAll(/@example\n(.*?) \*\//gs)].map(({ 1: text, index }) => ({
+        page,
+        line: source.slice(0, index).split("\n").length,
+        text: text.replace(/^ \* ?/gm, ""),
+      }));
+    });
+}
+
 describe("suites/manual/examples", () => {
   const folder = tempFolder();
-  const examples = manualBlocks()
-    .filter(isTypeScriptExample)
-    .map(({ page, line, text }) => ({ title: `${page}:${line}`, file: `${page.replace(/\W/g, "-")}-${line}`, text }));
+  const examples = [...manualBlocks().filter(isTypeScriptExample), ...commentExamples()].map(
+    ({ page, line, text }) => ({ title: `${page}:${line}`, file: `${page.replace(/\W/g, "-")}-${line}`, text }),
+  );
   const cluster = suiteCluster({ mode: "spawned", size: 1 });
   let compiled: { readonly status: number | null; readonly stdout: string };
-  before(() => {
+  before(async () => {
+    const peerPort = await freePort();
     mkdirSync(join(folder, "node_modules"));
     symlinkSync(ROOT, join(folder, "node_modules/quorate"), "junction");
     for (const { file, text } of examples) {
@@ -39,7 +55,7 @@ describe("suites/manual/examples", () => {
       assert.ok(!/connect\(\)/.test(program), "an example names its endpoints, so that they can be replaced");
       writeFileSync(
         join(folder, `${file}.mts`),
-        program.replace(/\b[23]?2379\b/g, `${cluster.members[0]?.place.clientPort}`),
+        program.replace(":7001", `:${peerPort}`).replace(/\b[23]?2379\b/g, `${cluster.members[0]?.place.clientPort}`),
       );
     }
     const flags = ["--strict", "--module", "nodenext", "--target", "es2022", "--skipLibCheck"];
@@ -72,7 +88,7 @@ describe("suites/manual/examples", () => {
   });
 
   it("compiles the TypeScript examples", () => {
-    assert.ok(examples.length > 0);
+    assert.ok(commentExamples().length > 0 && examples.length > commentExamples().length);
     assert.equal(compiled.status, 0, compiled.stdout);
   });
 

@@ -3,10 +3,10 @@
  * class at the top of a module with `var`; V8 then looks each up at every use instead of compiling it in, which costs a
  * member a tenth of its speed.
  */
-import { transformSync } from "esbuild";
+import { type TransformOptions, transformSync } from "esbuild";
 
 /** Matches an object of numbers whose name is in PascalCase. */
-const ENUM = /^const ([A-Z][a-z]\w*) = \{((?:\s+\w+: \d+,?)+)\s*\};\n/gm;
+const ENUM = /^const ([A-Z][a-z]\w*) = \{((?:\s+\w+: \d+,?)+\s*)\};\n/gm;
 
 /** @param sources the modules that went into the bundle: what any of them declares as a variable stays one. */
 export function withConstants(bundle: string, sources: readonly string[]): string {
@@ -18,19 +18,19 @@ export function withConstants(bundle: string, sources: readonly string[]): strin
 }
 
 /** Replaces named numbers with their values. Minifiers keep most of the names, which compress badly. */
-export function withInlinedNumbers(bundle: string): string {
+export function withInlinedNumbers(bundle: string, options: Pick<TransformOptions, "sourcemap"> = {}): string {
   const define: Record<string, string> = { "Number.POSITIVE_INFINITY": "Infinity" };
   const rest = bundle.replaceAll(/^const (\w+) = (\d[\d.e]*);\n/gm, (_, name: string, value: string) => {
     define[name] = value;
-    return "";
+    return "\n";
   });
   // esbuild replaces only undeclared names, so the enum's object gets another name. Bundlers drop it if it is unused.
   const renamed = rest.replaceAll(ENUM, (_, name: string, body: string) => {
     for (const [, key, value = ""] of body.matchAll(/(\w+): (\d+)/g)) define[`${name}.${key}`] = value;
     define[name] = `${name}$`;
-    return `const ${name}$ = {${body} };\n`;
+    return `const ${name}$ = {${body}};\n`;
   });
-  return transformSync(renamed, { define }).code;
+  return transformSync(renamed, { ...options, define }).code;
 }
 
 /** Equal names of several modules get numbers. */

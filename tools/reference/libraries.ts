@@ -39,6 +39,8 @@ const COMMENT = String.raw`/\*\*(?:[^*]|\*(?!/))*\*/`;
 const KEYWORD = "(?:export|import|declare|type|interface) ";
 /** With its comment. It ends before the next statement, and before the comments of that. */
 const STATEMENT = new RegExp(`^(${COMMENT}\n)?(${KEYWORD}[^]*?)\n(?=(?:${COMMENT}\n)*(?:${KEYWORD}|(?![^])))`, "gm");
+/** An example is for editors. The page links to the guide instead. */
+const EXAMPLE = /^ \* @example\n.*?(?= \*\/)/gms;
 const DECLARED = /^(export )?(?:declare )?(?:abstract )?(?:class|function|const|type|interface) (\w+)/;
 const LISTED = /^(import|export) (?:type )?(?:\{([^}]*)\}|\*)(?: from "(.*)")?;$/;
 const SPECIFIER = new RegExp(String.raw`(${COMMENT})?\s*(?:type )?(\w+)(?: as (\w+))?`, "g");
@@ -117,7 +119,7 @@ function moduleAt(path: string): Module {
   if (known !== undefined) return known;
   const module: Module = { declared: new Map(), imported: new Map(), exported: new Map(), stars: [] };
   modules.set(path, module);
-  for (const [, doc = "", statement = ""] of readFileSync(path, "utf8").matchAll(STATEMENT)) {
+  for (const [, doc = "", statement = ""] of readFileSync(path, "utf8").replace(EXAMPLE, "").matchAll(STATEMENT)) {
     const [, isExported, name] = DECLARED.exec(statement) ?? [];
     if (name === undefined) {
       addBindings(module, path, statement, doc);

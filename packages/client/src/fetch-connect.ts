@@ -14,7 +14,15 @@ export type ConnectOptions = ClientOptions & {
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
 };
 
-/** Resolves when an endpoint is ready and the user is logged in. */
+/**
+ * Resolves when an endpoint is ready and the user is logged in.
+ * @example
+ * import { connect } from "quorate/client/fetch";
+ *
+ * await using db = await connect({ endpoints: ["http://127.0.0.1:2379"] });
+ * await db.put("greeting", "hello");
+ * console.log((await db.get("greeting"))?.text()); // prints hello
+ */
 export async function connect(options: ConnectOptions = {}): Promise<Client> {
   return Client.connected(createClient(options), options);
 }

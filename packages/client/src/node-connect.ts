@@ -39,7 +39,15 @@ export type ConnectOptions = ClientOptions & {
   readonly srv?: string | SrvOptions | undefined;
 };
 
-/** Resolves when an endpoint is ready and the user is logged in. */
+/**
+ * Resolves when an endpoint is ready and the user is logged in.
+ * @example
+ * import { connect } from "quorate/client";
+ *
+ * await using db = await connect({ endpoints: ["127.0.0.1:2379"] });
+ * await db.put("greeting", "hello");
+ * console.log((await db.get("greeting"))?.text()); // prints hello
+ */
 export async function connect(options: ConnectOptions = {}): Promise<Client> {
   return Client.connected(createClient(options?.srv === undefined ? options : await resolveSrv(options)), options);
 }

@@ -50,6 +50,23 @@ import { NONE, type NodeId, type SnapshotStatus } from "./types.ts";
 /** An initial member of a new cluster. `context` is stored in its configuration entry. */
 export type Peer = { readonly id: NodeId; readonly context?: Uint8Array };
 
+/**
+ * One member of a raft cluster, without I/O or a clock.
+ * @example
+ * import { MemoryStorage, RawNode } from "quorate/raft";
+ *
+ * const storage = new MemoryStorage();
+ * const node = new RawNode({ id: 1n, storage, electionTick: 10, heartbeatTick: 1, maxInflightMsgs: 256 });
+ * node.bootstrap([{ id: 1n }]);
+ * // Run this loop after each call of tick(), step() or propose().
+ * while (node.hasReady()) {
+ *   const ready = node.ready();
+ *   storage.save(ready);
+ *   // Now send ready.messages, and apply ready.committedEntries.
+ *   node.advance();
+ * }
+ * console.log(storage.lastIndex()); // prints 1
+ */
 export class RawNode {
   readonly #raft: Raft;
   readonly #asyncStorageWrites: boolean;

@@ -7,6 +7,25 @@ import type { Replica, ReplicaOptions } from "./replica.ts";
 /**
  * Starts a replica; resolves once its peers can reach it. Commands and reads wait until a majority is running.
  * @throws ReplicaError for invalid options, and whatever the storage and the transport throw.
+ * @example
+ * import { fileStorage, httpTransport, jsonCodec, startReplica } from "quorate/replicate";
+ *
+ * let count = 0;
+ * await using replica = await startReplica({
+ *   id: 1,
+ *   members: { 1: "http://127.0.0.1:7001" },
+ *   machine: {
+ *     apply: (add: number) => (count += add),
+ *     snapshot: () => Buffer.from(String(count)),
+ *     restore(bytes) {
+ *       count = Number(Buffer.from(bytes).toString());
+ *     },
+ *   },
+ *   codec: jsonCodec<number>(),
+ *   storage: fileStorage("counter-1"),
+ *   transport: httpTransport(),
+ * });
+ * console.log(await replica.propose(5)); // prints 5
  */
 export function startReplica<Result, Command = Uint8Array>(
   options: ReplicaOptions<Result, Command>,

@@ -53,7 +53,17 @@ export type EmbeddedCluster = {
 const FLAGS = { "initial-election-tick-advance": false };
 const LEADER_TIMEOUT_MS = 30_000;
 
-/** Starts a cluster; resolves once every member serves. */
+/**
+ * Starts a cluster; resolves once every member serves.
+ * @example
+ * import { startCluster } from "quorate";
+ *
+ * await using cluster = await startCluster({ size: 3 });
+ * const db = cluster.client();
+ * await db.put("stock", "5");
+ * await (await cluster.leader()).kill();
+ * console.log((await db.get("stock"))?.text()); // prints 5
+ */
 export async function startCluster(clusterOptions: ClusterOptions = {}): Promise<EmbeddedCluster> {
   const { size = 3, log, ...given } = checkedOptions("startCluster", clusterOptions);
   const options = { ...given, flags: { ...FLAGS, ...given.flags } };

@@ -1,6 +1,7 @@
 # Runs the worker until two jobs are done and one has failed, stops it, and retries the failed job.
 has_jobs() { quorate queue status queues/mails --json | grep -F "$1"; }
 
+ln -s ../node_modules node_modules
 default_urls
 background member "Before you start"
 await logs member "ready to serve"

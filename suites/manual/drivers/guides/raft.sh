@@ -1,5 +1,7 @@
 # Runs both counters and checks their values. The first must also survive the loss of a replica, which then catches up.
-for ports in 7001/2380 7002/12380 7003/22380 8001/2379 8002/12379 8003/22379; do
+ln -s ../node_modules node_modules
+export PEER_PORTS=2380,12380,22380
+for ports in 8001/2379 8002/12379 8003/22379; do
   substitute ":${ports%/*}" ":${ports#*/}"
 done
 substitute " 8001" " 2379"
