@@ -26,7 +26,7 @@ export {
   type AcceptorOptions as DoorOptions,
   guardHttp,
 } from "./node-acceptor.ts";
-export { Ca, newCaCertificate } from "./node-ca.ts";
+export { Ca, newCaCertificate, renewCaCertificate } from "./node-ca.ts";
 export {
   type EcPair,
   type Holder,

@@ -4,7 +4,9 @@ import { subjectOfCertificate } from "./issuer.ts";
 import {
   BACKDATE_MS,
   type CertificateTerms,
+  type Holder,
   newSerial,
+  redateCertificate,
   signCertificate,
   signRevocationList,
 } from "./node-certificate.ts";
@@ -15,6 +17,17 @@ export function newCaCertificate(commonName: string, key: string, untilMs: numbe
   const subject = { commonName };
   const terms = { ...newTerms(key), subject, issuer: subject, untilMs, isAuthority: true, names: [], purposes: [] };
   return signCertificate(terms, createPrivateKey(key));
+}
+
+/**
+ * Returns a root CA's certificate with a longer validity. It keeps its constraints, and also its name, key identifier
+ * and serial number, because the certificates that it has signed can refer to all three.
+ */
+export function renewCaCertificate({ cert, key }: KeyPair, untilMs: number): string {
+  const old = new X509Certificate(cert);
+  if (!old.verify(old.publicKey)) throw new Error("this is an intermediate CA, which only its issuer can renew");
+  const fromMs = Math.min(Date.parse(old.validFrom), Date.now() - BACKDATE_MS);
+  return redateCertificate(old.raw, fromMs, Math.max(Date.parse(old.validTo), untilMs), createPrivateKey(key));
 }
 
 export class Ca {
@@ -35,13 +48,14 @@ export class Ca {
 
   /**
    * Returns a certificate for `key`, both in PEM.
+   * @param subject a string is a common name.
    * @param names the host names and addresses of a server. Without any, only a client can use the certificate.
    */
-  issue(commonName: string, names: readonly string[], key: string, untilMs: number): string {
+  issue(subject: string | Holder, names: readonly string[], key: string, untilMs: number): string {
     const terms: CertificateTerms = {
       ...newTerms(key),
       ...this.#identity,
-      subject: { commonName },
+      subject: typeof subject === "string" ? { commonName: subject } : subject,
       untilMs: Math.min(untilMs, this.untilMs),
       isAuthority: false,
       names,

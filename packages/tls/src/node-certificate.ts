@@ -1,7 +1,20 @@
 /** Writes X.509 certificates and revocation lists (RFC 5280), which Node cannot do. */
 import { createHash, generateKeyPairSync, type KeyObject, randomBytes, sign } from "node:crypto";
 import { isIP } from "node:net";
-import { bitString, boolean, element, integer, objectId, octets, sequence, Tag, text, time } from "./der.ts";
+import {
+  bitString,
+  boolean,
+  element,
+  elementsIn,
+  integer,
+  objectId,
+  octets,
+  sequence,
+  Tag,
+  text,
+  time,
+} from "./der.ts";
+import { contentOf } from "./issuer.ts";
 import { pemOf } from "./pem.ts";
 
 const ECDSA_WITH_SHA256 = "1.2.840.10045.4.3.2";
@@ -85,6 +98,18 @@ export function signCertificate(terms: CertificateTerms, signingKey: KeyObject):
     element(EXTENSIONS, sequence(...extensionsOf(terms))),
   );
   return signedPem("CERTIFICATE", content, signingKey);
+}
+
+/** Signs a copy of a certificate with other dates, and returns it in PEM. All other fields stay the same. */
+export function redateCertificate(der: Uint8Array, fromMs: number, untilMs: number, signingKey: KeyObject): string {
+  const [content] = elementsIn(contentOf(elementsIn(der)[0], Tag.Sequence));
+  const fields = elementsIn(contentOf(content, Tag.Sequence));
+  const [, algorithm, , validity] = fields.filter(({ tag }) => tag !== VERSION);
+  const copied = fields.map((field) => {
+    if (field === algorithm) return algorithmOf(signingKey);
+    return field === validity ? sequence(time(fromMs), time(untilMs)) : element(field.tag, field.content);
+  });
+  return signedPem("CERTIFICATE", sequence(...copied), signingKey);
 }
 
 export type RevocationTerms = Pick<CertificateTerms, "issuer" | "issuerKeyId" | "fromMs" | "untilMs"> & {
