@@ -6,7 +6,7 @@ export const dir: Flag<string | undefined> = option("DIR", "the cluster's folder
 
 export const days: Flag<number | undefined> = option(
   "N",
-  "new certificates are valid for at least this long; default 365",
+  "new certificates are valid for at least this long; default 365, or the last value for that certificate",
   (given, name) => {
     if (whole(given, name) === 0) throw usageError(`${name} must be at least 1`);
     return Number(given);

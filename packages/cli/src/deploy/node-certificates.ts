@@ -1,7 +1,7 @@
 /**
  * Manages the CA, the keys and the certificates in a cluster's folder. Revoking a certificate requires its serial
  * number, even after a renewal has replaced the file. So every certificate is archived in `issued/NAME` before it is
- * used. Replaced keys are archived there too.
+ * used. Replaced keys are archived there too, and the file `days` has the lifetime that was last asked for.
  */
 import { createHash, createPrivateKey, X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -14,15 +14,18 @@ import {
   parseCertificates,
   parseSubjectAltName,
   privateKeyPem,
+  renewCaCertificate,
   serialOf,
 } from "@quorate/tls";
 import { Failure } from "../ctl/failure.ts";
+import { chainProblem, hasExpired, isIssuedBy, RENEW_CA } from "./node-chain.ts";
 import { namesIn, PRIVATE, PUBLIC, readRevoked, readText, requirePair, requireText, write } from "./node-files.ts";
 
 /** The owner of a certificate: a member, an application, the root user or the backup service. */
 export type Identity = {
   readonly name: string;
-  readonly commonName: string;
+  /** The user's name. An application that logs in with a password has none. */
+  readonly commonName: string | undefined;
   /** The addresses of a member. A client has none. */
   readonly addresses: readonly string[];
   /** The folder that has `NAME.crt` and `NAME.key`, relative to the cluster's folder. */
@@ -34,10 +37,13 @@ export type Identity = {
   readonly rank: number;
 };
 
+type Owner = Pick<Identity, "name" | "folder">;
+
 export type IssueOptions = { readonly days?: number | undefined; readonly newKey?: boolean };
 
 export const CRL = "revoked.crl";
 const DAY_MS = 86_400_000;
+const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
 const CA_DAYS = 3_650;
 const DEFAULT_DAYS = 365;
 /** Each rank lengthens a certificate's lifetime by this fraction, which is a week for a one-year certificate. */
@@ -68,7 +74,33 @@ export class Certificates {
    * operator keeps the key offline.
    */
   ca(): Ca {
-    return new Ca(requirePair(join(this.#dir, "ca")));
+    const pair = requirePair(join(this.#dir, "ca"));
+    if (hasExpired(new X509Certificate(pair.cert))) throw new Failure(`the CA has expired: ${RENEW_CA}`);
+    return new Ca(pair);
+  }
+
+  /** Extends the CA that belongs to ca.key. Everything else in ca.crt stays. */
+  async renewCa(): Promise<void> {
+    const path = join(this.#dir, "ca.crt");
+    const pair = requirePair(join(this.#dir, "ca"));
+    const { raw } = new X509Certificate(pair.cert);
+    const renewed = renewCaCertificate(pair, Date.now() + CA_DAYS * DAY_MS).trim();
+    const text = requireText(path).replace(PEM_CERTIFICATE, (pem) =>
+      parseCertificates(pem)[0]?.raw.equals(raw) ? renewed : pem,
+    );
+    await write(path, text, text.includes("PRIVATE KEY") ? PRIVATE : PUBLIC);
+  }
+
+  /** Returns why members would refuse an identity's certificate. A revoked certificate is meant to be refused. */
+  problemOf(identity: Identity): string | undefined {
+    if (this.isRevoked(identity)) return undefined;
+    const [cert, ca] = [requireText(this.#path(identity, "crt")), requireText(join(this.#dir, "ca.crt"))];
+    return chainProblem(`${identity.name}.crt`, cert, ca);
+  }
+
+  lacksCommonName(owner: Owner): boolean {
+    const certificate = this.#current(owner);
+    return certificate !== undefined && !/(^|\+ )CN=/m.test(certificate.subject ?? "");
   }
 
   /** Issues a certificate, unless the identity already has one for its key and all of its addresses. */
@@ -82,7 +114,7 @@ export class Certificates {
   }
 
   /** Signs a new certificate, and returns the time at which it expires. */
-  async issue(identity: Identity, { days = DEFAULT_DAYS, newKey = false }: IssueOptions): Promise<number> {
+  async issue(identity: Identity, { days, newKey = false }: IssueOptions): Promise<number> {
     const { name, commonName, addresses, rank } = identity;
     const [keyPath, certPath] = [this.#path(identity, "key"), this.#path(identity, "crt")];
     if (!newKey && this.isRevoked(identity))
@@ -91,11 +123,14 @@ export class Certificates {
     // If the key file is missing, use the old certificate instead. It has the public key, which is all the CA needs.
     const kept = newKey ? undefined : (oldKey ?? oldCertificate?.toString());
     const key = kept ?? generateKey();
-    const untilMs = Date.now() + days * DAY_MS * (1 + rank * LIFETIME_PER_RANK);
-    const certificate = new X509Certificate(this.ca().issue(commonName, addresses, key, untilMs));
+    const untilMs = Date.now() + (days ?? this.#lastDays(name)) * DAY_MS * (1 + rank * LIFETIME_PER_RANK);
+    const certificate = new X509Certificate(
+      this.ca().issue(commonName ?? { organization: name }, addresses, key, untilMs),
+    );
     const archive = join(this.#dir, "issued", name);
     for (const one of oldCertificate ? [oldCertificate, certificate] : [certificate])
       await write(join(archive, `${one.serialNumber}.crt`), one.toString(), PUBLIC);
+    if (days !== undefined) await write(join(archive, "days"), `${days}\n`, PUBLIC);
     if (kept === undefined) {
       if (oldKey !== undefined) await write(join(archive, `${digestOf(oldKey)}.key`), oldKey, PRIVATE);
       await write(keyPath, key, PRIVATE);
@@ -123,6 +158,17 @@ export class Certificates {
     return files.flatMap((file) => parseCertificates(requireText(join(archive, file))));
   }
 
+  /** Returns the archived certificates and the current one, which is not archived if it was signed by hand. */
+  knownOf(owner: Owner): X509Certificate[] {
+    const [issued, current] = [this.issuedTo(owner.name), this.#current(owner)];
+    return current === undefined || issued.some(({ raw }) => raw.equals(current.raw)) ? issued : [...issued, current];
+  }
+
+  /** A revocation list applies only to the certificates of the CA that has signed the list. */
+  canRevoke(certificate: X509Certificate): boolean {
+    return isIssuedBy(certificate, new X509Certificate(requirePair(join(this.#dir, "ca")).cert));
+  }
+
   /** Returns the certificates whose key is not the key of the identity's current certificate. */
   issuedForOldKeys(identity: Identity): X509Certificate[] {
     const { publicKey } = new X509Certificate(requireText(this.#path(identity, "crt")));
@@ -137,8 +183,15 @@ export class Certificates {
     await write(path, this.ca().revoke([...serials]), PUBLIC);
   }
 
-  #current(identity: Identity): X509Certificate | undefined {
-    return parseCertificates(readText(this.#path(identity, "crt")) ?? "")[0];
+  #lastDays(name: string): number {
+    const path = join(this.#dir, "issued", name, "days");
+    const days = Number(readText(path) ?? DEFAULT_DAYS);
+    if (!Number.isInteger(days) || days < 1) throw new Failure(`${path} is damaged: give --days`);
+    return days;
+  }
+
+  #current(owner: Owner): X509Certificate | undefined {
+    return parseCertificates(readText(this.#path(owner, "crt")) ?? "")[0];
   }
 
   #hasCurrentKey(identity: Identity, certificate: X509Certificate): boolean {
@@ -151,7 +204,7 @@ export class Certificates {
     }
   }
 
-  #path({ folder, name }: Identity, extension: "crt" | "key"): string {
+  #path({ folder, name }: Owner, extension: "crt" | "key"): string {
     return join(this.#dir, folder, `${name}.${extension}`);
   }
 }

@@ -14,12 +14,14 @@ import { Failure, usageError } from "../ctl/failure.ts";
 import type { Output } from "../ctl/output.ts";
 import { type Merge, mergeVariables, mergeWhole } from "./merge.ts";
 import { Certificates, CRL, type Identity, type IssueOptions } from "./node-certificates.ts";
-import { namesIn, PRIVATE, PUBLIC, requireText, update, write } from "./node-files.ts";
+import { namesIn, PRIVATE, PUBLIC, readText, requireText, update, write } from "./node-files.ts";
 import { ARCHIVE_LINK, archiveFolder, PACKAGE } from "./node-program.ts";
 import { MEMBER_USER, membersLackingAddresses, type Plan, parseName, parsePlan, planText } from "./plan.ts";
-import { adminShell, BACKUP_UNIT, backupSettings, memberSettings, prometheusConfig, STARTED } from "./settings.ts";
+import { adminShell, backupSettings, backupUnit, memberSettings, prometheusConfig, STARTED } from "./settings.ts";
 
 const PLAN = "cluster.json";
+/** The operator may create this file, with settings for all members, including those that are added later. */
+const SHARED_SETTINGS = "members.env";
 const STARTED_TEXT = "The cluster has started, so a newly installed member must not form an empty cluster.\n";
 /**
  * Certificates get staggered lifetimes, so that they do not all expire at once. Applications cycle through this many
@@ -91,13 +93,17 @@ export class ClusterFolder {
     const client = (name: string, folder: string, offset: number): Identity => {
       return { name, commonName: name, addresses: [], folder, rank: plan.members.length + offset };
     };
+    const application = (name: string, i: number): Identity => {
+      const identity = client(parseName(name), join("apps", name), 2 + (i % APPLICATION_RANKS));
+      return this.certificates.lacksCommonName(identity) ? { ...identity, commonName: undefined } : identity;
+    };
     return [
       ...plan.members.map(({ name, addresses }, rank) => {
         return { name, commonName: MEMBER_USER, addresses, folder: join("machines", name), rank };
       }),
       client("backup", join("machines", "admin"), 0),
       client("root", ".", 1),
-      ...applications.map((name, i) => client(parseName(name), join("apps", name), 2 + (i % APPLICATION_RANKS))),
+      ...applications.map(application),
     ];
   }
 
@@ -131,9 +137,11 @@ export class ClusterFolder {
     }
     const crl = readFileSync(this.path(CRL));
     const unit = requireText(join(PACKAGE, "contrib/quorate.service"));
+    const shared = readText(this.path(SHARED_SETTINGS))?.trim();
+    const suffix = shared ? `\n# From ${SHARED_SETTINGS}\n${shared}\n` : "";
     for (const member of plan.members) {
       const folder = join("machines", member.name);
-      await this.#update(join(folder, "quorate.env"), memberSettings(plan, member), mergeVariables, PRIVATE);
+      await this.#update(join(folder, "quorate.env"), memberSettings(plan, member) + suffix, mergeVariables, PRIVATE);
       await this.#update(join(folder, "quorate.service"), unit.slice(unit.indexOf("[Unit]")));
       await write(this.path(folder, CRL), crl, PUBLIC);
       if (existsSync(this.path(STARTED))) await write(this.path(folder, STARTED), STARTED_TEXT, PUBLIC);
@@ -141,7 +149,7 @@ export class ClusterFolder {
     // The backup service does not read the revocation list, but `deploy install` needs it to refuse a revoked key.
     await write(this.path("machines/admin", CRL), crl, PUBLIC);
     await this.#update("machines/admin/quorate-backup.env", backupSettings(plan), mergeVariables, PRIVATE);
-    await this.#update("machines/admin/quorate-backup.service", BACKUP_UNIT);
+    await this.#update("machines/admin/quorate-backup.service", backupUnit(unit));
     await this.#update("env.sh", adminShell(plan, this.dir), mergeVariables, PRIVATE);
     const rules = join(archiveFolder() === undefined ? PACKAGE : ARCHIVE_LINK, "contrib/prometheus/alerts.yaml");
     await this.#update("prometheus.yml", prometheusConfig(plan, rules));

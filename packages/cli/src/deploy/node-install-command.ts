@@ -1,23 +1,34 @@
 /** The `deploy install` command. It never restarts a member, so it can run on all machines at once with no outage. */
-import { chmodSync, chownSync, mkdirSync } from "node:fs";
+import { chmodSync, chownSync, existsSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { type Command, command } from "../ctl/command.ts";
 import { usageError } from "../ctl/failure.ts";
 import type { Output } from "../ctl/output.ts";
 import { option } from "../ctl/values.ts";
+import { driftNotes, localEditWarning } from "./drift.ts";
 import { notEmpty } from "./flags.ts";
+import { CLUSTER_STATE, decideJoinOnly } from "./join-only.ts";
 import { changedVariables, type Merge, mergeVariables, mergeWhole, variablesOf } from "./merge.ts";
 import { CRL } from "./node-certificates.ts";
-import { PRIVATE, PUBLIC, readText, requireText, update, write } from "./node-files.ts";
+import { namesIn, PRIVATE, PUBLIC, readText, requireText, update, write } from "./node-files.ts";
 import {
   checkInstallable,
+  hasOlderCertificate,
   type InstalledPaths,
   installedPaths,
   type MachineFolder,
   readMachineFolder,
 } from "./node-machine-folder.ts";
-import { checkSystem, ensureAccount, ensureProgram, isOwnAddress, runIdOf, systemctl } from "./node-system.ts";
-import { JOIN_ONLY } from "./settings.ts";
+import {
+  type Account,
+  checkSystem,
+  ensureAccount,
+  ensureProgram,
+  isOwnAddress,
+  runIdOf,
+  systemctl,
+} from "./node-system.ts";
+import { backupPaths } from "./settings.ts";
 
 /** With the set-group-ID bit, a new key belongs to the service's group from the moment that it is created. */
 const ETC_MODE = 0o2750;
@@ -38,10 +49,14 @@ export const install: Command = command({
     const folder = readMachineFolder(resolve(dir));
     const paths = installedPaths(root ?? "/", folder);
     checkInstallable(folder, paths);
+    if (hasOlderCertificate(folder, paths))
+      out.note(
+        `Warning: ${folder.name}.crt is older than the certificate that it replaces. If ${dir} is an old copy, install the current folder.`,
+      );
     // With a stricter umask, the service could not read its files.
     process.umask(0o022);
     if (root !== undefined) {
-      await installFiles(folder, paths, PRIVATE, out);
+      await installFiles(folder, paths, undefined, out);
       return out.result({}, `Installed the files of ${folder.name} below ${root}.`);
     }
     await checkAddress(folder, paths);
@@ -50,7 +65,7 @@ export const install: Command = command({
     mkdirSync(paths.etc, { recursive: true, mode: 0o700 });
     chownSync(paths.etc, 0, account.gid);
     chmodSync(paths.etc, ETC_MODE);
-    const hasChanged = await installFiles(folder, paths, GROUP_READABLE, out);
+    const hasChanged = await installFiles(folder, paths, account, out);
     out.result({ service: folder.service }, `Installed ${folder.name}. ${await start(folder, paths, hasChanged)}`);
   },
 });
@@ -73,33 +88,78 @@ async function checkAddress({ dir, service, settings }: MachineFolder, { bases }
 async function installFiles(
   folder: MachineFolder,
   paths: InstalledPaths,
-  keyMode: number,
+  account: Account | undefined,
   out: Output,
 ): Promise<boolean> {
   const { name, pair, crl } = folder;
-  const [oldSettings = "", oldUnit] = [readText(paths.settings), readText(paths.unit)];
+  const [oldSettings = "", oldUnit] = [readText(paths.settings), unitText(paths)];
   const editable = (path: string, text: string, merge: Merge, mode: number): Promise<void> => {
     mkdirSync(dirname(path), { recursive: true });
     return update({ path, basePath: join(paths.bases, basename(path)), merge, mode }, text, out);
   };
-  // A machine that is added to an existing cluster may only join it. Without this rule, replacing all machines would
-  // create an empty cluster without auth. To restore a backup, the operator must remove the JOIN_ONLY setting. So the
-  // setting is written only once and is not part of the generated text, where a later install could bring it back.
-  if (oldSettings === "" && folder.hasClusterStarted) {
-    mkdirSync(dirname(paths.settings), { recursive: true });
-    await write(paths.settings, folder.settings + JOIN_ONLY, PRIVATE);
-    out.note(`${name} waits to join the existing cluster. If all members are lost, see the end of ${paths.settings}.`);
-  }
   await editable(join(paths.etc, "ca.crt"), folder.ca, mergeWhole, PUBLIC);
-  await write(join(paths.etc, `${name}.key`), pair.key, keyMode);
+  await installKey(join(paths.etc, `${name}.key`), pair.key, account);
   await write(join(paths.etc, `${name}.crt`), `${pair.cert}\n`, PUBLIC);
   // Write the revocation list after the new certificate, because the list may revoke the old certificate.
   await write(join(paths.etc, CRL), crl, PUBLIC);
   // The settings file is private, because operators add secrets to it, such as the credentials of a bucket.
   await editable(paths.settings, folder.settings, mergeVariables, PRIVATE);
   await editable(paths.unit, folder.unit, mergeWhole, PUBLIC);
-  const changed = changedVariables(oldSettings, requireText(paths.settings));
-  return oldUnit !== readText(paths.unit) || changed.some((variable) => !FOR_EMPTY_MEMBER.test(variable));
+  if (folder.service === "quorate") await installJoinOnly(folder, paths, oldSettings === "", out);
+  else await installBackupPaths(paths);
+  const settings = requireText(paths.settings);
+  for (const note of driftNotes(name, paths.settings, {
+    before: oldSettings,
+    after: settings,
+    folder: folder.settings,
+  }))
+    out.note(note);
+  if (readText(paths.unit) !== folder.unit) out.note(localEditWarning(paths.unit));
+  const changed = changedVariables(oldSettings, settings);
+  return oldUnit !== unitText(paths) || changed.some((variable) => !FOR_EMPTY_MEMBER.test(variable));
+}
+
+/** Also repairs the owner and the mode of a key whose content is unchanged. */
+async function installKey(path: string, key: string, account: Account | undefined): Promise<void> {
+  const wanted = account === undefined ? PRIVATE : GROUP_READABLE;
+  await write(path, key, wanted);
+  const { mode, uid, gid } = statSync(path);
+  if (account !== undefined && (uid !== 0 || gid !== account.gid)) chownSync(path, 0, account.gid);
+  // With --root, it is the operator who lets the service's group read the key, and we must not undo that.
+  if (![wanted, GROUP_READABLE].includes(mode & 0o777)) chmodSync(path, wanted);
+}
+
+async function installJoinOnly(
+  { name, hasClusterStarted }: MachineFolder,
+  paths: InstalledPaths,
+  isFirst: boolean,
+  out: Output,
+): Promise<void> {
+  const record = join(paths.bases, "join-only");
+  const before = { settings: requireText(paths.settings), wasSet: !isFirst && existsSync(record) };
+  const { settings, wasSet } = decideJoinOnly(before, unitText(paths), hasClusterStarted);
+  // In this order, an interruption never looks as if the operator had removed the setting.
+  if (!wasSet) rmSync(record, { force: true });
+  if (settings !== before.settings) {
+    await write(paths.settings, settings, PRIVATE);
+    out.note(
+      wasSet
+        ? `Without data, ${name} waits to join the existing cluster. If all members are lost, see the end of ${paths.settings}.`
+        : `Removed ${CLUSTER_STATE}, so that ETCD_RESTORE_FROM takes effect.`,
+    );
+  }
+  if (wasSet) await write(record, `${CLUSTER_STATE} is not added again while this file exists.\n`, PRIVATE);
+}
+
+function installBackupPaths({ unit, settings }: InstalledPaths): Promise<void> {
+  mkdirSync(`${unit}.d`, { recursive: true });
+  return write(`${unit}.d/deploy-paths.conf`, backupPaths(variablesOf(requireText(settings))), PUBLIC);
+}
+
+/** Returns the text of the installed unit and its drop-ins. */
+function unitText({ unit }: InstalledPaths): string {
+  const dropIns = namesIn(`${unit}.d`).filter((file) => file.endsWith(".conf"));
+  return [unit, ...dropIns.map((file) => join(`${unit}.d`, file))].map(readText).join("\n");
 }
 
 /** Enables and starts the service, and returns a sentence about its state. */

@@ -1,12 +1,17 @@
 /** `deploy init` and `deploy member`, which update cluster.json and the machines' folders. They use no network. */
 import { existsSync } from "node:fs";
 import { type Command, command } from "../ctl/command.ts";
-import { usageError } from "../ctl/failure.ts";
+import { Failure, usageError } from "../ctl/failure.ts";
+import type { Output } from "../ctl/output.ts";
 import { option, toggle } from "../ctl/values.ts";
+import { movedAdvice } from "./drift.ts";
 import { days, dir } from "./flags.ts";
+import { RENEW_CA } from "./node-chain.ts";
 import { ClusterFolder } from "./node-cluster-folder.ts";
 import {
   checkPlan,
+  hostPort,
+  lastingAddresses,
   type Member,
   type Plan,
   parseAddress,
@@ -58,6 +63,7 @@ export const init: Command = command({
       await folder.savePlan(plan);
       await folder.generate(plan, flags);
     });
+    checkCertificates(folder, plan, out);
     const rows = [
       ...members.map(({ name, addresses }) => [name, addresses[0]] as const),
       ["admin", plan.admin] as const,
@@ -69,6 +75,14 @@ export const init: Command = command({
     if (stored === undefined) out.line("Then run `quorate deploy auth` here.");
   },
 });
+
+/** Only an expired CA is an error. Other problems can be temporary, while the operator supplies certificates. */
+function checkCertificates(folder: ClusterFolder, plan: Plan, out: Output): void {
+  const problems = folder.identities(plan).map((identity) => folder.certificates.problemOf(identity));
+  const expiredCa = problems.slice(0, plan.members.length).find((problem) => problem?.endsWith(RENEW_CA));
+  if (expiredCa !== undefined) throw new Failure(expiredCa);
+  for (const problem of new Set(problems)) if (problem !== undefined) out.note(`Warning: ${problem}`);
+}
 
 export const member: Command = command({
   name: "member",
@@ -99,7 +113,7 @@ export const member: Command = command({
       }
       const [given, ...others] = parseMembers([word], flags.replica);
       if (others.length > 0) throw usageError("give one member at a time");
-      await setMember(folder, given!, flags);
+      await setMember(folder, given!, flags, out);
       const path = folder.path("machines", given!.name);
       out.result({ folder: path }, `Copy ${path} to ${given!.addresses[0]}, and install it there.`, ...UPDATE_OTHERS);
     });
@@ -110,6 +124,7 @@ async function setMember(
   folder: ClusterFolder,
   given: Member,
   { replace, days }: { readonly replace: boolean; readonly days: number | undefined },
+  out: Output,
 ): Promise<void> {
   const { name } = given;
   const { certificates } = folder;
@@ -121,17 +136,26 @@ async function setMember(
   if (hasMoved && !replace)
     throw usageError(`${name} has the address ${old.addresses[0]}: add --replace if a new machine takes its place`);
   if (given.isReplica && old?.isReplica === false) throw usageError(`${name} is a voter, and cannot become a replica`);
+  // A certificate that the operator has supplied for the new machine cannot be given further addresses.
+  const needsCertificate =
+    replace && !certificates.isSupplied({ ...folder.identity(before, name), addresses: given.addresses });
+  const kept = needsCertificate ? lastingAddresses(before, old!).filter((one) => !given.addresses.includes(one)) : [];
+  const addresses = [...given.addresses, ...kept] as const;
   const members = old
-    ? before.members.map((one) => (one === old ? { ...old, addresses: given.addresses } : one))
+    ? before.members.map((one) => (one === old ? { ...old, addresses } : one))
     : [...before.members, given];
   const plan = checkPlan({ ...before, members });
   const identity = folder.identity(plan, name);
-  const newKey = certificates.isRevoked(identity) || (replace && !certificates.isSupplied(identity));
+  const newKey = certificates.isRevoked(identity) || needsCertificate;
   // Issue the certificate before saving cluster.json, so that the file never lists a member without a certificate.
   if (newKey) await certificates.issue(identity, { days, newKey });
   else await certificates.ensure(identity, { days });
   await folder.savePlan(plan);
   await folder.generate(plan);
+  const dropped = old?.addresses.slice(1).filter((one) => !addresses.includes(one)) ?? [];
+  if (kept.length > 0) out.note(`${name} keeps ${kept.join(", ")} in its certificate.`);
+  if (dropped.length > 0) out.note(`Warning: ${name} no longer has ${dropped.join(", ")} among its addresses.`);
+  if (hasMoved) out.note(movedAdvice(name, `https://${hostPort(addresses[0], plan.ports.peer)}`));
 }
 
 async function removeMember(folder: ClusterFolder, name: string): Promise<void> {

@@ -8,8 +8,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type KeyPair, parseCertificates, serialOf } from "@quorate/tls";
 import { usageError } from "../ctl/failure.ts";
-import { changedVariables, variablesOf } from "./merge.ts";
+import { changedVariables, mergeWhole, variablesOf } from "./merge.ts";
 import { CRL } from "./node-certificates.ts";
+import { chainProblem } from "./node-chain.ts";
 import { readRevoked, readText, requirePair, requireText } from "./node-files.ts";
 import { parseName } from "./plan.ts";
 import { ETC, STARTED } from "./settings.ts";
@@ -60,7 +61,12 @@ export function readMachineFolder(dir: string): MachineFolder {
 }
 
 export function checkInstallable(folder: MachineFolder, paths: InstalledPaths): void {
-  const problem = caProblem(folder, paths) ?? settingsProblem(folder, paths) ?? certificateProblem(folder, paths);
+  const problem =
+    caProblem(folder, paths) ??
+    exportProblem(folder, paths) ??
+    settingsProblem(folder, paths) ??
+    trustProblem(folder, paths) ??
+    revocationProblem(folder, paths);
   if (problem !== undefined) throw usageError(`${problem}\nNothing was changed.`);
 }
 
@@ -85,15 +91,40 @@ function settingsProblem({ dir, service, name, settings }: MachineFolder, paths:
   return `${paths.settings} was written by hand, and differs in ${conflicts.join(", ")}: edit the folder's ${service}.env to match, or move that file away`;
 }
 
-function certificateProblem({ dir, name, pair }: MachineFolder, { etc }: InstalledPaths): string | undefined {
-  const { validFrom, validTo, serialNumber } = new X509Certificate(pair.cert);
-  if (Date.parse(validFrom) > Date.now()) return `${name}.crt is not valid before ${validFrom}: check the clocks`;
-  if (Date.parse(validTo) < Date.now())
-    return `${name}.crt has expired: run \`quorate deploy renew\`, and copy the folder again`;
+function exportProblem({ dir, service }: MachineFolder, { settings }: InstalledPaths): string | undefined {
+  for (const path of [join(dir, `${service}.env`), settings]) {
+    const [, name] = /^\s*export\s+(\w+)\s*=/m.exec(readText(path) ?? "") ?? [];
+    if (name !== undefined) return `systemd ignores "export ${name}" in ${path}: remove the word export`;
+  }
+  return undefined;
+}
+
+/** Checks the certificate against the CAs that the machine will have, which are its own if they were edited there. */
+function trustProblem({ name, pair, ca }: MachineFolder, { etc, bases }: InstalledPaths): string | undefined {
+  const path = join(etc, "ca.crt");
+  const { text } = mergeWhole({ base: readText(join(bases, "ca.crt")), current: readText(path) ?? ca, next: ca });
+  const problem = chainProblem(`${name}.crt`, pair.cert, text);
+  if (problem === undefined) return undefined;
+  const advice =
+    text === ca ? "Then copy the folder again." : `You have edited ${path}: remove it to use the folder's.`;
+  return `${problem}\n${advice}`;
+}
+
+/** An older certificate is not refused, because the operator may want to undo a renewal. */
+export function hasOlderCertificate({ name, pair }: MachineFolder, { etc }: InstalledPaths): boolean {
+  const [installed] = parseCertificates(readText(join(etc, `${name}.crt`)) ?? "");
+  if (installed === undefined) return false;
+  const given = new X509Certificate(pair.cert);
+  const gain = (date: "validFrom" | "validTo"): number => Date.parse(given[date]) - Date.parse(installed[date]);
+  return (gain("validFrom") || gain("validTo")) < 0;
+}
+
+function revocationProblem({ dir, name, pair }: MachineFolder, { etc }: InstalledPaths): string | undefined {
+  const { serialNumber } = new X509Certificate(pair.cert);
   const revoked = readRevoked(join(dir, CRL));
   if (revoked.has(serialOf(serialNumber)))
     return `${name}.crt is revoked: run \`quorate deploy renew ${name} --new-key\`, and copy the folder again`;
   if ([...readRevoked(join(etc, CRL))].some((serial) => !revoked.has(serial)))
-    return `${dir} is an old copy, which lacks a revocation of ${join(etc, CRL)}: copy the folder again`;
+    return `${dir} is an old copy, which lacks a revocation of ${join(etc, CRL)}: copy the folder again\nIf you have restored the cluster's folder, see docs/reference/deployment.md#a-lost-admin-machine`;
   return undefined;
 }

@@ -118,6 +118,15 @@ export function membersLackingAddresses({ members }: Plan): Member[] {
   });
 }
 
+/**
+ * Returns the further addresses of a member that also apply to its next machine, such as those of a load balancer.
+ * An IP address that no other member lists is taken to belong to the old machine.
+ */
+export function lastingAddresses({ members }: Plan, { name, addresses }: Member): string[] {
+  const ofOthers = members.flatMap((one) => (one.name === name ? [] : one.addresses));
+  return addresses.slice(1).filter((address) => kindOf(address) === "name" || ofOthers.includes(address));
+}
+
 export function kindOf(address: string): "ipv4" | "ipv6" | "name" {
   if (address.includes(":")) return "ipv6";
   return /^[\d.]+$/.test(address) ? "ipv4" : "name";

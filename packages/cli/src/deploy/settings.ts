@@ -7,11 +7,6 @@ export const ETC = "/etc/quorate";
 
 /** `deploy auth` creates a marker file with this name, to record that the cluster has started. */
 export const STARTED = "cluster-started";
-/** A machine that is installed after the cluster has started gets this setting too. */
-export const JOIN_ONLY = `
-# This member never forms a new cluster. Remove the next line to restore a backup, or to start again without data.
-ETCD_INITIAL_CLUSTER_STATE=existing
-`;
 
 export function memberSettings(plan: Plan, { name, addresses: [address], isReplica }: Member): string {
   const { client, peer, metrics } = plan.ports;
@@ -66,7 +61,9 @@ ETCDCTL_KEY=${ETC}/backup.key
 `;
 }
 
-export const BACKUP_UNIT = `[Unit]
+/** The backup gets the member's sandbox, which is the end of the member's unit, from `UMask` on. */
+export function backupUnit(memberUnit: string): string {
+  return `[Unit]
 Description=Continuous backup of Quorate
 Wants=network-online.target
 After=network-online.target
@@ -77,14 +74,25 @@ EnvironmentFile=/etc/default/quorate-backup
 User=quorate
 StateDirectory=quorate-backup
 StateDirectoryMode=0700
-UMask=0077
-NoNewPrivileges=yes
+Environment=XDG_CACHE_HOME=%C/quorate-backup
+CacheDirectory=quorate-backup
+CacheDirectoryMode=0700
 Restart=always
 RestartSec=5
+${memberUnit.slice(memberUnit.indexOf("UMask="))}`;
+}
 
-[Install]
-WantedBy=multi-user.target
-`;
+/** Returns a drop-in for the backup's unit, which opens the sandbox for the paths in the backup's settings. */
+export function backupPaths(variables: ReadonlyMap<string, string>): string {
+  const written = ["QUORATE_BACKUP_TO", "TMPDIR"].flatMap((name) => variables.get(name)?.match(/^\/.*/) ?? []);
+  const uses = (place: RegExp): boolean => [...variables.values()].some((value) => place.test(value));
+  const lines = [
+    ...written.map((path) => `ReadWritePaths=${JSON.stringify(`-${path.replaceAll("%", "%%")}`)}`),
+    ...(uses(/^\/(home|root)\//) ? ["ProtectHome=read-only"] : []),
+    ...(uses(/^(\/var)?\/tmp\//) ? ["PrivateTmp=no"] : []),
+  ];
+  return `# "quorate deploy install" overwrites this file.\n[Service]\n${lines.join("\n")}\n`;
+}
 
 export function adminShell(plan: Plan, dir: string): string {
   return `# Source this file to connect "quorate" and "etcdctl" to the cluster, as the user root.

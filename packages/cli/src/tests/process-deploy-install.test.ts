@@ -35,7 +35,10 @@ umask 077
 /$top/quorate deploy init m1=127.0.0.1 m2=192.0.2.222 --admin 127.0.0.1 > /dev/null
 cd quorate-cluster/machines
 /$top/quorate deploy install m2 2>&1 | grep -o 'does not have that address'
-for folder in m1 admin m1; do /$top/quorate deploy install $folder > /dev/null; done
+for folder in m1 admin; do /$top/quorate deploy install $folder > /dev/null; done
+chown root:root /etc/quorate/m1.key
+chmod 604 /etc/quorate/m1.key
+/$top/quorate deploy install m1 > /dev/null
 readlink /usr/local/bin/quorate /opt/quorate
 stat -c '%a %U:%G %n' /etc/quorate /etc/quorate/*.key /etc/default/quorate
 systemctl is-enabled quorate quorate-backup

@@ -1,7 +1,8 @@
 /** `quorate deploy` on real files, judged by OpenSSL and etcd. The manual's tests run whole clusters from its files. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { X509Certificate } from "node:crypto";
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { once } from "node:events";
 import {
   appendFileSync,
   cpSync,
@@ -13,10 +14,12 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
+import { request } from "node:https";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { describe, it } from "node:test";
-import { ETCD_RELEASES, freePort, skipWithoutLinux, spawnLogged, tempFolder } from "@quorate/testkit";
-import { selfSignedPair } from "@quorate/tls";
+import { ETCD_RELEASES, freePort, skipWithoutLinux, spawnLogged, tempFolder, unpackReleased } from "@quorate/testkit";
+import { Ca, newCaCertificate, selfSignedPair, signCertificate } from "@quorate/tls";
 import { variablesOf } from "../deploy/merge.ts";
 import { Ctl, INSTALLED } from "../testing/node-ctl.ts";
 
@@ -33,6 +36,8 @@ function adminMachine() {
     readdirSync(dir, { recursive: true, encoding: "utf8" }).filter((file) => statSync(path(file)).isFile());
   const run = (line: string, ...more: string[]) => new Ctl({ HOME }).run("deploy", ...line.split(" "), ...more);
   return {
+    install: `install --root ${root}`,
+    settings: join(root, "etc/default/quorate"),
     path,
     read,
     root,
@@ -51,6 +56,28 @@ function adminMachine() {
   };
 }
 
+/**
+ * Unpacks what 0.4.0 wrote for 3 members, with certificates that last until 2100. m1 is installed as a founder below
+ * `root`, and m2 as a later machine below `root/later`. m3 also has the addresses lb.example and 10.1.0.3.
+ */
+function released() {
+  const machine = adminMachine();
+  const unpacked = unpackReleased("deploy", "3f41d84", tempFolder());
+  cpSync(join(unpacked, "cluster"), machine.path("."), { recursive: true });
+  cpSync(join(unpacked, "root"), machine.root, { recursive: true });
+  /** Returns the CA's certificate with other dates, which are relative to now. */
+  const caValid = (fromMs: number, untilMs: number) => {
+    const { subject, publicKey } = new X509Certificate(machine.read("ca.crt"));
+    const name = { commonName: subject.slice("CN=".length) };
+    const terms = { serial: Uint8Array.of(1), subject: name, issuer: name, publicKey, names: [], purposes: [] };
+    const dates = { fromMs: Date.now() + fromMs, untilMs: Date.now() + untilMs };
+    return signCertificate({ ...terms, ...dates, isAuthority: true }, createPrivateKey(machine.read("ca.key")));
+  };
+  return { ...machine, caValid, m1: machine.path("machines/m1") };
+}
+
+const DAY_MS = 86_400_000;
+const stateIn = (path: string) => variablesOf(readFileSync(path, "utf8")).get("ETCD_INITIAL_CLUSTER_STATE");
 const VERIFY = "openssl verify -x509_strict -CAfile ca.crt -crl_check -CRLfile revoked.crl";
 
 describe("cli/process-deploy", { skip }, () => {
@@ -111,9 +138,7 @@ describe("cli/process-deploy", { skip }, () => {
   });
 
   it("installs a new member list without losing edits, and refuses the wrong folder", async () => {
-    const { ok, refuses, path, read, root } = adminMachine();
-    const install = `install --root ${root}`;
-    const settings = join(root, "etc/default/quorate");
+    const { ok, refuses, path, read, install, settings } = adminMachine();
     await ok(THREE);
     await ok(install, path("machines/m1"));
     cpSync(path("machines/m1"), path("old"), { recursive: true });
@@ -157,6 +182,146 @@ describe("cli/process-deploy", { skip }, () => {
     writeFileSync(path("machines/m1/m1.key"), key);
     await ok("member m1=10.0.0.7 --replace");
     assert.equal(read("machines/m1/m1.crt"), cert);
+  });
+
+  it("renews, revokes and installs a folder of 0.4.0 without a warning", async () => {
+    const { ok, read, shell, install, m1 } = released();
+    const plan = read("cluster.json");
+    const said = [
+      await ok("init"),
+      await ok("renew --new-key"),
+      await ok("revoke m1 --old-keys"),
+      await ok(install, m1),
+    ];
+    assert.doesNotMatch(said.join(), /Warning/);
+    assert.equal(read("cluster.json"), plan);
+    shell(`${VERIFY} root.crt machines/m1/m1.crt`);
+  });
+
+  it("lets a founder only join, unless it restores or the operator has removed that setting", async () => {
+    const { ok, path, read, root, install, settings, m1 } = released();
+    const generated = read("machines/m1/quorate.env");
+    for (const restore of ["", "ETCD_RESTORE_FROM=/backup\n", "#ETCD_RESTORE_FROM=/backup\n"]) {
+      writeFileSync(join(m1, "quorate.env"), generated + restore);
+      await ok(install, m1);
+      assert.equal(stateIn(settings), restore.startsWith("ETCD") ? undefined : "existing");
+    }
+    const later = join(root, "later/etc/default/quorate");
+    writeFileSync(later, readFileSync(later, "utf8").replace("ETCD_INITIAL_CLUSTER_STATE=existing\n", ""));
+    await ok(`${install}/later`, path("machines/m2"));
+    assert.equal(stateIn(later), undefined);
+  });
+
+  it("lets a new machine restore by itself", async () => {
+    const { ok, root, install, m1 } = released();
+    appendFileSync(join(m1, "quorate.env"), "ETCD_RESTORE_FROM=/backup\n");
+    await ok(`${install}/new`, m1);
+    assert.equal(stateIn(join(root, "new/etc/default/quorate")), undefined);
+  });
+
+  it("names `member update` when a member moves", async () => {
+    const { ok, install, m1 } = released();
+    for (const said of [await ok("member m1=10.0.0.5 --replace"), await ok(install, m1)])
+      assert.match(said, /quorate member update m1 --peer-urls https:\/\/10.0.0.5:2380/);
+  });
+
+  it("keeps a balancer's name for a new machine", async () => {
+    const { ok, shell } = released();
+    const said = await ok("member m3=10.0.0.5 --replace");
+    shell(`${VERIFY} -verify_hostname lb.example machines/m3/m3.crt`);
+    assert.match(said, /no longer has 10.1.0.3/);
+  });
+
+  it("revokes a certificate that was signed by hand, and claims no more than it has done", async () => {
+    const { ok, path, read, shell } = released();
+    const ca = new Ca({ cert: read("ca.crt"), key: read("ca.key") });
+    shell("mkdir -p apps/shop issued/shop");
+    writeFileSync(path("apps/shop/shop.crt"), ca.issue("shop", [], read("root.key"), Date.now() + DAY_MS));
+    writeFileSync(path("issued/shop/other.crt"), selfSignedPair("shop", [], Date.now() + DAY_MS).cert);
+    const said = await ok("revoke shop");
+    assert.throws(() => shell(`${VERIFY} apps/shop/shop.crt`), /certificate revoked/);
+    assert.match(said, /Revoked 1 certificate of shop.*folder lacks stays valid.*user delete shop.*another CA/s);
+  });
+
+  it("points out local edits, and gives shared settings to every member", async () => {
+    const { ok, path, read, install, settings, m1 } = released();
+    const quota = "ETCD_QUOTA_BACKEND_BYTES=8589934592\n";
+    appendFileSync(settings, quota);
+    assert.match(await ok(install, m1), /only this machine has your edits of ETCD_QUOTA_BACKEND_BYTES in/);
+    writeFileSync(path("members.env"), quota);
+    await ok("member m4=10.0.0.4");
+    assert.ok(read("machines/m4/quorate.env").endsWith(quota));
+    assert.doesNotMatch(await ok(install, m1), /Warning/);
+  });
+
+  it("refuses `export`, which systemd ignores", async () => {
+    const { refuses, install, settings, m1 } = released();
+    appendFileSync(settings, "export A=1\n");
+    await refuses(/ignores "export A"/, install, m1);
+    appendFileSync(join(m1, "quorate.env"), "export B=1\n");
+    await refuses(/ignores "export B"/, install, m1);
+  });
+
+  it("refuses a rotation of the CA without a renewal", async () => {
+    const { ok, refuses, read, root, install, m1 } = released();
+    const next = newCaCertificate("next", read("root.key"), Date.now() + DAY_MS);
+    appendFileSync(join(m1, "ca.crt"), next);
+    await ok(install, m1);
+    writeFileSync(join(m1, "ca.crt"), next);
+    await refuses(/not signed by a CA in ca.crt/, install, m1);
+    assert.equal(readFileSync(join(root, "etc/quorate/ca.crt"), "utf8"), read("ca.crt") + next);
+  });
+
+  it("checks the CA's dates, but accepts a bundle, an intermediate and a small clock skew", async () => {
+    const { ok, refuses, shell, caValid, install, m1 } = released();
+    shell(`openssl req -x509 -key root.key -subj /CN=middle -CA ca.crt -CAkey ca.key -out middle.crt
+      openssl req -new -key machines/m1/m1.key -subj /CN=quorate-member |
+        openssl x509 -req -CA middle.crt -CAkey root.key -set_serial 2 | cat - middle.crt > machines/m1/m1.crt`);
+    writeFileSync(join(m1, "ca.crt"), caValid(DAY_MS, 2 * DAY_MS));
+    await refuses(/the CA .* is not valid before/, install, m1);
+    writeFileSync(join(m1, "ca.crt"), caValid(-2 * DAY_MS, -DAY_MS) + caValid(60_000, DAY_MS));
+    await ok(install, m1);
+  });
+
+  it("warns of a folder from before a renewal", async () => {
+    const { ok, path, install, m1 } = released();
+    cpSync(m1, path("old"), { recursive: true });
+    await ok("renew m1");
+    await ok(install, m1);
+    assert.match(await ok(install, path("old")), /m1.crt is older/);
+  });
+
+  it("renews an expired CA, so that earlier certificates are valid again", async () => {
+    const { ok, refuses, path, read, shell, caValid, install, m1 } = released();
+    const other = newCaCertificate("other", read("root.key"), Date.now() + DAY_MS);
+    writeFileSync(path("ca.crt"), other + caValid(-2 * DAY_MS, -DAY_MS));
+    for (const line of ["init", "renew"]) await refuses(/has expired: run `quorate deploy renew --ca`/, line);
+    await ok("renew --ca");
+    shell(`${VERIFY} -check_ss_sig issued/*/*.crt`);
+    assert.ok(read("machines/m1/ca.crt").startsWith(other));
+    await ok(install, m1);
+  });
+
+  it("remembers --days for each certificate", async () => {
+    const { ok, read } = released();
+    await ok("renew m1 --days 30");
+    await ok("renew");
+    const daysOf = (file) => Math.round((Date.parse(new X509Certificate(read(file)).validTo) - Date.now()) / DAY_MS);
+    assert.deepEqual(["machines/m1/m1.crt", "machines/m2/m2.crt"].map(daysOf), [30, 372]);
+  });
+
+  it("gives the backup the member's sandbox, in which its location is writable", async () => {
+    const { ok, path, read, root, install } = released();
+    appendFileSync(path("machines/admin/quorate-backup.env"), "QUORATE_BACKUP_TO=/home/my backup\n");
+    await ok("init");
+    await ok(install, path("machines/admin"));
+    const unit = join(root, "etc/systemd/system/quorate-backup.service");
+    const sandbox = (text) => text.match(/^(Protect|Private|Restrict|Capability|NoNew).*/gm);
+    assert.deepEqual(sandbox(readFileSync(unit, "utf8")), sandbox(read("machines/m1/quorate.service")));
+    assert.match(
+      readFileSync(`${unit}.d/deploy-paths.conf`, "utf8"),
+      /^ReadWritePaths="-\/home\/my backup"\nProtectHome=read-only$/m,
+    );
   });
 
   const SERVERS = [
@@ -207,7 +372,36 @@ describe("cli/process-deploy", { skip }, () => {
         await admin.run("user", "grant-role", "alice", "root");
         await refuses(/has the role root/, "app alice");
         assert.equal(existsSync(path("issued/alice")), false);
+
+        await t.test("--access applies to the prefix that the application has", async () => {
+          await ok("app mail --prefix post/");
+          await ok("app mail --access read");
+          assert.match((await as("apps/mail/mail").run("put", "post/a", "1", "--dial-timeout=30s")).err, /denied/);
+          assert.match(await ok("app mail --prefix spam/"), /also has read access to .* post\//);
+          await refuses(/give --prefix/, "app mail --access read");
+        });
       }
+      await t.test("an application changes to a password, and uses /v3/ after a renewal", async () => {
+        await ok("app shop --with-password");
+        const password = read("apps/shop/password");
+        await ok("renew shop --new-key");
+        await ok("app shop --with-password");
+        const tls = { ca: read("ca.crt"), cert: read("apps/shop/shop.crt"), key: read("apps/shop/shop.key") };
+        const post = async (call, body, headers = {}) => {
+          const sent = request(`https://127.0.0.1:${port}/v3/${call}`, {
+            ...tls,
+            method: "POST",
+            headers,
+            agent: false,
+          });
+          return text((await once(sent.end(JSON.stringify(body)), "response"))[0]);
+        };
+        const { token } = JSON.parse(await post("auth/authenticate", { name: "shop", password }));
+        assert.match(await post("kv/range", { key: btoa("shop/a") }, { authorization: token }), /"MQ=="/);
+        assert.match(await post("kv/range", { key: btoa("other") }, { authorization: token }), /permission denied/);
+        // etcd serves this call although it has no token, which is why the security reference warns of etcd members.
+        if (name === "Quorate") assert.match(await post("kv/range", { key: btoa("shop/a") }), /user name is empty/);
+      });
       await ok("revoke shop");
       assert.match((await shop.run("get", "shop/a")).err, /cannot connect/);
       assert.equal((await admin.run("get", "shop/a")).out.trim(), "1");
