@@ -96,6 +96,12 @@ install_members() {
   on 9
 }
 
+# Copies and installs the folders of m1, m2 and m3 again.
+reinstall_members() {
+  block "Create the certificates" 2
+  install_members 1 2 3
+}
+
 # Follows the deployment guide until auth is enabled, and ends on the admin machine.
 deploy_cluster() {
   local n
@@ -105,6 +111,7 @@ deploy_cluster() {
   block "Run a backup"
   for n in 1 2 3; do await serves $n; done
   block "Enable auth"
+  reinstall_members
   source ~/quorate-cluster/env.sh
   await shows "No problems"
 }
