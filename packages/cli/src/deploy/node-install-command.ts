@@ -1,6 +1,7 @@
 /** The `deploy install` command. It never restarts a member, so it can run on all machines at once with no outage. */
 import { chmodSync, chownSync, existsSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 import { type Command, command } from "../ctl/command.ts";
 import { usageError } from "../ctl/failure.ts";
 import type { Output } from "../ctl/output.ts";
@@ -153,7 +154,17 @@ async function installJoinOnly(
 
 function installBackupPaths({ unit, settings }: InstalledPaths): Promise<void> {
   mkdirSync(`${unit}.d`, { recursive: true });
-  return write(`${unit}.d/deploy-paths.conf`, backupPaths(variablesOf(requireText(settings))), PUBLIC);
+  const variables = [...variablesOf(requireText(settings))].map(([name, value]) => [name, asPath(value)] as const);
+  return write(`${unit}.d/deploy-paths.conf`, backupPaths(new Map(variables)), PUBLIC);
+}
+
+/** Returns the path of a `file:` URL, and any other text unchanged. */
+function asPath(value: string): string {
+  try {
+    return fileURLToPath(value);
+  } catch {
+    return value;
+  }
 }
 
 /** Returns the text of the installed unit and its drop-ins. */

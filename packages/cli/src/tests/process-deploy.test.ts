@@ -324,6 +324,14 @@ describe("cli/process-deploy", { skip }, () => {
     );
   });
 
+  it("keeps the backup's location writable if it is a file: URL", async () => {
+    const { ok, path, root, install } = released();
+    appendFileSync(path("machines/admin/quorate-backup.env"), "QUORATE_BACKUP_TO=file:///home/my%20backup\n");
+    await ok(install, path("machines/admin"));
+    const dropIn = readFileSync(join(root, "etc/systemd/system/quorate-backup.service.d/deploy-paths.conf"), "utf8");
+    assert.match(dropIn, /^ReadWritePaths="-\/home\/my backup"\nProtectHome=read-only$/m);
+  });
+
   const SERVERS = [
     { name: "Quorate", program: [process.execPath, INSTALLED], skip: false },
     ...[ETCD_RELEASES[0]!, ETCD_RELEASES.at(-1)!].map((release) => ({ ...release, name: `etcd ${release.minor}` })),
