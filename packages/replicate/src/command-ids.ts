@@ -138,10 +138,20 @@ function storedError(error: unknown): StoredOutcome {
   let fields: object | undefined;
   // The code may be inherited, or come from a getter.
   for (const key of new Set(["code", ...Object.keys(error)])) {
-    const value: unknown = Reflect.get(error, key);
-    if (!isJsonData(value) || (key === "name" && value === "Rejection")) continue;
+    const value = jsonField(error, key);
+    if (value === undefined || (key === "name" && value === "Rejection")) continue;
     const more = { ...fields, [key]: value };
     if (JSON.stringify([...stored, more]).length <= MAX_RESULT_LENGTH) fields = more;
   }
   return fields === undefined ? stored : [...stored, fields];
+}
+
+/** Returns undefined if the field is not JSON data, or if a getter throws. */
+function jsonField(error: Error, key: string): unknown {
+  try {
+    const value: unknown = Reflect.get(error, key);
+    return isJsonData(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
 }

@@ -463,6 +463,12 @@ describe("replicate/command ids and codecs", () => {
     assert.deepEqual(ids.outcomeOf("a"), { thrown: rejection() });
   });
 
+  it("keeps a Rejection of which a field cannot be read", () => {
+    const ids = new CommandIds<unknown>({});
+    ids.add("a", { thrown: Object.defineProperty(new Rejection("taken"), "code", { get: () => assert.fail() }) });
+    assert.deepEqual(ids.outcomeOf("a"), { thrown: new Rejection("taken") });
+  });
+
   it("remembers a bounded number of ids, and fewer large results", () => {
     const ids = new CommandIds<string>({});
     const value = "x".repeat(200);
