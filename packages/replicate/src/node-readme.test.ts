@@ -17,6 +17,8 @@ import { jsonCodec, type Logger, simulate, type SimulationOptions, type StateMac
 type Command = { kind: "sell"; seats: number[] } | { kind: "count" };
 declare const machine: () => StateMachine<number, Command>;
 await simulate({ seed: 1, machine, codec: jsonCodec<Command>(), command: (n) => (n(2) ? { kind: "sell", seats: [1] } : { kind: "count" }) });
+declare const adder: () => StateMachine<number, number[]>;
+await simulate({ seed: 1, machine: adder, command: () => [1, 2], codec: { encode: (c) => Uint8Array.from(c), decode: (b) => [...b] } });
 export const generic = <C,>(options: SimulationOptions<C>) => simulate(options);
 export const logger: Logger = console;
 export const isCorrupt = (error: unknown) => error instanceof StorageError && error.code === "Corrupt";

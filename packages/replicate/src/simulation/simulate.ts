@@ -33,10 +33,25 @@ const FAULTS = ["partition", "crash", "partition", "crashAll", "restore"] as con
  * @throws ReplicaError `BadMachine`, with the seed, if results or states differ between replicas, if a snapshot does
  * not restore to the same state, if a later command changes a result, or if `check` throws.
  */
-export async function simulate<
+export function simulate<
+  Command = Uint8Array,
+  Machine extends StateMachine<unknown, Applied<Command>, OwnBytes> = StateMachine<unknown, Applied<Command>, OwnBytes>,
+  OldMachine extends StateMachine<unknown, never, OwnBytes> = StateMachine<unknown, never, OwnBytes>,
+  // This stays `never` if the parameter of `command` has no annotation, which selects the next signature.
+  Annotated = never,
+>(
+  options: SimulationOptions<Command, Machine, OldMachine> & { readonly command: Annotated },
+): Promise<SimulationReport>;
+/** Tests a state machine. If the parameter of `command` has no annotation, the commands keep their literal types. */
+export function simulate<
   const Command extends AnyCommand = Uint8Array,
   Machine extends StateMachine<unknown, Applied<Command>, OwnBytes> = StateMachine<unknown, Applied<Command>, OwnBytes>,
   OldMachine extends StateMachine<unknown, never, OwnBytes> = StateMachine<unknown, never, OwnBytes>,
+>(options: SimulationOptions<Command, Machine, OldMachine>): Promise<SimulationReport>;
+export async function simulate<
+  Command,
+  Machine extends StateMachine<unknown, Applied<Command>, OwnBytes>,
+  OldMachine extends StateMachine<unknown, never, OwnBytes>,
 >(options: SimulationOptions<Command, Machine, OldMachine>): Promise<SimulationReport> {
   checkNames("simulate", options, ["seed", "machine", "command", "codec", "commands", "check", "close", "upgradeFrom"]);
   if (!Number.isSafeInteger(options.seed)) throw bad(`seed is a whole number, not ${String(options.seed)}`);
