@@ -174,6 +174,21 @@ describe("control/controller: defragmentation", () => {
     });
   }
 
+  it("serves the requests that arrive during a run by one later run, and refuses more than 1,024", () => {
+    const { controller, runs } = new Scene();
+    let [served, refused] = [0, 0];
+    for (let i = 0; i < 1_030; i++)
+      controller.defragmenter.runManually(
+        () => served++,
+        () => refused++,
+      );
+    assert.deepEqual([runs.length, served, refused], [1, 0, 5]);
+    runs[0]();
+    assert.deepEqual([runs.length, served, controller.status.claimsDefrag], [2, 1, true]);
+    runs[1]();
+    assert.deepEqual([runs.length, served, controller.status.claimsDefrag], [2, 1_025, false]);
+  });
+
   it("runs a manual request after the automatic run, and starts none beside it", () => {
     const scene = new Scene();
     let responses = 0;

@@ -32,6 +32,10 @@ import type { BackendPort, ClusterPort, Runtime } from "./ports.ts";
 const RETRY_MS = 500;
 /** The free disk space needed, as a multiple of the used size. The margin is for writes that arrive during the copy. */
 const COPY_MARGIN = 1.25;
+/** The limit of requests that wait for the next run. */
+const MAX_WAITING = 1_024;
+
+type ManualRequest = { readonly done: () => void; readonly failed: (error: unknown) => void };
 
 export type DefragmenterDeps = Runtime & { readonly cluster: ClusterPort; readonly backend: BackendPort };
 
@@ -49,10 +53,10 @@ export class Defragmenter {
   #retryAtMs = 0;
   /** The last logged reason for postponing a defragmentation, so that it is not logged twice in a row. */
   #loggedObstacle: string | undefined;
-  /** Operators' defragmentations in progress. It is 0 while the state is "running". */
-  #manualRuns = 0;
-  /** Operators' requests that wait for the automatic run. It is empty unless the state is "running". */
-  readonly #waiting: (() => void)[] = [];
+  /** Whether an operator's defragmentation is in progress. It is false while the state is "running". */
+  #isRunningManually = false;
+  /** Operators' requests that the next run will serve. It is empty unless a defragmentation is in progress. */
+  readonly #waiting: ManualRequest[] = [];
 
   /**
    * @param options undefined turns automatic defragmentation off.
@@ -63,7 +67,7 @@ export class Defragmenter {
   }
 
   get hasClaim(): boolean {
-    return this.#state !== "idle" || this.#manualRuns > 0;
+    return this.#state !== "idle" || this.#isRunningManually;
   }
 
   tick(): void {
@@ -71,7 +75,7 @@ export class Defragmenter {
     const { backend, cluster } = this.#deps;
     if (backend.spareDiskBytes() < COPY_MARGIN * backend.size().sizeInUseBytes)
       return this.#postpone("not enough disk space for a copy of the database");
-    assert(this.#waiting.length === 0, "manual requests wait only during an automatic run");
+    assert(this.#waiting.length === 0, "manual requests wait only during a run");
     this.#state = "claiming";
     // This member's status now announces that it wants to defragment. Catch up before asking the peers, so that the
     // member list is current. A member that is added later will see the announcement before it defragments.
@@ -82,21 +86,28 @@ export class Defragmenter {
   }
 
   /**
-   * Defragments at an operator's request. If an automatic run is in progress, waits for it and then runs again, because
-   * the automatic run may have begun its copy before the last compaction.
+   * Defragments at an operator's request. A run that is already in progress cannot serve the request, because it may
+   * have begun its copy before the last compaction. So one later run serves all requests that arrive meanwhile.
    */
   runManually(done: () => void, failed: (error: unknown) => void): void {
-    if (this.#state === "running") return void this.#waiting.push(() => this.runManually(done, failed));
-    this.#manualRuns++;
+    if (this.#waiting.length >= MAX_WAITING)
+      return failed(new Error(`${MAX_WAITING} requests are already waiting for a defragmentation; try again later`));
+    this.#waiting.push({ done, failed });
+    this.#serveWaiting();
+  }
+
+  #serveWaiting(): void {
+    if (this.#state === "running" || this.#isRunningManually || this.#waiting.length === 0) return;
+    const requests = this.#waiting.splice(0);
+    const finish = (respond: (request: ManualRequest) => void): void => {
+      this.#isRunningManually = false;
+      for (const request of requests) respond(request);
+      this.#serveWaiting();
+    };
+    this.#isRunningManually = true;
     this.#deps.backend.defragment(
-      () => {
-        this.#manualRuns--;
-        done();
-      },
-      (error) => {
-        this.#manualRuns--;
-        failed(error);
-      },
+      () => finish(({ done }) => done()),
+      (error) => finish(({ failed }) => failed(error)),
     );
   }
 
@@ -107,7 +118,7 @@ export class Defragmenter {
 
   #isDue(): boolean {
     const { backend, now } = this.#deps;
-    if (this.#policy === undefined || this.#manualRuns > 0 || backend.isCompacting()) return false;
+    if (this.#policy === undefined || this.#isRunningManually || backend.isCompacting()) return false;
     return this.#policy.observe(backend.size(), now(), backend.needsSpace?.());
   }
 
@@ -141,7 +152,7 @@ export class Defragmenter {
 
   #run(): void {
     const { backend, logger, now } = this.#deps;
-    assert(this.#manualRuns === 0, "an automatic defragmentation does not start during a manual one");
+    assert(!this.#isRunningManually, "an automatic defragmentation does not start during a manual one");
     this.#state = "running";
     this.#loggedObstacle = undefined;
     logger.info("starting automatic defragmentation", this.#sizeFields());
@@ -164,7 +175,7 @@ export class Defragmenter {
     assert(this.#state === "running", "only a running defragmentation finishes");
     this.counts[outcome]++;
     this.#state = "idle";
-    for (const run of this.#waiting.splice(0)) run();
+    this.#serveWaiting();
   }
 
   #sizeFields(): Record<string, number> {

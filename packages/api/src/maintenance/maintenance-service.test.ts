@@ -195,6 +195,21 @@ describe("api/maintenance-service", () => {
     assert.deepEqual(said, ["not serving", "serving"]);
   });
 
+  it("reports NOT_SERVING until the last of two defragmentations has finished", async (t) => {
+    const said: unknown[] = [];
+    const { lab, server } = start(t, { health: { setServing: (isServing) => void said.push(isServing) } });
+    const waiting: (() => void)[] = [];
+    server.defragment = (done) => {
+      if (waiting.push(done) < 2) return;
+      for (const finish of waiting) {
+        said.push("finishes");
+        finish();
+      }
+    };
+    await Promise.all([lab.ok(Methods.defragment, {}), lab.ok(Methods.defragment, {})]);
+    assert.deepEqual(said, [false, "finishes", "finishes", true]);
+  });
+
   it("validates downgrades as 3.5 does, and starts none there", async (t) => {
     const { lab, server } = start(t);
     const { VALIDATE, ENABLE, CANCEL } = DowngradeAction;

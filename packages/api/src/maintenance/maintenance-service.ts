@@ -60,6 +60,8 @@ export class MaintenanceService {
   readonly #server: EtcdServer;
   readonly #deps: MaintenanceDeps;
   readonly #behavior: MemberBehavior;
+  /** The Defragment calls that have no response yet. */
+  #defragmentCalls = 0;
 
   constructor(server: EtcdServer, deps: MaintenanceDeps) {
     this.#server = server;
@@ -101,14 +103,17 @@ export class MaintenanceService {
   #defragment(call: Call<DefragmentRequest, DefragmentResponse>): void {
     const { health } = this.#deps;
     const failed = this.#failBy(call);
-    health?.setServing(false);
+    const finish = (): void => {
+      if (--this.#defragmentCalls === 0) health?.setServing(true);
+    };
+    if (this.#defragmentCalls++ === 0) health?.setServing(false);
     this.#server.defragment(
       () => {
-        health?.setServing(true);
+        finish();
         call.respond(newDefragmentResponse());
       },
       (error) => {
-        health?.setServing(true);
+        finish();
         failed(error);
       },
     );
