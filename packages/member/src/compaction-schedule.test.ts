@@ -42,7 +42,7 @@ describe("member/compaction-schedule", () => {
     assert.equal(nowMs, 105);
   });
 
-  it("leaves five sixths of the time to writes while its rows are slow, and speeds up after ten seconds", () => {
+  it("leaves two thirds of the time to writes while its rows are slow, and speeds up after ten seconds", () => {
     let nowMs = 0;
     const rows = new Rows(1_000);
     rows.stepCompaction = (budget, isOver) => {
@@ -57,7 +57,8 @@ describe("member/compaction-schedule", () => {
       for (const endMs = nowMs + 60; nowMs < endMs; nowMs++, idleMs++) schedule.step(rows, nowMs, newWants());
       return 60 - idleMs;
     };
-    assert.equal(busyMsOf60(), 10);
+    schedule.step(rows, nowMs, newWants());
+    assert.equal(busyMsOf60(), 20);
     nowMs = 10_000;
     assert.equal(busyMsOf60(), 50);
   });
@@ -85,7 +86,7 @@ describe("member/compaction-schedule", () => {
 
   for (const [when, writes, isHeld, pauseMs] of [
     ["skips the default pause while nothing is written", 0, false, undefined],
-    ["pauses between writes", 10, false, 5],
+    ["pauses between writes", 10, false, 2],
     ["skips the default pause if writes outrun it", 600, false, undefined],
     ["pauses while a read holds it up", 0, true, 10],
   ] as const) {
@@ -110,10 +111,20 @@ describe("member/compaction-schedule", () => {
       schedule.step(rows, nowMs, wants);
       return [rows.slices.at(-1), wants.stepAgainMs];
     };
-    assert.deepEqual(at(100, 1), [100, 5]);
-    assert.deepEqual(at(1_090, 0), [100, 5]);
+    assert.deepEqual(at(100, 1), [100, 2]);
+    assert.deepEqual(at(1_090, 0), [100, 2]);
     assert.deepEqual(at(1_100, 0), [500, undefined]);
     assert.deepEqual(at(10_000, 1), [100, 1]);
+  });
+
+  it("does not pause for writes from before its start, and fills a gentle slice if its rows are fast", () => {
+    const rows = new Rows(5_000);
+    const schedule = new CompactionSchedule({ compactionBatchRows: 1_000, compactionPauseMs: 10 });
+    for (const nowMs of [0, 1]) {
+      rows.index.changes++;
+      schedule.step(rows, nowMs, newWants());
+    }
+    assert.deepEqual(rows.slices, [500, 100, 100, 100, 100, 100]);
   });
 
   it("starts no batch until the one before is being committed", () => {

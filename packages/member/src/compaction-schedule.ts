@@ -14,14 +14,15 @@ import { type Effects, stepWithin } from "./events.ts";
 const SLICE_ROWS = 500;
 /** A slice also ends after this time, because a row that is not in the page cache can take a millisecond. */
 const SLICE_MS = 5;
-/** While clients write, a slice visits only this many rows. That lasts until `WRITING_MS` after the last write. */
+/** A gentle slice checks the time after this many rows, because only the removal of rows checks the time itself. */
 const GENTLE_ROWS = 100;
+/** Slices are gentle from the first write during a compaction, until this long after the last write. */
 const WRITING_MS = 1_000;
 /**
  * While clients write, a compaction works for up to `sliceMs` and then pauses for `pauseMs`. It switches to the faster
  * `late` pace once it has run for `EARLY_MS`.
  */
-const GENTLE_PACE = { early: { sliceMs: 1, pauseMs: 5 }, late: { sliceMs: SLICE_MS, pauseMs: 1 } } as const;
+const GENTLE_PACE = { early: { sliceMs: 1, pauseMs: 2 }, late: { sliceMs: SLICE_MS, pauseMs: 1 } } as const;
 const EARLY_MS = 10_000;
 /** etcd's default batch size and pause. If an operator has configured a slower pace, no pause is skipped. */
 const DEFAULT_BATCH_ROWS = 1_000;
@@ -60,6 +61,9 @@ type Run = {
   visitsAtBatch: number;
   visitsAtCommit: number;
   rowsLeft: number;
+  /** The store's count of changes at the last step. */
+  changes: number;
+  writingUntilMs: number;
 };
 
 export class CompactionSchedule {
@@ -68,8 +72,6 @@ export class CompactionSchedule {
   readonly #now: () => number;
   #run: Run | undefined;
   #resumeMs = Number.NEGATIVE_INFINITY;
-  #changes = 0;
-  #writingUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: CompactionScheduleOptions, now: () => number = () => 0) {
     const { compactionBatchRows, compactionPauseMs } = options;
@@ -90,8 +92,6 @@ export class CompactionSchedule {
     effects: Pick<Effects<unknown>, "more" | "stepAgainMs">,
     commit: () => boolean = () => true,
   ): number | undefined {
-    if (store.index.changes !== this.#changes) this.#writingUntilMs = nowMs + WRITING_MS;
-    this.#changes = store.index.changes;
     if (!store.compacting) {
       this.#run = undefined;
       return undefined;
@@ -99,6 +99,8 @@ export class CompactionSchedule {
     // A snapshot may replace the store in the middle of a compaction.
     if (this.#run?.store !== store) this.#run = this.#begin(store, nowMs);
     const run = this.#run;
+    if (store.index.changes !== run.changes) run.writingUntilMs = nowMs + WRITING_MS;
+    run.changes = store.index.changes;
     if (nowMs < this.#resumeMs) stepWithin(effects, this.#resumeMs - nowMs);
     else if (!this.#commitIfDue(run, commit)) stepWithin(effects, COMMIT_RETRY_MS);
     else if (this.#slice(run, nowMs, effects)) {
@@ -110,12 +112,15 @@ export class CompactionSchedule {
 
   /** Compacts a limited number of rows, and schedules the next call. Returns true if the compaction has finished. */
   #slice(run: Run, nowMs: number, effects: Pick<Effects<unknown>, "more" | "stepAgainMs">): boolean {
-    const isGentle = this.#maySkipPauses && nowMs < this.#writingUntilMs && !isBehindWrites(run);
-    const rows = isGentle ? GENTLE_ROWS : Math.min(SLICE_ROWS, run.rowsLeft);
+    const isGentle = this.#maySkipPauses && nowMs < run.writingUntilMs && !isBehindWrites(run);
     const gentle = isGentle ? GENTLE_PACE[nowMs - run.startedMs < EARLY_MS ? "early" : "late"] : undefined;
     const beganMs = this.#now();
     const endMs = beganMs + (gentle?.sliceMs ?? SLICE_MS);
-    if (run.store.stepCompaction(rows, () => this.#now() >= endMs)) return true;
+    const isOver = (): boolean => this.#now() >= endMs;
+    const isFinished = isGentle
+      ? compactGently(run.store, isOver)
+      : run.store.stepCompaction(Math.min(SLICE_ROWS, run.rowsLeft), isOver);
+    if (isFinished) return true;
     if (isGentle || this.#pausesAfterSlice(run)) {
       const pauseMs = gentle?.pauseMs ?? this.#options.compactionPauseMs;
       // Count the pause from the end of this work. Otherwise it could be over already when the next request arrives.
@@ -128,7 +133,16 @@ export class CompactionSchedule {
   #begin(store: CompactingStore, startedMs: number): Run {
     const start = markOf(store);
     const rowsLeft = this.#options.compactionBatchRows;
-    return { store, startedMs, start, visitsAtBatch: start.visits, visitsAtCommit: start.visits, rowsLeft };
+    return {
+      store,
+      startedMs,
+      start,
+      visitsAtBatch: start.visits,
+      visitsAtCommit: start.visits,
+      rowsLeft,
+      changes: start.changes,
+      writingUntilMs: Number.NEGATIVE_INFINITY,
+    };
   }
 
   /**
@@ -159,6 +173,15 @@ export class CompactionSchedule {
     run.rowsLeft = this.#options.compactionBatchRows;
     return !this.#maySkipPauses || isHeld;
   }
+}
+
+/** Visits the rows of one slice in small steps, until `isOver`. Returns true if the compaction has finished. */
+function compactGently(store: CompactingStore, isOver: () => boolean): boolean {
+  for (let rows = 0; rows < SLICE_ROWS; rows += GENTLE_ROWS) {
+    if (store.stepCompaction(GENTLE_ROWS, isOver)) return true;
+    if (isOver()) break;
+  }
+  return false;
 }
 
 function markOf({ compactionVisits, index }: CompactingStore): Mark {
