@@ -89,6 +89,8 @@ export interface CommitProgress {
   readonly bufferedChanges: number;
   readonly startedCommits: number;
   readonly finishedCommits: number;
+  /** Starts the next commit as soon as possible. Without this call, a small commit is deferred for seconds. */
+  expediteCommit(): void;
 }
 
 /** A request to the leader's peer port. */

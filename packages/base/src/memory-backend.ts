@@ -40,12 +40,14 @@ export class BackendGoneError extends CodedError<{ readonly code: "BackendGone" 
 }
 
 export class MemoryBackend implements HostBackend {
+  onCommitUrgent: (() => void) | undefined = undefined;
   readonly #tables: Tables;
   readonly #slab: Slab = new Slab(SLAB_BYTES);
   #buffered: Change[] = [];
   #sealed: Sealed | undefined;
   #commits = 0;
   #isCommitRequested = false;
+  #isCommitUrgent = false;
   #committed: AppliedPosition;
   #gone: string | undefined;
 
@@ -64,6 +66,15 @@ export class MemoryBackend implements HostBackend {
 
   requestCommit(): void {
     this.#isCommitRequested = true;
+  }
+
+  get isCommitUrgent(): boolean {
+    return this.#isCommitUrgent;
+  }
+
+  expediteCommit(): void {
+    this.#isCommitUrgent = true;
+    if (this.#sealed === undefined) this.onCommitUrgent?.();
   }
 
   get committed(): AppliedPosition {
@@ -112,6 +123,7 @@ export class MemoryBackend implements HostBackend {
     this.#buffered = [];
     this.#commits++;
     this.#isCommitRequested = false;
+    this.#isCommitUrgent = false;
     return true;
   }
 
@@ -129,6 +141,7 @@ export class MemoryBackend implements HostBackend {
     if (this.#sealed === undefined) return;
     this.#committed = this.#sealed.applied;
     this.#sealed = undefined;
+    if (this.#isCommitUrgent) this.onCommitUrgent?.();
   }
 
   /** Starts and finishes a commit in one call. */

@@ -188,6 +188,12 @@ export interface HostBackend extends Backend {
   readonly isCommitRequested: boolean;
   /** Asks for uncommitted changes to be committed within the batch interval, even if they are few. */
   requestCommit(): void;
+  /** True from a call of `expediteCommit` until the next commit starts. */
+  readonly isCommitUrgent: boolean;
+  /** Asks for the next commit to start without waiting for the batch interval, because a caller is waiting for it. */
+  expediteCommit(): void;
+  /** Called when an urgent commit can start: at `expediteCommit`, or else when the running commit finishes. */
+  onCommitUrgent: (() => void) | undefined;
   /** The applied position of the last finished commit. */
   readonly committed: AppliedPosition;
   /**

@@ -18,7 +18,7 @@ async function restore(request: RestoreRequest, progress: Progress): Promise<und
     warnings.push(...checkBump({ bump, ...revisions, nowMs: Date.now() }));
   };
   const { plan, revision, sizeBytes, savedBytes, isAuthEnabled } = await restoreSnapshot(
-    { ...request, checkRevision },
+    { ...request, checkRevision, mayBlock: true },
     progress,
   );
   progress.say(`restored ${request.file} to ${request.dataDir}: revision ${revision}, ${describeMember(plan)}`);

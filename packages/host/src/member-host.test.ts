@@ -29,6 +29,20 @@ describe("host/member-host", () => {
     assert.deepEqual(answers, ["put"]);
   });
 
+  it("starts an awaited commit without a tick, as soon as the previous one has finished", () => {
+    const lone = new LoneHost().lead();
+    const { backend } = lone.host;
+    const commitsAfter = (action: () => void): number => {
+      lone.served.propose(NOBODY, put("a"), () => undefined);
+      lone.settle();
+      action();
+      lone.settle();
+      return backend.startedCommits;
+    };
+    const [expedite, finish] = [() => backend.expediteCommit(), () => backend.finishCommit()];
+    assert.deepEqual([finish, expedite, expedite, finish, finish].map(commitsAfter), [0, 1, 1, 2, 2]);
+  });
+
   it("sends to its followers while its own log still writes", () => {
     const lone = new LoneHost([OWN_ID, OTHER_ID]).start();
     lone.host.push({ kind: "campaign" });

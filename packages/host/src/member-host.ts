@@ -131,6 +131,7 @@ export class MemberHost<B extends HostBackend, I> {
   /** Starts stepping. The first step needs no event, because the restored log may have entries to apply. */
   start(listener: HostEvents): void {
     this.#listener = listener;
+    this.backend.onCommitUrgent = () => this.#events.wake();
     this.#events.wake();
   }
 
@@ -318,6 +319,7 @@ export class MemberHost<B extends HostBackend, I> {
     const { machine } = opened;
     this.#replaced.push({ backend: this.backend, by: metadata });
     this.#state = opened;
+    this.backend.onCommitUrgent = () => this.#events.wake();
     this.watchable.replaceStore(machine.parts.store);
     peers.removeAllPeers();
     for (const { id, peerUrls } of machine.parts.cluster.list()) if (id !== this.id) peers.addPeer(id, peerUrls);

@@ -1,7 +1,7 @@
 /**
  * Decides when the backend commits. The WAL already makes each write durable, so the backend can commit later, in large
  * transactions. Even a tiny commit costs two syncs and several pages, so a small commit that nobody waits for is
- * deferred.
+ * deferred. A commit that a caller waits for starts at once.
  */
 import type { AppliedPosition, HostBackend } from "@quorate/base";
 
@@ -65,9 +65,12 @@ export class BackendCommits {
     return backend.committed.index < this.#last.index ? this.#last.startedMs : undefined;
   }
 
-  #isDue({ bufferedChanges, bufferedBytes = 0, isCommitRequested }: HostBackend, elapsedMs: number): boolean {
+  #isDue(
+    { bufferedChanges, bufferedBytes = 0, isCommitRequested, isCommitUrgent }: HostBackend,
+    elapsedMs: number,
+  ): boolean {
     const { backendBatchLimit, backendBatchMs, backendDeferMs = 0, quotaBytes } = this.#options;
-    if (bufferedChanges >= backendBatchLimit || bufferedBytes >= COMMIT_BYTES) return true;
+    if (isCommitUrgent || bufferedChanges >= backendBatchLimit || bufferedBytes >= COMMIT_BYTES) return true;
     if (elapsedMs < backendBatchMs) return false;
     if (elapsedMs >= backendDeferMs || isCommitRequested || bufferedBytes >= this.#maxDeferredBytes) return true;
     return this.#backendBytes() + QUOTA_MARGIN_BYTES > quotaBytes;

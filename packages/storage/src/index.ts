@@ -8,6 +8,7 @@ export {
 } from "./backend/backend-maintenance.ts";
 export type { LmdbBackendOptions } from "./backend/backend-options.ts";
 export type { BackendStats } from "./backend/backend-protocol.ts";
+export { isSmallFile } from "./backend/backend-protocol.ts";
 export { locateDamage, locateLoadFailure } from "./backend/damage-errors.ts";
 export type { HashIgnores } from "./backend/image-content.ts";
 export type { ImageExport, PinnedImage } from "./backend/image-protocol.ts";

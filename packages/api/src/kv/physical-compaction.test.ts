@@ -60,6 +60,15 @@ describe("api/physical-compaction", () => {
     assert.equal(openStore(backend.crash(false)).finishedCompactRev, REVISION);
   });
 
+  it("asks for the commit that it waits for, even if that holds only a later write", () => {
+    const member = compacting();
+    deleteRows(member);
+    member.backend.commit(APPLIED);
+    member.machine.parts.lessor.grant(1n, 60);
+    assert.equal(startWait(member)(), false);
+    assert.equal(member.backend.isCommitUrgent, true);
+  });
+
   it("starts over when a snapshot replaces the backend", () => {
     const [member, installed] = [compacting(), compacting()];
     deleteRows(member);

@@ -36,6 +36,8 @@ export type RestoreRequest = {
   readonly savedMs?: number;
   /** Says when the backup last saw the original cluster running. This is recorded in the new data directory. */
   readonly source?: LogObservation | undefined;
+  /** True if the process does nothing else meanwhile. A small snapshot is then restored without starting a thread. */
+  readonly mayBlock?: boolean | undefined;
 };
 
 export type SnapshotCommand =

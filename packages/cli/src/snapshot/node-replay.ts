@@ -4,7 +4,15 @@ import { assert, type HostBackend } from "@quorate/base";
 import { openMachine } from "@quorate/machine";
 import { decodeRevision } from "@quorate/mvcc";
 import { type Entry, EntryType } from "@quorate/proto";
-import { type BackendOrigin, type LmdbBackend, makeBackendOf, mapBytes, openLmdbBackend } from "@quorate/storage";
+import {
+  type BackendOrigin,
+  isSmallFile,
+  type LmdbBackend,
+  makeBackendOf,
+  mapBytes,
+  openLmdbBackend,
+} from "@quorate/storage";
+import type { RestoreRequest } from "./command.ts";
 import type { Reporter } from "./node-saved-file.ts";
 
 /** Replayed changes are committed when they take this much memory. */
@@ -26,24 +34,28 @@ export type Replay = {
 /** `image` is a bbolt file. */
 export type Source = { readonly image: string; readonly replay: Replay | undefined };
 
+type Target = Pick<BackendOrigin, "dir" | "position" | "without"> & Pick<RestoreRequest, "mayBlock">;
+
 /**
  * Imports the snapshot into a new backend and replays the later changes. Then calls `use` with the open backend and its
  * last revision. The most recent writes to the backend are not committed yet.
  */
 export async function withReplayed<T>(
   { image, replay }: Source,
-  origin: Pick<BackendOrigin, "dir" | "position" | "without">,
+  { mayBlock = false, ...origin }: Target,
   progress: Reporter,
   use: (backend: LmdbBackend, revision: number) => Promise<T>,
 ): Promise<T> {
   const quotaBytes = statSync(image).size + (replay?.bytes ?? 0);
+  const isInline = mayBlock && isSmallFile(quotaBytes);
   const { file, lastKey } = await makeBackendOf(image, {
     ...origin,
     without: [...(origin.without ?? []), ...(replay?.writesAllKeys === true ? (["key"] as const) : [])],
     quotaBytes,
+    isInline,
     onProgress: ({ readBytes, totalBytes }) => progress.report("importing", readBytes, totalBytes),
   });
-  const backend = await openLmdbBackend({ file, mapSizeBytes: mapBytes(quotaBytes), onFailure: () => {} });
+  const backend = await openLmdbBackend({ file, mapSizeBytes: mapBytes(quotaBytes), isInline, onFailure: () => {} });
   try {
     const imported = lastKey === undefined ? 0 : decodeRevision(lastKey).main;
     const pace = () => (backend.bufferedBytes >= REPLAY_COMMIT_BYTES ? commit(backend) : undefined);

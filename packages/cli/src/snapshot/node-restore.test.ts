@@ -16,6 +16,7 @@ const DIGEST_BYTES = 32;
 describe("cli/snapshot/node-restore", () => {
   const root = tempFolder();
   let saved: Uint8Array;
+  let mayBlock = true;
   before(async () => {
     const backend = new MemoryBackend();
     for (let i = 0; i < 500; i++) backend.put("lease", Uint8Array.of(i >> 8, i), new Uint8Array(100).fill(i));
@@ -31,7 +32,7 @@ describe("cli/snapshot/node-restore", () => {
     writeFileSync(file, bytes);
     const command = readSnapshotCommand(["restore", file, ...flags]);
     assert.ok(command.kind === "restore", JSON.stringify(command));
-    await restoreSnapshot(command.request, new Progress({ isTerminal: false, write: () => {} }));
+    await restoreSnapshot({ ...command.request, mayBlock }, new Progress({ isTerminal: false, write: () => {} }));
   }
 
   function changed(at: number): Uint8Array {
@@ -62,6 +63,25 @@ describe("cli/snapshot/node-restore", () => {
     await restore(saved.subarray(0, -DIGEST_BYTES), `--data-dir=${dir}`, "--skip-hash-check");
     assert.deepEqual(readdirSync(dir), ["member"]);
     rmSync(dir, { recursive: true });
+  });
+
+  it("starts threads only for a large file, or if the process must not block", async (t) => {
+    let threads = 0;
+    const count = () => threads++;
+    process.on("worker", count);
+    t.after(() => process.off("worker", count));
+    const dir = join(root, "threads");
+    const large = concatBytes([saved.subarray(0, -DIGEST_BYTES), new Uint8Array(8 * 1024 * 1024)]);
+    for (const [bytes, blocks, expected] of [
+      [saved, false, 2],
+      [large, true, 2],
+      [saved, true, 0],
+    ] as const) {
+      [mayBlock, threads] = [blocks, 0];
+      await restore(bytes, `--data-dir=${dir}`, "--skip-hash-check");
+      rmSync(dir, { recursive: true });
+      assert.equal(threads, expected);
+    }
   });
 
   it("overwrites no existing data", async () => {

@@ -113,7 +113,7 @@ async function fill(dir: DataDir, plan: ClusterPlan, source: Source, { request, 
   const voters = plan.members.map(({ id }) => id);
   const metadata = newSnapshotMetadata({ index: voters.length, term: TERM, confState: newConfState({ voters }) });
   const origin = { dir, position: positionOf(metadata), without: ["members", "members_removed"] } as const;
-  return withReplayed(source, origin, progress, async (backend, replayed) => {
+  return withReplayed(source, { ...origin, mayBlock: request.mayBlock }, progress, async (backend, replayed) => {
     const { isAuthEnabled, compactRevision } = contentsOf((bucket) => rowsOf(backend, bucket));
     // As in etcdutl, --bump-revision is added to the revision of the last stored row. The compacted revision may be
     // higher, because a compaction can remove the last rows.

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { LabCluster, put } from "@quorate/harness";
-import { KVService } from "@quorate/proto";
+import { KVService, MaintenanceService } from "@quorate/proto";
 
 const VERSIONS = 20;
 const VALUE_BYTES = 200_000;
@@ -23,5 +23,18 @@ describe("server/physical compaction", () => {
     await member.kill();
     await cluster.boot(member);
     assert.ok((await versionsInUse()) < 2);
+  });
+
+  it("waits for no batch interval, and neither do Hash and concurrent calls of Defragment", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: ["--backend-batch-interval=1h"] });
+    const { client } = await cluster.leader();
+    for (const call of [
+      () => client.ok(KVService.compact, { revision: 2, physical: true }),
+      () => client.ok(MaintenanceService.hash, {}),
+      () => Promise.all([1, 2, 3].map(() => client.ok(MaintenanceService.defragment, {}))),
+    ]) {
+      await client.ok(KVService.put, put("a", "1"));
+      await call();
+    }
   });
 });

@@ -111,7 +111,7 @@ export class SimBackend extends MemoryBackend {
 
   /** Returns a function that tells whether all changes made until now are committed. */
   flushMark(): () => boolean {
-    if (this.bufferedChanges > 0) this.requestCommit();
+    if (this.bufferedChanges > 0) this.expediteCommit();
     const wanted = this.#commitsStarted + (this.bufferedChanges > 0 ? 1 : 0);
     return () => this.#commitsFinished >= wanted;
   }

@@ -24,6 +24,7 @@ describe("storage/backend/backend-maintenance", () => {
     backend.commit(7);
     maintenance.committed();
     assert.equal((await early).byteLength, 7);
+    assert.equal(backend.requests, 3, "the remaining wait asks for the next commit");
     backend.commit(9);
     maintenance.committed();
     assert.equal((await late).byteLength, 9);
@@ -86,7 +87,7 @@ class Bench implements MaintainedBackend {
     this.#index = index;
   }
 
-  requestCommit() {
+  expediteCommit() {
     this.requests++;
   }
 

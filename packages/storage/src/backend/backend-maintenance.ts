@@ -12,7 +12,7 @@ import type { LmdbBackend } from "./node-lmdb-backend.ts";
 /** The part of a backend that maintenance uses. */
 export type MaintainedBackend = Pick<
   LmdbBackend,
-  "committed" | "requestCommit" | "flushed" | "defragment" | "exportImage" | "hash" | "whenRead" | "close"
+  "committed" | "expediteCommit" | "flushed" | "defragment" | "exportImage" | "hash" | "whenRead" | "close"
 >;
 
 /** The member stopped before the work was done. */
@@ -50,6 +50,8 @@ export class BackendMaintenance<B extends MaintainedBackend> {
     const reached = this.#waits.filter((wait) => wait.index <= index);
     this.#waits = this.#waits.filter((wait) => wait.index > index);
     for (const { settle } of reached) settle();
+    // The expedited commit may have started before the awaited entry was applied.
+    if (this.#waits.length > 0) this.#backend.expediteCommit();
   }
 
   /**
@@ -129,7 +131,7 @@ export class BackendMaintenance<B extends MaintainedBackend> {
 
   #whenCommitted(index: number): Promise<void> {
     if (this.#isClosed || this.#backend.committed.index >= index) return Promise.resolve();
-    this.#backend.requestCommit();
+    this.#backend.expediteCommit();
     return new Promise((settle) => this.#waits.push({ index, settle }));
   }
 }

@@ -16,6 +16,8 @@ export type LmdbBackendOptions = {
   readonly observer?: BackendObserver;
   /** The data is thrown away with the process. Commits run on the calling thread, and are not synced. */
   readonly isDisposable?: boolean | undefined;
+  /** Commits and their syncs block the calling thread. This is for commands that have nothing else to do. */
+  readonly isInline?: boolean | undefined;
   /** Called once, when the backend can no longer be trusted. */
   readonly onFailure: (error: StorageError) => void;
 };

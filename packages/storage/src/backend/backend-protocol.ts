@@ -1,8 +1,27 @@
 /** The messages between the backend's writer thread and its owner. Plain data, cloned or transferred. */
 import type { StorageErrorCode } from "../errors.ts";
 import type { Chunk } from "./change-log.ts";
+import type { ImageJobInit } from "./image-protocol.ts";
 
-export type CopySource = { readonly file: string; readonly sizeInUseBytes: number };
+/** Reading or copying a file of this size takes about as long as starting a thread. */
+const SMALL_FILE_BYTES = 8 * 1024 * 1024;
+
+/** Whether a job that reads a whole file of this size may run on an existing thread. */
+export function isSmallFile(sizeBytes: number): boolean {
+  return sizeBytes <= SMALL_FILE_BYTES;
+}
+
+/** The work that a backend's thread can do. Each task has a message port of its own. */
+export type BackendTask =
+  | { readonly kind: "writer"; readonly init: BackendWriterInit }
+  | { readonly kind: "image"; readonly init: ImageJobInit };
+
+export type CopySource = {
+  readonly file: string;
+  readonly sizeInUseBytes: number;
+  /** True if the copy is made on the thread that writes to `file`. */
+  readonly sharesThread: boolean;
+};
 
 export type BackendWriterInit = {
   readonly file: string;
@@ -14,6 +33,8 @@ export type BackendWriterInit = {
   readonly copyOf?: CopySource;
   /** The data is thrown away with the process. The writer runs on its owner's thread, and does not sync commits. */
   readonly isDisposable?: boolean | undefined;
+  /** The writer runs on its owner's thread, and syncs there. */
+  readonly isInline?: boolean | undefined;
 };
 
 /** The file's statistics after a commit. */

@@ -13,6 +13,7 @@ export class ChangeBuffer {
   /** The number of changes since the last commit was started. */
   count = 0;
   isCommitRequested = false;
+  isCommitUrgent = false;
 
   /** @param value undefined for a removal. */
   add(bucket: BucketName, key: Uint8Array, value: Uint8Array | undefined): void {
@@ -33,6 +34,7 @@ export class ChangeBuffer {
     this.overlay.seal();
     this.count = 0;
     this.isCommitRequested = false;
+    this.isCommitUrgent = false;
     return this.log.take();
   }
 }

@@ -4,7 +4,7 @@ import type { StorageErrorCode } from "../errors.ts";
 
 export type ImageJobInit = {
   readonly file: string;
-  /** Undefined if the backend is closed. The file is then read without LMDB, so no lock file is created. */
+  /** Undefined if the backend is closed, or if the owner holds a read transaction. The job then does not use LMDB. */
   readonly mapSizeBytes: number | undefined;
   /** Whether to produce an image, or only etcd's hash of the rows. */
   readonly work: "image" | "hash";

@@ -20,6 +20,8 @@ export type ImportOptions = {
   readonly rows?: readonly ImportRow[];
   /** Buckets that are not imported. Their rows are still validated. */
   readonly without?: readonly BucketName[];
+  /** The import and its syncs block the calling thread. This is for commands that have nothing else to do. */
+  readonly isInline?: boolean | undefined;
 };
 
 /** The progress of an import. Free pages are never read, so `readBytes` may never reach `totalBytes`. */

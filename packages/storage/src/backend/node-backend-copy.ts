@@ -30,7 +30,7 @@ export class BackendCopy {
     this.#file = file;
     this.#source = source;
     this.#mapSizeBytes = mapSizeBytes;
-    this.#scan = new LiveScan(source.file, mapSizeBytes);
+    this.#scan = new LiveScan(source.file, source.sharesThread ? undefined : mapSizeBytes);
   }
 
   /** Must be called with each commit of the source backend, in order, until `run` settles. */

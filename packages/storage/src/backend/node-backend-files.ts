@@ -121,7 +121,7 @@ export async function moveFile(from: string, to: string): Promise<void> {
   });
 }
 
-export type BackendOrigin = Pick<ImportOptions, "without" | "rows"> & {
+export type BackendOrigin = Pick<ImportOptions, "without" | "rows" | "isInline"> & {
   readonly dir: DataDir;
   readonly position: ImagePosition;
   readonly quotaBytes: number;
@@ -134,7 +134,7 @@ export type BackendOrigin = Pick<ImportOptions, "without" | "rows"> & {
  */
 export async function makeBackendOf(
   image: string,
-  { dir, position, quotaBytes, without = [], rows: others = [], onProgress }: BackendOrigin,
+  { dir, position, quotaBytes, without = [], rows: others = [], isInline, onProgress }: BackendOrigin,
 ): Promise<Imported & { readonly file: string }> {
   const file = newBackendFile(dir, position.index);
   const row = (key: string, value: Uint8Array) => ({ bucket: "meta", key: encodeUtf8(key), value }) as const;
@@ -145,7 +145,8 @@ export async function makeBackendOf(
     row("term", bigEndian(position.term)),
   ];
   try {
-    const imported = await importImage({ image, file, mapSizeBytes: mapBytes(quotaBytes), rows, without }, onProgress);
+    const options = { image, file, mapSizeBytes: mapBytes(quotaBytes), rows, without, isInline };
+    const imported = await importImage(options, onProgress);
     return { ...imported, file };
   } catch (error) {
     // The import failed, so remove the empty directories that were created for it.

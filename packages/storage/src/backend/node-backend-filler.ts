@@ -49,7 +49,8 @@ export class BackendFiller {
   /** Starts over, replacing what an earlier attempt left under this name. */
   static async create(file: string, mapSizeBytes: number): Promise<BackendFiller> {
     removeLmdbFile(file);
-    await createLmdbFile(file, mapSizeBytes);
+    // The empty file needs no syncs. `finish` syncs all of its pages, and the caller syncs its final name.
+    await createLmdbFile(file, mapSizeBytes, true);
     return new BackendFiller(file, mapSizeBytes);
   }
 

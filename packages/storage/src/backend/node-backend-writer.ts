@@ -1,5 +1,5 @@
 /**
- * The only writer of a backend's file. It runs on its own thread, because a commit blocks until it is durable. One
+ * The only writer of a backend's file. It runs off the event loop, because a commit blocks until it is durable. One
  * batch is one transaction, including the buckets' digests. No commit follows a failed one.
  */
 import { statSync, truncateSync } from "node:fs";
@@ -79,8 +79,13 @@ export class BackendWriter {
     const verified = verifyAtOpen(file);
     const mapPlan = { wantedBytes: mapSizeBytes, freeAddressBytes: freeAddressBytes() };
     const lmdb = openLmdbFile({ file, mapSizeBytes, readOnly: false, rows: storedRows, skipsSyncs });
-    lmdb.root.readerCheck();
-    return new BackendWriter(file, mapPlan, lmdb, verified);
+    try {
+      lmdb.root.readerCheck();
+      return new BackendWriter(file, mapPlan, lmdb, verified);
+    } catch (error) {
+      await lmdb.root.close();
+      throw error;
+    }
   }
 
   get stats(): BackendStats {

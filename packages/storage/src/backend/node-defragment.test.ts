@@ -10,7 +10,7 @@ import { fileURLToPath } from "node:url";
 import { bytesFromLatin1, MemoryBackend, Prng } from "@quorate/base";
 import { drawSeed, rerun, rowsOf, tempFolder, withSeedAsync } from "@quorate/testkit";
 import { mountSmallDisk } from "../testing/node-small-disk.ts";
-import { type Opened, openAt } from "../testing/node-test-backend.ts";
+import { FILE_SIZES, growFile, type Opened, openAt } from "../testing/node-test-backend.ts";
 import { hashBackend } from "./node-image-export.ts";
 
 const NOTHING = new Uint8Array(0);
@@ -21,12 +21,13 @@ function rowKey(i: number): Uint8Array {
 }
 
 /** Many rows, most of them deleted again: committed at 2. */
-async function openFragmented(file: string): Promise<Opened> {
+async function openFragmented(file: string, size = "small"): Promise<Opened> {
   const { backend, commit } = await openAt(file);
   for (let i = 0; i < ROWS; i++) backend.put("key", rowKey(i), new Uint8Array(1_000).fill(i));
   await commit(1);
   for (let i = 0; i < ROWS; i++) if (i % 10 > 0) backend.delete("key", rowKey(i));
   await commit(2);
+  if (size === "large") await growFile(backend);
   return { backend, commit };
 }
 
@@ -110,12 +111,13 @@ function describeDefragment(): void {
     it("loses no change and tears no read, whatever is read and committed meanwhile", () =>
       withSeedAsync("node-defragment", async ({ prng }) => {
         const file = join(tempFolder(), "db");
-        const { backend, commit } = await openFragmented(file);
+        const { backend, commit } = await openFragmented(file, "large");
         const model = new MemoryBackend();
         for (let i = 0; i < ROWS; i += 10) model.put("key", rowKey(i), new Uint8Array(1_000).fill(i));
         let isDone = false;
         let commitsMeanwhile = 0;
         const work = async (): Promise<void> => {
+          // The first run has its own thread, and leaves a small file for the second.
           for (let i = 0; i < 2; i++) await backend.defragment();
           isDone = true;
         };
@@ -172,85 +174,89 @@ function describeDefragment(): void {
       await backend.close();
     });
 
-    it("leaves snapshots and images as they are, and the old file goes with the last of them", async () => {
-      const file = join(tempFolder(), "db");
-      const { backend, commit } = await openFragmented(file);
-      const snapshot = backend.snapshot();
-      const image = await backend.exportImage();
-      const before = rowsOf(snapshot);
-      await backend.defragment();
-      for (let i = 0; i < ROWS; i += 10) backend.delete("key", rowKey(i));
-      await commit(3);
-      assert.deepEqual(rowsOf(snapshot), before);
-      let bytes = 0;
-      for await (const chunk of image.chunks) bytes += chunk.length;
-      assert.equal(bytes, image.byteLength);
-      const later = backend.snapshot();
-      snapshot.close();
-      assert.equal(later.applied.index, 3);
-      assert.equal(rowsOf(later).length, 2);
-      await backend.close();
-    });
-
-    it("on Windows serves reads while both files are closed, and lets only an image finish first", async (t) => {
-      const file = join(tempFolder(), "db");
-      const { backend, commit } = await openFragmented(file);
-      const snapshot = backend.snapshot();
-      const image = await backend.exportImage();
-      actAsWindows(t);
-      let isDone = false;
-      const defragmented = backend.defragment().finally(() => {
-        isDone = true;
+    for (const size of FILE_SIZES)
+      it(`leaves snapshots and images as they are, and the old file goes with the last of them (${size} file)`, async () => {
+        const file = join(tempFolder(), "db");
+        const { backend, commit } = await openFragmented(file, size);
+        const snapshot = backend.snapshot();
+        const image = await backend.exportImage();
+        const before = rowsOf(snapshot);
+        await backend.defragment();
+        for (let i = 0; i < ROWS; i += 10) backend.delete("key", rowKey(i));
+        await commit(3);
+        assert.deepEqual(rowsOf(snapshot), before);
+        let bytes = 0;
+        for await (const chunk of image.chunks) bytes += chunk.length;
+        assert.equal(bytes, image.byteLength);
+        const later = backend.snapshot();
+        snapshot.close();
+        assert.equal(later.applied.index, 3);
+        assert.equal(rowsOf(later).length, 2);
+        await backend.close();
       });
-      let bytes = 0;
-      for await (const chunk of image.chunks) bytes += chunk.length;
-      assert.equal(bytes, image.byteLength);
-      for (let index = 3; !isDone; index++) {
-        backend.put("key", rowKey(1), rowKey(index));
-        let isCommitted = false;
-        void commit(index).then(() => {
-          isCommitted = true;
+
+    for (const size of FILE_SIZES)
+      it(`on Windows serves reads while both files are closed, and lets only an image finish first (${size} file)`, async (t) => {
+        const file = join(tempFolder(), "db");
+        const { backend, commit } = await openFragmented(file, size);
+        const snapshot = backend.snapshot();
+        const image = await backend.exportImage();
+        actAsWindows(t);
+        let isDone = false;
+        const defragmented = backend.defragment().finally(() => {
+          isDone = true;
         });
-        for (; !isCommitted; await nextTurn()) assert.equal(backend.get("key", rowKey(20))?.[999], 20);
-        assert.deepEqual(backend.get("key", rowKey(1))?.slice(), rowKey(index));
-      }
-      assert.ok((await defragmented).sizeBytesAfter < 1_000_000);
-      assert.throws(() => rowsOf(snapshot), { code: "SnapshotExpired" });
-      const last = rowsOf(backend);
-      await backend.close();
-      const again = (await openAt(file)).backend;
-      assert.deepEqual(rowsOf(again), last);
-      await again.close();
-    });
+        let bytes = 0;
+        for await (const chunk of image.chunks) bytes += chunk.length;
+        assert.equal(bytes, image.byteLength);
+        for (let index = 3; !isDone; index++) {
+          backend.put("key", rowKey(1), rowKey(index));
+          let isCommitted = false;
+          void commit(index).then(() => {
+            isCommitted = true;
+          });
+          for (; !isCommitted; await nextTurn()) assert.equal(backend.get("key", rowKey(20))?.[999], 20);
+          assert.deepEqual(backend.get("key", rowKey(1))?.slice(), rowKey(index));
+        }
+        assert.ok((await defragmented).sizeBytesAfter < 1_000_000);
+        assert.throws(() => rowsOf(snapshot), { code: "SnapshotExpired" });
+        const last = rowsOf(backend);
+        await backend.close();
+        const again = (await openAt(file)).backend;
+        assert.deepEqual(rowsOf(again), last);
+        await again.close();
+      });
 
-    it("refuses a second one, and is given up when the backend is closed", async () => {
-      const dir = tempFolder();
-      const { backend } = await openFragmented(join(dir, "db"));
-      const first = backend.defragment();
-      await assert.rejects(backend.defragment(), { code: "Busy" });
-      const outcome = assert.rejects(first, { code: "Aborted" });
-      await backend.close();
-      await outcome;
-      await assert.rejects(backend.defragment(), { code: "Poisoned" });
-      assert.deepEqual(readdirSync(dir).sort(), ["db", "db-lock"]);
-    });
+    for (const size of FILE_SIZES)
+      it(`refuses a second one, and is given up when the backend is closed (${size} file)`, async () => {
+        const dir = tempFolder();
+        const { backend } = await openFragmented(join(dir, "db"), size);
+        const first = backend.defragment();
+        await assert.rejects(backend.defragment(), { code: "Busy" });
+        const outcome = assert.rejects(first, { code: "Aborted" });
+        await backend.close();
+        await outcome;
+        await assert.rejects(backend.defragment(), { code: "Poisoned" });
+        assert.deepEqual(readdirSync(dir).sort(), ["db", "db-lock"]);
+      });
 
-    it("fails on a damaged row, and the old file goes on", async () => {
-      const dir = tempFolder();
-      const file = join(dir, "db");
-      const { backend, commit } = await openFragmented(file);
-      const bytes = readFileSync(file);
-      const value = Buffer.alloc(1_000, 50);
-      for (let at = bytes.indexOf(value); at >= 0; at = bytes.indexOf(value, at + value.length))
-        bytes[at + 500] = (bytes[at + 500] as number) ^ 1;
-      writeFileSync(file, bytes, { flag: "r+" });
-      await assert.rejects(backend.defragment(), { code: "Corrupt", message: /does not match its checksum/ });
-      assert.deepEqual(readdirSync(dir).sort(), [".quorate.lock", "db", "db-lock"]);
-      backend.put("key", rowKey(1), NOTHING);
-      await commit(3);
-      assert.deepEqual(backend.get("key", rowKey(1))?.slice(), NOTHING);
-      await backend.close();
-    });
+    for (const size of FILE_SIZES)
+      it(`fails on a damaged row, and the old file goes on (${size} file)`, async () => {
+        const dir = tempFolder();
+        const file = join(dir, "db");
+        const { backend, commit } = await openFragmented(file, size);
+        const bytes = readFileSync(file);
+        const value = Buffer.alloc(1_000, 50);
+        for (let at = bytes.indexOf(value); at >= 0; at = bytes.indexOf(value, at + value.length))
+          bytes[at + 500] = (bytes[at + 500] as number) ^ 1;
+        writeFileSync(file, bytes, { flag: "r+" });
+        await assert.rejects(backend.defragment(), { code: "Corrupt", message: /does not match its checksum/ });
+        assert.deepEqual(readdirSync(dir).sort(), [".quorate.lock", "db", "db-lock"]);
+        backend.put("key", rowKey(1), NOTHING);
+        await commit(3);
+        assert.deepEqual(backend.get("key", rowKey(1))?.slice(), NOTHING);
+        await backend.close();
+      });
 
     it("is refused on a disk without room for a copy, and the old file goes on", async (t) => {
       const disk = tempFolder();

@@ -7,6 +7,8 @@
  *     event loop     reads: old file ----------------------------------------------------> | new file
  *                                                                     rename, sync of the directory
  *
+ * For a small file, the copy thread is the writer's own thread, on which the two take turns.
+ *
  * The scan may already have seen a commit that is later replayed. That is harmless, because commits are idempotent. The
  * rename switches the backend from the old file to the new file, and both files hold the same rows at that moment.
  * Windows cannot rename open files, so there both files are closed for the rename, while commits are held back.
@@ -143,8 +145,9 @@ export class Defragmentation {
     this.#fresh = freshFile(file);
     this.#mapSizeBytes = mapSizeBytes;
     this.#host = host;
+    const { jobThread } = host.users().writer;
     this.#thread = new WriterThread(
-      { file: this.#fresh, mapSizeBytes, copyOf: { file, sizeInUseBytes } },
+      { file: this.#fresh, mapSizeBytes, copyOf: { file, sizeInUseBytes, sharesThread: jobThread !== undefined } },
       {
         onCommitted: ({ chunks, stats }) => {
           this.#stats = stats;
@@ -153,6 +156,7 @@ export class Defragmentation {
         onFollowed: (chunks) => this.#replayed(chunks),
         onFailure: (error) => this.#fail(error),
       },
+      jobThread,
     );
   }
 

@@ -18,7 +18,7 @@ import {
 import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { BboltImage } from "../bbolt/reader.ts";
 import { bytesSource } from "../bbolt/source.ts";
-import { MAP_BYTES, type Opened, openAt } from "../testing/node-test-backend.ts";
+import { FILE_SIZES, growFile, MAP_BYTES, type Opened, openAt } from "../testing/node-test-backend.ts";
 import type { ImageExport } from "./image-protocol.ts";
 import { exportImage, hashBackend } from "./node-image-export.ts";
 import { ImageJob } from "./node-image-job.ts";
@@ -44,10 +44,11 @@ function fill(backend: Backend, rows: number): void {
 }
 
 /** A backend with those rows, committed at index 1. */
-async function openFilled(file: string, rows: number): Promise<Opened> {
+async function openFilled(file: string, rows: number, size = "small"): Promise<Opened> {
   const opened = await openAt(file, APPLIED.term);
   fill(opened.backend, rows);
   await opened.commit(1);
+  if (size === "large") await growFile(opened.backend);
   return opened;
 }
 
@@ -157,22 +158,23 @@ describe("storage/node-image-export", () => {
     await backend.close();
   });
 
-  it("is of the commit before, whatever is committed while it is made", async () => {
-    const { backend, commit } = await openFilled(newFile(), 3_000);
-    const before = backendRows(backend);
-    const exporting = backend.exportImage();
-    // Held back until the view is taken, though it was started first.
-    for (let i = 1; i <= 3_000; i++) backend.delete("key", revisionKey(i));
-    const finished = commit(2);
-    const image = await exporting;
-    assert.equal(image.applied.index, 1);
-    await finished;
-    assert.equal(backend.committed.index, 2);
-    fill(backend, 10);
-    await commit(3);
-    assert.deepEqual(imageRows(await collect(image)), before);
-    await backend.close();
-  });
+  for (const size of FILE_SIZES)
+    it(`is of the commit before, whatever is committed while it is made (${size} file)`, async () => {
+      const { backend, commit } = await openFilled(newFile(), 3_000, size);
+      const before = backendRows(backend);
+      const exporting = backend.exportImage();
+      // Held back until the view is taken, though it was started first.
+      for (let i = 1; i <= 3_000; i++) backend.delete("key", revisionKey(i));
+      const finished = commit(2);
+      const image = await exporting;
+      assert.equal(image.applied.index, 1);
+      await finished;
+      assert.equal(backend.committed.index, 2);
+      fill(backend, 10);
+      await commit(3);
+      assert.deepEqual(imageRows(await collect(image)), before);
+      await backend.close();
+    });
 
   it("lets go when it is left early, when it is never begun, and refuses a fifth at a time", async () => {
     // More than is produced ahead: a complete image no longer needs its thread.
@@ -219,36 +221,38 @@ describe("storage/node-image-export", () => {
     await backend.close();
   });
 
-  it("ends with an error when the backend is closed under it", async () => {
-    const { backend } = await openFilled(newFile(), 20_000);
-    const image = await backend.exportImage();
-    const chunks = image.chunks[Symbol.asyncIterator]();
-    await chunks.next();
-    await backend.close();
-    await assert.rejects(
-      async () => {
-        for (;;) if ((await chunks.next()).done === true) return;
-      },
-      { code: "Poisoned" },
-    );
-  });
-
-  it("never gives out a damaged row", async () => {
-    const file = newFile();
-    const { backend } = await openFilled(file, 100);
-    const bytes = readFileSync(file);
-    const at = bytes.indexOf(Buffer.alloc(300, 50));
-    bytes[at + 7] = (bytes[at + 7] as number) ^ 1;
-    writeFileSync(file, bytes, { flag: "r+" });
-    // The thread reads ahead, so it may find the damage before the first chunk is requested.
-    await assert.rejects(backend.exportImage().then(collect), {
-      code: "Corrupt",
-      message: /does not match its checksum/,
+  for (const size of FILE_SIZES)
+    it(`ends with an error when the backend is closed under it (${size} file)`, async () => {
+      const { backend } = await openFilled(newFile(), 20_000, size);
+      const image = await backend.exportImage();
+      const chunks = image.chunks[Symbol.asyncIterator]();
+      await chunks.next();
+      await backend.close();
+      await assert.rejects(
+        async () => {
+          for (;;) if ((await chunks.next()).done === true) return;
+        },
+        { code: "Poisoned" },
+      );
     });
-    await assert.rejects(backend.hash(), { code: "Corrupt" });
-    await assert.rejects(exportImage(backend.snapshot()), { code: "Corrupt" });
-    await backend.close();
-  });
+
+  for (const size of FILE_SIZES)
+    it(`never gives out a damaged row (${size} file)`, async () => {
+      const file = newFile();
+      const { backend } = await openFilled(file, 100, size);
+      const bytes = readFileSync(file);
+      const at = bytes.indexOf(Buffer.alloc(300, 50));
+      bytes[at + 7] = (bytes[at + 7] as number) ^ 1;
+      writeFileSync(file, bytes, { flag: "r+" });
+      // The thread reads ahead, so it may find the damage before the first chunk is requested.
+      await assert.rejects(backend.exportImage().then(collect), {
+        code: "Corrupt",
+        message: /does not match its checksum/,
+      });
+      await assert.rejects(backend.hash(), { code: "Corrupt" });
+      await assert.rejects(exportImage(backend.snapshot()), { code: "Corrupt" });
+      await backend.close();
+    });
 
   it("lets the loop go on while it works on its thread", async () => {
     const memory = new MemoryBackend();

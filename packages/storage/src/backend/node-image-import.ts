@@ -16,8 +16,10 @@ import { dirname } from "node:path";
 import { unreachable } from "@quorate/base";
 import { renameDurably } from "@quorate/files";
 import { StorageError } from "../errors.ts";
+import { startInline, type Thread } from "../node-start-thread.ts";
 import type { LmdbBackendOptions } from "./backend-options.ts";
 import type { Imported, ImportOptions, ImportProgress, ImportReply } from "./import-protocol.ts";
+import { serveImport } from "./node-import-server.ts";
 import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
 import { inspectLmdbFile, lmdbFailure } from "./node-lmdb-file.ts";
 import { startLmdbThread } from "./node-lmdb-thread.ts";
@@ -28,7 +30,7 @@ export function receivedFile(file: string): string {
 }
 
 /**
- * Creates a backend's file from a bbolt image, on a separate thread.
+ * Creates a backend's file from a bbolt image, on a separate thread unless `isInline` is set.
  * @param onProgress called periodically.
  * @throws StorageError `Corrupt` if the image is invalid; nothing is left behind
  */
@@ -36,7 +38,9 @@ export function importImage(
   options: ImportOptions,
   onProgress: (progress: ImportProgress) => void = () => {},
 ): Promise<Imported> {
-  const worker = startLmdbThread(new URL("./node-import-worker-main.js", import.meta.url), options);
+  const worker: Thread = options.isInline
+    ? startInline((port) => void serveImport(port, options))
+    : startLmdbThread(new URL("./node-import-worker-main.js", import.meta.url), options);
   return new Promise((resolve, reject) => {
     let settle = (): void =>
       reject(new StorageError("IoFailed", `importing ${options.image} ended without a word`, { path: options.image }));

@@ -3,10 +3,11 @@
  * at most `WINDOW` chunks are in memory, however slow the consumer is.
  */
 
-import type { Worker } from "node:worker_threads";
 import { assert, RingQueue, unreachable } from "@quorate/base";
 import { StorageError } from "../errors.ts";
+import type { Thread } from "../node-start-thread.ts";
 import type { ImageExport, ImageFormat, ImageJobInit, ImageReply, ImageRequest } from "./image-protocol.ts";
+import type { BackendThread } from "./node-backend-thread.ts";
 import { lmdbFailure } from "./node-lmdb-file.ts";
 import { startLmdbThread } from "./node-lmdb-thread.ts";
 
@@ -28,7 +29,7 @@ export function exportClosedBackend(file: string): Promise<ImageExport> {
 
 export class ImageJob {
   readonly #file: string;
-  readonly #worker: Worker;
+  readonly #worker: Thread;
   readonly #chunks = new RingQueue<Uint8Array>(WINDOW);
   /** Resolves when the thread has closed the file. Never rejects. */
   readonly whenEnded: Promise<void>;
@@ -45,10 +46,13 @@ export class ImageJob {
   #wake: (() => void) | undefined;
   readonly #wakePinned: (() => void)[] = [];
 
-  constructor(init: ImageJobInit, maxIdleMs: number = MAX_IDLE_MS) {
+  /** @param thread an existing thread for the job. Without it, the job starts its own. */
+  constructor(init: ImageJobInit, maxIdleMs: number = MAX_IDLE_MS, thread?: BackendThread) {
     this.#file = init.file;
     this.#maxIdleMs = maxIdleMs;
-    this.#worker = startLmdbThread(new URL("./node-image-worker-main.js", import.meta.url), init);
+    this.#worker =
+      thread?.run({ kind: "image", init }) ??
+      startLmdbThread(new URL("./node-image-worker-main.js", import.meta.url), init);
     this.#worker.on("message", (reply: ImageReply) => this.#take(reply));
     this.#worker.on("error", (error) => this.#fail(lmdbFailure(init.file, "reading", error)));
     this.whenEnded = new Promise((resolve) => {

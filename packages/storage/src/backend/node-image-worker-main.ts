@@ -1,58 +1,17 @@
-/**
- * The thread that reads a whole backend to produce an image or a hash. It pins one commit at its start, and reads only
- * that commit. It sends a chunk only when the owner pulls one, which bounds its memory.
- */
+/** The thread of one export or hash. Only this thread may lower its priority, because it exits after the job. */
 import { getPriority, setPriority } from "node:os";
-import { type MessagePort, parentPort, workerData } from "node:worker_threads";
-import { assert, platformOf, unreachable } from "@quorate/base";
-import { encodeImage } from "../bbolt/writer.ts";
-import { type AllRows, contentOf, hashContent, planContent } from "./image-content.ts";
-import type { ImageFormat, ImageJobInit, ImageReply, ImageRequest } from "./image-protocol.ts";
-import { lmdbFailure } from "./node-lmdb-file.ts";
+import { parentPort, workerData } from "node:worker_threads";
+import { assert, platformOf } from "@quorate/base";
+import type { ImageJobInit } from "./image-protocol.ts";
+import { serveImage } from "./node-image-server.ts";
 import { parkOnExit } from "./node-lmdb-thread.ts";
-import type { EncodedImage } from "./node-native-image.ts";
-import { PinnedPages } from "./node-pinned-pages.ts";
-import { inSlices } from "./node-slices.ts";
 
-/** The size of one chunk. Chunks are large because a transfer to the main thread costs the same at any size. */
-const CHUNK_BYTES = 256 * 1024;
 /**
  * This nice value gives the thread a tenth of a normal thread's CPU share. That is still enough to finish on a
  * saturated member. A starved job would hold its read transaction indefinitely.
  */
 const BACKGROUND_NICE = 10;
 const MAX_NICE = 19;
-
-type Reply = (message: ImageReply, transfer?: ArrayBuffer[]) => void;
-
-async function main(port: MessagePort, init: ImageJobInit): Promise<void> {
-  const reply: Reply = (message, transfer = []) => port.postMessage(message, transfer);
-  const requests = new Requests(port);
-  try {
-    await readOneCommit(init, requests, reply);
-  } catch (error) {
-    const { code, message } = lmdbFailure(init.file, "reading", error);
-    reply({ kind: "failed", code, message });
-  }
-  port.close();
-}
-
-async function readOneCommit(
-  { file, mapSizeBytes, work, isBackground }: ImageJobInit,
-  requests: Requests,
-  reply: Reply,
-): Promise<void> {
-  const view = new PinnedPages(file, mapSizeBytes);
-  try {
-    reply({ kind: "pinned", applied: view.applied, confState: view.confState });
-    // Lower the priority only now, because the backend pauses its commits until it receives the reply above.
-    if (isBackground === true) lowerThreadPriority();
-    if (work === "hash") await sendHash(view.rows, requests, reply);
-    else await sendImage(view, requests, reply);
-  } finally {
-    await view.close();
-  }
-}
 
 /** Lowers this thread's priority on Linux. On other systems, the call would slow down the whole process. */
 function lowerThreadPriority(): void {
@@ -64,79 +23,7 @@ function lowerThreadPriority(): void {
   }
 }
 
-async function sendHash(rows: AllRows, requests: Requests, reply: Reply): Promise<void> {
-  const hash = await inSlices(hashContent(rows), () => requests.isStopped);
-  if (hash !== undefined) reply({ kind: "hash", hash });
-}
-
-/** Waits for the main thread to choose a format, and starts the image. Returns undefined if the job was stopped. */
-async function encode(view: PinnedPages, requests: Requests): Promise<EncodedImage | undefined> {
-  const format = await requests.format();
-  if (format === undefined) return undefined;
-  if (format === "native") return view.nativeImage();
-  const plan = await inSlices(planContent(view.rows), () => requests.isStopped);
-  return plan && { byteLength: plan.byteLength, chunks: encodeImage(plan, contentOf(view.rows), CHUNK_BYTES) };
-}
-
-async function sendImage(view: PinnedPages, requests: Requests, reply: Reply): Promise<void> {
-  const image = await encode(view, requests);
-  if (image === undefined) return;
-  reply({ kind: "planned", byteLength: image.byteLength });
-  for (const chunk of image.chunks) {
-    if (!(await requests.next())) return;
-    const { buffer } = chunk;
-    assert(buffer instanceof ArrayBuffer, "a chunk has memory of its own");
-    reply({ kind: "chunk", bytes: new Uint8Array(buffer, chunk.byteOffset, chunk.length) }, [buffer]);
-  }
-  reply({ kind: "end" });
-}
-
-/** Tracks the requests that this thread receives from its `ImageJob`. */
-class Requests {
-  isStopped = false;
-  #format: ImageFormat | undefined;
-  #pulls = 0;
-  #wake: (() => void) | undefined;
-
-  constructor(port: MessagePort) {
-    port.on("message", (request: ImageRequest) => {
-      switch (request.kind) {
-        case "start":
-          this.#format = request.format;
-          break;
-        case "pull":
-          this.#pulls++;
-          break;
-        case "stop":
-          this.isStopped = true;
-          break;
-        default:
-          unreachable(request);
-      }
-      this.#wake?.();
-    });
-  }
-
-  /** Waits until the next chunk is requested. Returns false if the job was stopped. */
-  async next(): Promise<boolean> {
-    while (this.#pulls === 0 && !this.isStopped) await this.#nextRequest();
-    this.#pulls--;
-    return !this.isStopped;
-  }
-
-  /** Waits until the format is chosen; undefined if it never will be. */
-  async format(): Promise<ImageFormat | undefined> {
-    while (this.#format === undefined && !this.isStopped) await this.#nextRequest();
-    return this.#format;
-  }
-
-  #nextRequest(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#wake = resolve;
-    });
-  }
-}
-
 assert(parentPort !== null, "this file runs as a worker");
 parkOnExit();
-void main(parentPort, workerData as ImageJobInit);
+const init = workerData as ImageJobInit;
+void serveImage(parentPort, init, init.isBackground === true ? lowerThreadPriority : undefined);

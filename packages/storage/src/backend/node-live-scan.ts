@@ -17,15 +17,19 @@ type RowVisitor = (bucket: BucketName, key: Uint8Array, value: Uint8Array) => vo
 
 export class LiveScan {
   readonly #file: string;
-  readonly #lmdb: LmdbReader;
+  readonly #lmdb: LmdbReader | undefined;
   /** Where the next step starts: an index into ORDER, and a key. */
   #bucket = 0;
   #from: Uint8Array = EMPTY_BYTES;
 
-  /** The file must keep its name until `close`. */
-  constructor(file: string, mapSizeBytes: number) {
+  /**
+   * The file must keep its name until `close`.
+   * @param mapSizeBytes undefined if this thread is also the file's writer. No commit can then run during a step, so
+   *   the scan needs no read transaction.
+   */
+  constructor(file: string, mapSizeBytes: number | undefined) {
     this.#file = file;
-    this.#lmdb = new LmdbReader(file, mapSizeBytes);
+    this.#lmdb = mapSizeBytes === undefined ? undefined : new LmdbReader(file, mapSizeBytes);
   }
 
   get isDone(): boolean {
@@ -43,19 +47,19 @@ export class LiveScan {
    * @throws StorageError `Corrupt`
    */
   async step(visit: RowVisitor): Promise<void> {
-    const transaction = this.#lmdb.pin();
+    const transaction = this.#lmdb?.pin();
     let view: PinnedPages | undefined;
     try {
       view = new PinnedPages(this.#file, undefined);
       for (let left = STEP_BYTES; left > 0 && !this.isDone; ) left -= this.#read(view, left, visit);
     } finally {
-      this.#lmdb.unpin(transaction);
+      if (transaction !== undefined) this.#lmdb?.unpin(transaction);
       await view?.close();
     }
   }
 
-  close(): Promise<void> {
-    return this.#lmdb.close();
+  async close(): Promise<void> {
+    await this.#lmdb?.close();
   }
 
   /** Reads about `limit` bytes, or to the end of the current bucket. Returns the bytes read. */

@@ -24,7 +24,7 @@ import { type DataDirLock, lockDataDir } from "../node-lock.ts";
 import type { LmdbBackendOptions } from "./backend-options.ts";
 import type { BackendStats } from "./backend-protocol.ts";
 import { ChangeBuffer } from "./change-buffer.ts";
-import type { Chunk } from "./change-log.ts";
+import { CommitGate } from "./commit-gate.ts";
 import type { ImageExport, ImageJobInit, PinnedImage } from "./image-protocol.ts";
 import { nativeFormatOf } from "./lmdb-header.ts";
 import { minMapBytes } from "./map-size.ts";
@@ -37,7 +37,8 @@ import {
   removeUnfinishedCopy,
   retire,
 } from "./node-defragment.ts";
-import { ImageJob } from "./node-image-job.ts";
+import type { ImageJob } from "./node-image-job.ts";
+import { ImageJobs } from "./node-image-jobs.ts";
 import { lmdbFailure, MAX_KEY_BYTES, readHeader, unusable } from "./node-lmdb-file.ts";
 import { LmdbReader } from "./node-lmdb-reader.ts";
 import { PoolTrimmer } from "./node-pool-trimmer.ts";
@@ -45,8 +46,6 @@ import { SnapshotPins } from "./node-snapshot-pins.ts";
 import { type Committed, type WriterEvents, WriterThread } from "./node-writer-thread.ts";
 import { overlaid, visitRows } from "./row-cursor.ts";
 
-/** The limit of concurrent exports and hashes; each has its own thread. */
-const MAX_IMAGE_JOBS = 4;
 /** Open snapshots keep free pages from being reused, so they expire once the file exceeds this fraction of its map. */
 const MAX_PINNED_SHARE = 0.75;
 /**
@@ -78,6 +77,7 @@ export async function openLmdbBackend(options: LmdbBackendOptions): Promise<Lmdb
 export type Defragmented = { readonly sizeBytesBefore: number; readonly sizeBytesAfter: number };
 
 class LmdbBackend implements HostBackend {
+  onCommitUrgent: (() => void) | undefined = undefined;
   readonly #options: LmdbBackendOptions;
   readonly #lock: DataDirLock;
   readonly #hasCrashed: boolean;
@@ -85,18 +85,14 @@ class LmdbBackend implements HostBackend {
   readonly #buffer = new ChangeBuffer();
   readonly #trimmer = new PoolTrimmer(this.#buffer.pool);
   readonly #snapshots: SnapshotPins;
-  /** The running image and hash jobs, oldest first. */
-  readonly #jobs = new Set<ImageJob>();
+  readonly #jobs = new ImageJobs();
   #reader: LmdbReader | undefined;
   /** Resolves when the files that defragmentation has replaced are closed. Snapshots may keep them open. */
   #retired: Promise<void> = Promise.resolve();
   #stats: BackendStats = { sizeBytes: 0, sizeInUseBytes: 0, mapSizeBytes: 0 };
   #committed: AppliedPosition = { index: 0, term: 0 };
   #committing: AppliedPosition | undefined;
-  /** The number of callers that have paused commits. No commit is sent to the writer thread until it is 0. */
-  #holds = 0;
-  /** The changes of a commit that was started while commits are paused. */
-  #heldBack: Chunk[] | undefined;
+  readonly #gate = new CommitGate((chunks) => this.#writer.commit(chunks));
   /** Commits that were started. */
   #commits = 0;
   /** Notified when the writer has no commit in progress. */
@@ -111,9 +107,9 @@ class LmdbBackend implements HostBackend {
     this.#hasCrashed = hasCrashed;
     this.#options = options;
     this.#lock = lock;
-    const { file, mapSizeBytes, isDisposable } = options;
+    const { file, mapSizeBytes, isDisposable, isInline } = options;
     this.#snapshots = new SnapshotPins(file);
-    this.#writer = new WriterThread({ file, mapSizeBytes, isDisposable }, this.#events);
+    this.#writer = new WriterThread({ file, mapSizeBytes, isDisposable, isInline }, this.#events);
   }
 
   async opened(): Promise<this> {
@@ -163,6 +159,15 @@ class LmdbBackend implements HostBackend {
 
   requestCommit(): void {
     this.#buffer.isCommitRequested = true;
+  }
+
+  get isCommitUrgent(): boolean {
+    return this.#buffer.isCommitUrgent;
+  }
+
+  expediteCommit(): void {
+    this.#buffer.isCommitUrgent = true;
+    if (this.#committing === undefined) this.onCommitUrgent?.();
   }
 
   get committed(): AppliedPosition {
@@ -220,15 +225,14 @@ class LmdbBackend implements HostBackend {
     const chunks = this.#buffer.seal(applied);
     this.#committing = applied;
     this.#commits++;
-    if (this.#holds > 0) this.#heldBack = chunks;
-    else this.#writer.commit(chunks);
+    this.#gate.commit(chunks);
     return true;
   }
 
   /** Resolves once the host has committed every change made so far. Rejects if the backend fails or is closed. */
   async flushed(): Promise<void> {
     this.#check();
-    if (this.#buffer.count > 0) this.requestCommit();
+    if (this.#buffer.count > 0) this.expediteCommit();
     await this.commitsFinished(this.#commits + (this.#buffer.count > 0 ? 1 : 0));
     if (this.#failure !== undefined) throw this.#failure;
   }
@@ -250,8 +254,8 @@ class LmdbBackend implements HostBackend {
   }
 
   /**
-   * Exports a bbolt image on a separate thread. New commits wait about 50 ms, until that thread has opened its read
-   * transaction. So the image holds either the last finished commit or the commit that was already running. The
+   * Exports a bbolt image on another thread. New commits wait up to about 50 ms, until that thread has chosen its
+   * commit. So the image holds either the last finished commit or the commit that was already running. The
    * result's `applied` field identifies the commit.
    * @throws StorageError `SnapshotExpired` if too many jobs are running. The image can also expire later.
    */
@@ -286,7 +290,7 @@ class LmdbBackend implements HostBackend {
       snapshot = this.snapshot();
       starting = this.#startJob("image");
     } finally {
-      this.#release();
+      this.#gate.release();
     }
     try {
       const job = await starting;
@@ -302,7 +306,7 @@ class LmdbBackend implements HostBackend {
     }
   }
 
-  /** Computes etcd's Maintenance.Hash of the committed rows, on a separate thread. */
+  /** Computes etcd's Maintenance.Hash of the committed rows, on another thread. */
   async hash(): Promise<{ readonly hash: number; readonly applied: AppliedPosition }> {
     const job = await this.#startJob("hash");
     return job.hash();
@@ -331,7 +335,7 @@ class LmdbBackend implements HostBackend {
 
   /** Settles when the exports and hashes now in progress have ended. */
   async whenRead(): Promise<void> {
-    await Promise.all(Array.from(this.#jobs, (job) => job.whenEnded));
+    await Promise.all(this.#jobs.all.map((job) => job.whenEnded));
   }
 
   /** Waits for a commit in progress, then closes the file. Buffered changes are dropped. */
@@ -343,9 +347,9 @@ class LmdbBackend implements HostBackend {
   async #close(): Promise<void> {
     this.#defragmentation?.work.abort("the backend is closed");
     this.#snapshots.closeAll();
-    await Promise.all(Array.from(this.#jobs, (job) => job.close()));
+    await Promise.all(this.#jobs.all.map((job) => job.close()));
     await this.#defragmentation?.finished;
-    this.#sendHeldBack();
+    this.#gate.flush();
     // Close the writer first. The last close destroys LMDB's environment, and must happen on the reader's thread.
     await this.#writer.close();
     this.#failure ??= this.#error("Poisoned", "the backend is closed");
@@ -371,23 +375,19 @@ class LmdbBackend implements HostBackend {
     for (const wake of this.#wakeIdle.splice(0)) wake();
     if (stats.sizeBytes > MAX_PINNED_SHARE * stats.mapSizeBytes) this.#expireReaders();
     this.#options.onCommitted?.(position);
+    if (this.isCommitUrgent) this.onCommitUrgent?.();
   }
 
   async #startJob(work: ImageJobInit["work"], isBackground = false): Promise<ImageJob> {
-    this.#holds++;
+    this.#gate.hold();
     try {
       if (this.#afterSwitch !== undefined) await this.#switched();
-      this.#check();
-      if (this.#jobs.size >= MAX_IMAGE_JOBS)
-        throw this.#error("SnapshotExpired", `${MAX_IMAGE_JOBS} images are already in progress`);
       const { file, mapSizeBytes } = this.#options;
-      const job = new ImageJob({ file, mapSizeBytes, work, isBackground });
-      this.#jobs.add(job);
-      void job.whenEnded.then(() => this.#jobs.delete(job));
+      const job = this.#jobs.start({ file, mapSizeBytes, work, isBackground }, this.#check(), this.#writer.jobThread);
       await job.pinned();
       return job;
     } finally {
-      this.#release();
+      this.#gate.release();
     }
   }
 
@@ -395,25 +395,14 @@ class LmdbBackend implements HostBackend {
     return new Promise((resolve) => void this.#afterSwitch?.push(resolve));
   }
 
-  /** Holds commits back until `#release`. Resolves when the writer is idle, and rejects if the backend has failed. */
+  /** Holds commits back until `#gate.release`. Resolves when the writer is idle, and rejects after a failure. */
   async #hold(): Promise<void> {
-    this.#holds++;
-    while (this.#failure === undefined && this.#committing !== undefined && this.#heldBack === undefined)
+    this.#gate.hold();
+    while (this.#failure === undefined && this.#committing !== undefined && !this.#gate.hasHeldCommit)
       await this.#nextIdle();
     if (this.#failure === undefined) return;
-    this.#release();
+    this.#gate.release();
     throw this.#failure;
-  }
-
-  #release(): void {
-    this.#holds--;
-    if (this.#holds === 0) this.#sendHeldBack();
-  }
-
-  #sendHeldBack(): void {
-    const chunks = this.#heldBack;
-    this.#heldBack = undefined;
-    if (chunks !== undefined) this.#writer.commit(chunks);
   }
 
   #positionIn(reader: Pick<BackendReader, "get">): AppliedPosition {
@@ -425,7 +414,8 @@ class LmdbBackend implements HostBackend {
   /** Expires the oldest snapshot and stops all image jobs, because they keep free pages from being reused. */
   #expireReaders(): void {
     this.#snapshots.expireOldest();
-    for (const job of this.#jobs) job.stop(this.#error("SnapshotExpired", "the image kept too much of the file alive"));
+    for (const job of this.#jobs.all)
+      job.stop(this.#error("SnapshotExpired", "the image kept too much of the file alive"));
   }
 
   #defragmentHost(): DefragmentHost {
@@ -435,12 +425,12 @@ class LmdbBackend implements HostBackend {
       hold: async () => {
         await this.#hold();
         this.#afterSwitch = [];
-        await Promise.all(Array.from(this.#jobs, (job) => job.pinned()));
+        await Promise.all(this.#jobs.all.map((job) => job.pinned()));
       },
       release: () => {
         for (const wake of this.#afterSwitch ?? []) wake();
         this.#afterSwitch = undefined;
-        this.#release();
+        this.#gate.release();
       },
       recycle: (chunks) => {
         this.#buffer.log.recycle(chunks);
@@ -455,8 +445,8 @@ class LmdbBackend implements HostBackend {
         // Without `oldFile`, the copy was closed for the rename and reopened, so it needs the usual verification.
         if (oldFile === undefined) void writer.verify(REST_FACTOR.afterStop);
         // Retire the old file only after the defragmentation has made the rename durable, or has failed the backend.
-        const before = Promise.all([this.#retired, this.#defragmentation?.finished]);
-        this.#retired = before.then(() => retire(old, oldFile, () => this.#failure === undefined));
+        const retired = this.#defragmentation?.finished.then(() => retire(old, oldFile, () => !this.#failure));
+        this.#retired = Promise.all([this.#retired, retired]).then(() => {});
       },
       fail: (error) => this.#fail(error),
     };
@@ -464,7 +454,12 @@ class LmdbBackend implements HostBackend {
 
   #users(): FileUsers {
     assert(this.#reader !== undefined, "what is defragmented is open");
-    return { writer: this.#writer, reader: this.#reader, jobs: [...this.#jobs], snapshots: this.#snapshots };
+    return {
+      writer: this.#writer,
+      reader: this.#reader,
+      jobs: this.#jobs.on(this.#reader),
+      snapshots: this.#snapshots,
+    };
   }
 
   get #events(): WriterEvents {

@@ -58,14 +58,18 @@ export function openLmdbFile(options: OpenOptions): LmdbFile {
   return openTables(options, false);
 }
 
-/** Makes an empty file with all buckets, durably. */
-export function createLmdbFile(file: string, mapSizeBytes: number, skipsSyncs = false): Promise<void> {
+/** Makes an empty file with all buckets. It is durable unless `skipsSyncs` is set. */
+export async function createLmdbFile(file: string, mapSizeBytes: number, skipsSyncs = false): Promise<void> {
   const fresh = `${file}.tmp`;
   removeLmdbFile(fresh);
   const { root } = openTables({ file: fresh, mapSizeBytes, readOnly: false, rows: storedRows, skipsSyncs }, true);
   const digests = BUCKETS.map(() => new Digest());
-  root.transactionSync(() => putDigests(root, digests));
-  return root.close().then(() => putInPlace(fresh, file, skipsSyncs ? () => {} : syncPathNow));
+  try {
+    root.transactionSync(() => putDigests(root, digests));
+  } finally {
+    await root.close();
+  }
+  putInPlace(fresh, file, skipsSyncs ? () => {} : syncPathNow);
 }
 
 /**

@@ -19,7 +19,8 @@ type Pin = {
 export class SnapshotPins {
   readonly #file: string;
   readonly #pins = new RingQueue<Pin>(MAX_SNAPSHOTS);
-  #wake: (() => void) | undefined;
+  /** The callers of `whenUnused`: at most one for each replaced file that a snapshot keeps open. */
+  readonly #waiting: (() => void)[] = [];
 
   constructor(file: string) {
     this.#file = file;
@@ -57,20 +58,16 @@ export class SnapshotPins {
     for (const pin of this.#pins.drain()) this.#unpin(pin, "closed");
   }
 
-  /** Settles when no snapshot uses this reader. One caller at a time. */
+  /** Settles when no snapshot uses this reader. */
   async whenUnused(reader: LmdbReader): Promise<void> {
-    while (reader.pins > 0) {
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-    }
+    while (reader.pins > 0) await new Promise<void>((resolve) => void this.#waiting.push(resolve));
   }
 
   #unpin(pin: Pin, state: "expired" | "closed"): void {
     if (pin.state !== "open") return;
     pin.state = state;
     pin.reader.unpin(pin.transaction);
-    this.#wake?.();
+    for (const wake of this.#waiting.splice(0)) wake();
   }
 
   #expired(problem: string): StorageError {

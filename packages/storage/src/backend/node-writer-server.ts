@@ -34,6 +34,7 @@ class WriterServer {
   #writer: BackendWriter | undefined;
   #copy: BackendCopy | undefined;
   #isClosing = false;
+  #hasFailed = false;
   #verifyTimer: NodeJS.Timeout | undefined;
 
   constructor(port: MessagePort, init: BackendWriterInit) {
@@ -58,6 +59,7 @@ class WriterServer {
   }
 
   #take(request: BackendRequest): void {
+    if (this.#hasFailed) return;
     const writer = this.#writer;
     if (request.kind === "close") {
       this.#isClosing = true;
@@ -93,7 +95,7 @@ class WriterServer {
     // A failed commit is fatal, so wait until the disk has space. If the writer is closed meanwhile, the commit is
     // abandoned. That is safe because the WAL can restore the changes.
     if (!isRoomFor(2 * bytes, dirname(this.#file), SPARE_BYTES)) {
-      setTimeout(() => this.#isClosing || this.#commit(writer, chunks), SPACE_POLL_MS);
+      setTimeout(() => this.#isClosing || this.#hasFailed || this.#commit(writer, chunks), SPACE_POLL_MS);
       return;
     }
     const startedMs = performance.now();
@@ -132,10 +134,11 @@ class WriterServer {
     const { code, message } = lmdbFailure(this.#file, doing, error);
     clearTimeout(this.#verifyTimer);
     if (code === "Corrupt" && this.#writer?.isVerified === false) markSuspect(this.#file);
-    // LMDB closes a thread's files when the thread exits. With `isDisposable` there is no such thread, so close here.
-    if (this.#init.isDisposable) this.#writer?.close().catch(() => {});
+    this.#hasFailed = true;
     this.#reply({ kind: "failed", code, message });
-    this.#port.close();
+    // LMDB closes a thread's files when the thread exits, but this thread may continue with other tasks.
+    const closePort = (): void => this.#port.close();
+    Promise.resolve(this.#writer?.close()).then(closePort, closePort);
   }
 
   #reply(message: BackendReply): void {

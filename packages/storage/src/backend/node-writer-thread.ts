@@ -1,12 +1,18 @@
-/** Starts and controls a backend's writer thread. At most one failure is reported, after which the thread exits. */
+/** Starts and controls a backend's writer. At most one failure is reported, after which the writer closes its file. */
 
 import { unreachable } from "@quorate/base";
 import { StorageError } from "../errors.ts";
 import { startInline, type Thread } from "../node-start-thread.ts";
-import type { BackendReply, BackendRequest, BackendStats, BackendWriterInit } from "./backend-protocol.ts";
+import {
+  type BackendReply,
+  type BackendRequest,
+  type BackendStats,
+  type BackendWriterInit,
+  isSmallFile,
+} from "./backend-protocol.ts";
 import type { Chunk } from "./change-log.ts";
+import { BackendThread } from "./node-backend-thread.ts";
 import { lmdbFailure } from "./node-lmdb-file.ts";
-import { startLmdbThread } from "./node-lmdb-thread.ts";
 import { serveWriter } from "./node-writer-server.ts";
 
 export type Committed = BackendReply & { readonly kind: "committed" };
@@ -29,22 +35,26 @@ export class WriterThread {
   /** Whether all of the file has been verified. */
   isVerified = false;
   readonly #file: string;
+  /** Undefined if the writer runs on its owner's thread. */
+  readonly #thread: BackendThread | undefined;
   readonly #worker: Thread;
+  /** The size of the file, plus the size of the changes that are being committed. */
+  #sizeBytes = 0;
   #settleOpen: { resolve: (stats: BackendStats) => void; reject: (error: StorageError) => void } | undefined;
   #verified: Promise<void> | undefined;
   #settleVerified: (() => void) | undefined;
   #hasFailed = false;
   #isClosing = false;
 
-  constructor(init: BackendWriterInit, events: WriterEvents) {
+  /** @param thread an existing thread for the writer. Without it, the writer starts its own. */
+  constructor(init: BackendWriterInit, events: WriterEvents, thread?: BackendThread) {
     this.events = events;
     this.#file = init.file;
     this.whenOpen = new Promise((resolve, reject) => {
       this.#settleOpen = { resolve, reject };
     });
-    this.#worker = init.isDisposable
-      ? startInline((port) => serveWriter(port, init))
-      : startLmdbThread(new URL("./node-backend-worker-main.js", import.meta.url), init);
+    this.#thread = init.isDisposable || init.isInline ? undefined : (thread ?? new BackendThread());
+    this.#worker = this.#thread?.run({ kind: "writer", init }) ?? startInline((port) => serveWriter(port, init));
     this.#worker.on("message", (reply: BackendReply) => this.#take(reply));
     this.#worker.on("error", (error) => this.#fail(lmdbFailure(init.file, "writing to", error)));
     this.whenClosed = new Promise((resolve) => {
@@ -57,8 +67,14 @@ export class WriterThread {
     });
   }
 
+  /** The writer's thread, if the file is so small that a job on all of it delays commits only briefly. */
+  get jobThread(): BackendThread | undefined {
+    return isSmallFile(this.#sizeBytes) && this.#thread?.isEnding === false ? this.#thread : undefined;
+  }
+
   /** Writes these changes in one transaction. `onCommitted` follows, in order. */
   commit(chunks: Chunk[]): void {
+    for (const { length } of chunks) this.#sizeBytes += length;
     this.#ask(
       { kind: "commit", chunks },
       chunks.map(({ bytes }) => bytes.buffer),
@@ -67,7 +83,7 @@ export class WriterThread {
 
   /**
    * Verifies the pages that were not checked at opening, and reports damage to `onFailure`. Resolves when that is done,
-   * or when the thread exits.
+   * or when the writer has closed.
    */
   verify(restFactor: number): Promise<void> {
     this.#verified ??= new Promise((resolve) => {
@@ -82,7 +98,7 @@ export class WriterThread {
     this.#ask({ kind: "renamed", file });
   }
 
-  /** Finishes the pending requests and closes the file. A failed thread has exited already. */
+  /** Finishes the pending requests and closes the file. A failed writer closes it by itself. */
   close(): Promise<void> {
     if (!this.#isClosing) this.#ask({ kind: "close" });
     this.#isClosing = true;
@@ -90,6 +106,7 @@ export class WriterThread {
   }
 
   #take(reply: BackendReply): void {
+    if ("stats" in reply) this.#sizeBytes = reply.stats.sizeBytes;
     switch (reply.kind) {
       case "verified":
         this.isVerified = true;
