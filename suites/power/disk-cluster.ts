@@ -12,6 +12,7 @@ import {
   startSteadyLoad,
 } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
+import { isSmallFile } from "@quorate/storage";
 import type { Disk } from "./disk.ts";
 import { WITHIN_MS } from "./programs.ts";
 import type { Condition, Round } from "./round.ts";
@@ -75,6 +76,13 @@ export class DiskCluster extends LabCluster {
     const load = this.startWrites();
     await this.#round.until("writes are acknowledged", () => load.acknowledged >= count);
     await load.stop();
+  }
+
+  /** Makes the store so large that its exports, imports and defragmentations need their own threads. */
+  async grow(): Promise<void> {
+    const { client } = await this.leader();
+    const value = "x".repeat(1024 * 1024);
+    for (let i = 0; isSmallFile(i * value.length); i++) await client.ok(KVService.put, put(`large/${i}`, value));
   }
 
   async cut(victims: readonly LabMember[], isDone: Condition): Promise<void> {

@@ -46,6 +46,9 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   replicate,
   raftexample,
   survivor,
+  "large-defragmentation": (round) => defragmentation(round, true),
+  "large-snapshot-restore": (round) => snapshotRestore(round, true),
+  "large-received-snapshot": (round) => receivedSnapshot(round, true),
 };
 
 const USAGE = "usage: npm run suite -- power [--count N] [--seed N] [SCENARIO...]";

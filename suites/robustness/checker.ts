@@ -1,5 +1,5 @@
 /** Runs the programs of etcd's robustness checker: `traffic` records a history, and `finally` validates it. */
-import { cpSync, existsSync, mkdirSync, readFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { LabCluster } from "@quorate/harness";
 import { findInstalled, notInstalled, spawnLogged } from "@quorate/testkit";
@@ -45,6 +45,13 @@ function copyWals({ members, root }: LabCluster): string[] {
 /** Call it after the members have stopped. */
 export function validate(cluster: LabCluster): Promise<ProgramOutput> {
   return start("finally", cluster, copyWals(cluster)).output;
+}
+
+/** Returns the operations that each client of `traffic` has saved. There are none if the program has failed. */
+export function readHistories({ root }: LabCluster): string[] {
+  const report = join(root, "report");
+  const files = existsSync(report) ? readdirSync(report).map((client) => join(report, client, "operations.json")) : [];
+  return files.filter(existsSync).map((file) => readFileSync(file, "utf8"));
 }
 
 function start(program: Program, { root, clientUrls }: LabCluster, dataDirs: readonly string[]): Running {

@@ -3,7 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { messageOf, type Prng } from "@quorate/base";
 import { type LabCluster, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { type Running, startTraffic, validate } from "./checker.ts";
+import { type Running, readHistories, startTraffic, validate } from "./checker.ts";
 import { FaultyCluster, type Plan } from "./faulty-cluster.ts";
 import { type ProgramOutput, verdictOf } from "./verdict.ts";
 
@@ -26,9 +26,11 @@ export async function runRound(plan: Plan, prng: Prng): Promise<RoundResult> {
     const { faults, output } = await recordHistory(cluster, prng);
     await lab.settled();
     await lab.dispose();
-    const { traffic, successes, problems } = verdictOf(output, await validate(lab));
+    const histories = readHistories(lab);
+    const { traffic, successes, defragmentations, problems } = verdictOf(output, await validate(lab), histories);
+    const defragmented = `${defragmentations.successes} of ${defragmentations.calls} defragmentations`;
     return {
-      summary: `${successes} requests of ${traffic} traffic; ${faults.join(", ")}`,
+      summary: `${successes} requests of ${traffic} traffic, ${defragmented}; ${faults.join(", ")}`,
       problems:
         faults.length > 0 ? problems : [...problems, "the traffic ended before the first fault; is the machine busy?"],
       folder: lab.root,

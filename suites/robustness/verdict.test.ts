@@ -12,13 +12,16 @@ const PASSED = [
   "Serializable validation passes",
 ].map((message) => ({ message, condition: true }));
 
-function problemsOf({ successes = 900, revision = 300, assertions = PASSED, log = "", exitCode = 0 }) {
+function problemsOf({ successes = 900, revision = 300, assertions = PASSED, log = "", exitCode = 0, defrags = [""] }) {
   const traffic = lines([
     { level: "info", msg: "Finished simulating Traffic", "max-revision": revision },
     { level: "info", msg: "Completed traffic generation", successes },
   ]);
   const reported = lines([{ antithesis_sdk: {} }, ...assertions.map((one) => ({ antithesis_assert: one }))]);
-  return verdictOf({ exitCode: 0, log: traffic, assertions: "" }, { exitCode, log, assertions: reported }).problems;
+  const operation = (Type, error) => `${JSON.stringify({ Input: { Type }, Output: { Error: error } }, null, 2)}\n`;
+  const history = operation("txn", "") + defrags.map((error) => operation("defragment", error)).join("");
+  return verdictOf({ exitCode: 0, log: traffic, assertions: "" }, { exitCode, log, assertions: reported }, [history])
+    .problems;
 }
 
 describe("robustness/verdict", () => {
@@ -44,7 +47,13 @@ describe("robustness/verdict", () => {
     assert.deepEqual(problemsOf({ log: "panic: no\n", exitCode: 2 }), ["finally exited with 2"]);
   });
 
+  it("fails unless more than a tenth of the defragmentations have succeeded", () => {
+    const timeouts = (count) => Array(count).fill("context deadline exceeded");
+    assert.deepEqual(problemsOf({ defrags: ["", ...timeouts(8)] }), []);
+    for (const defrags of [[], ["", ...timeouts(9)]]) assert.match(problemsOf({ defrags }).join(), /of Defragment/);
+  });
+
   it("fails if too few requests or too few writes have succeeded", () => {
-    for (const few of [{ successes: 99 }, { revision: 39 }]) assert.match(problemsOf(few).join(), /^too few/);
+    for (const few of [{ successes: 199 }, { revision: 39 }]) assert.match(problemsOf(few).join(), /^too few/);
   });
 });

@@ -15,12 +15,14 @@ export type Verdict = {
   /** The kind of traffic that the program has drawn: "etcd" or "kubernetes". */
   readonly traffic: string;
   readonly successes: number;
+  readonly defragmentations: { readonly calls: number; readonly successes: number };
   /** Empty if the round has passed. */
   readonly problems: readonly string[];
 };
 
 type Fields = Readonly<Record<string, unknown>>;
 type Assertion = { readonly message: string; readonly condition: boolean; readonly details?: Fields };
+type Operation = { readonly Input: { readonly Type: string }; readonly Output: { readonly Error?: string } };
 
 const LINEARIZATION = "Linearization validation passes";
 const VALIDATIONS = [
@@ -32,15 +34,18 @@ const VALIDATIONS = [
   "Serializable validation passes",
 ];
 /** A history in which nearly every request has failed is always valid. */
-const MIN_SUCCESSES = 100;
+const MIN_SUCCESSES = 200;
 const MIN_REVISION = 40;
+/** Calls of Defragment time out at a member that suffers a fault, and some faults hit all members. */
+const MIN_DEFRAGMENTED_SHARE = 0.1;
 
 /** The problem of a history that is not linearizable, as opposed to a search that has timed out. */
 export const NOT_LINEARIZABLE: string = `"${LINEARIZATION}" is false: {"msg":"illegal"}`;
 /** `traffic` logs this after its last request. Then it waits until every member's watch has caught up. */
 export const TRAFFIC_ENDED = "Finished simulating Traffic";
 
-export function verdictOf(traffic: ProgramOutput, validation: ProgramOutput): Verdict {
+/** @param histories the operations that each client has recorded. */
+export function verdictOf(traffic: ProgramOutput, validation: ProgramOutput, histories: readonly string[]): Verdict {
   const lines = jsonLines(traffic.log);
   const logged = (message: string, field: string): unknown => lines.find(({ msg }) => msg === message)?.[field];
   const successes = Number(logged("Completed traffic generation", "successes") ?? 0);
@@ -53,7 +58,17 @@ export function verdictOf(traffic: ProgramOutput, validation: ProgramOutput): Ve
   ];
   if (successes < MIN_SUCCESSES || revision < MIN_REVISION)
     problems.push(`too few requests succeeded: ${successes}, up to revision ${revision}`);
-  return { traffic: String(logged("Traffic", "Type")), successes, problems };
+  const defragmentations = defragmentationsIn(histories);
+  if (defragmentations.successes <= MIN_DEFRAGMENTED_SHARE * defragmentations.calls)
+    problems.push(`too few calls of Defragment succeeded: ${defragmentations.successes} of ${defragmentations.calls}`);
+  return { traffic: String(logged("Traffic", "Type")), successes, defragmentations, problems };
+}
+
+/** Each operation of a history is indented JSON, whose opening brace starts a line. */
+function defragmentationsIn(histories: readonly string[]): Verdict["defragmentations"] {
+  const operations = histories.flatMap((text) => text.split(/^(?=\{)/m)).map((text) => JSON.parse(text) as Operation);
+  const calls = operations.filter(({ Input }) => Input.Type === "defragment");
+  return { calls: calls.length, successes: calls.filter(({ Output }) => !Output.Error).length };
 }
 
 function failuresOf(program: string, output: ProgramOutput): string[] {

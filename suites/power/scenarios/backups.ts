@@ -32,8 +32,9 @@ export async function backup(round: Round): Promise<void> {
   await verifyAlone(cluster, member);
 }
 
-export async function snapshotRestore(round: Round): Promise<void> {
+export async function snapshotRestore(round: Round, isLarge = false): Promise<void> {
   const cluster = await DiskCluster.withData(round, 1);
+  if (isLarge) await cluster.grow();
   const file = join(round.folder, "snapshot.db");
   await quorate("snapshot", "save", file, `--endpoints=${cluster.clientUrls[0]}`);
   await cutRestore(round, cluster, ["snapshot", "restore", file]);

@@ -38,10 +38,11 @@ export async function localSnapshots(round: Round): Promise<void> {
   await cluster.recover([member]);
 }
 
-export async function receivedSnapshot(round: Round): Promise<void> {
+export async function receivedSnapshot(round: Round, isLarge = false): Promise<void> {
   const cluster = await DiskCluster.withData(round, 3, FREQUENT_SNAPSHOTS);
   const member = (await cluster.followers())[0]!;
   await member.kill();
+  if (isLarge) await cluster.grow();
   await cluster.write(100);
   // After a restart the others have only the entries since their last snapshot.
   const others = cluster.running;
@@ -54,8 +55,8 @@ export function compaction(round: Round): Promise<void> {
   return maintain(round, ({ client }) => compactAll(client));
 }
 
-export function defragmentation(round: Round): Promise<void> {
-  return maintain(round, ({ client }) => client.ok(MaintenanceService.defragment, newDefragmentRequest()));
+export function defragmentation(round: Round, isLarge = false): Promise<void> {
+  return maintain(round, ({ client }) => client.ok(MaintenanceService.defragment, newDefragmentRequest()), isLarge);
 }
 
 export async function repair(round: Round): Promise<void> {
@@ -92,10 +93,11 @@ async function cutDuringStart(round: Round, cluster: DiskCluster, member: LabMem
 }
 
 /** Runs `work` under writes, on a single member that has old revisions, so no peer can repair what it loses. */
-async function maintain(round: Round, work: (member: LabMember) => Promise<unknown>): Promise<void> {
+async function maintain(round: Round, work: (member: LabMember) => Promise<unknown>, isLarge = false): Promise<void> {
   const flags = [...FREQUENT_SNAPSHOTS, "--compaction-batch-limit=50"];
   const cluster = await DiskCluster.withData(round, 1, flags);
   const member = cluster.members[0]!;
+  if (isLarge) await cluster.grow();
   for (let version = 0; version < VERSIONS; version++) {
     const success = Array.from({ length: KEYS }, (_, i) => putOp(`old/${i}`, `${version}`.repeat(1_000)));
     await member.client.ok(KVService.txn, newTxnRequest({ success }));
