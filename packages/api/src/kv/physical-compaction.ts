@@ -4,7 +4,7 @@
  */
 import type { EtcdServer } from "../etcd-server.ts";
 
-/** The delay between polls grows by a tenth each time, so a short compaction is noticed early and a long one cheaply. */
+/** The delay between polls grows, so that a short compaction is noticed early and a long one causes few polls. */
 const POLL = { firstMs: 1, growth: 1.1, maxMs: 10 } as const;
 
 /** Calls `done` when the compaction at `revision` is committed, or the call has ended. */

@@ -33,7 +33,7 @@ export class BackendThread {
     return this.#isEnding;
   }
 
-  /** Starts a task, which must close all that it opens and then its port. The result behaves like a thread of its own. */
+  /** Starts a task, which must close all that it opens and then its port. The result behaves like a thread. */
   run(request: BackendTask): Thread {
     assert(!this.#isEnding, "a task starts on a running thread");
     const { port1: outer, port2: port } = new MessageChannel();

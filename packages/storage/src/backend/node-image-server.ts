@@ -1,5 +1,5 @@
 /**
- * Reads a whole backend to produce an image or a hash. The job pins one commit at its start, and reads only that commit.
+ * Reads a whole backend to produce an image or a hash. The job reads only the commit that it pins at its start.
  * It sends a chunk only when the owner pulls one, which bounds its memory. It never blocks while it waits, because it
  * may share its thread with the backend's writer.
  */
