@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Leaderless } from "../cluster/leaderless.tsx";
 import { discardDrafts, hasDraftsOfOther, NEW_KEY, unsavedKeys } from "../keys/drafts.ts";
-import { KeyText } from "../keys/path.tsx";
+import { KeyText } from "../keys/key-text.tsx";
 import { useAction } from "../ui/action.ts";
 import { Button } from "../ui/button.tsx";
 import { Confirm, Dialog } from "../ui/dialog.tsx";

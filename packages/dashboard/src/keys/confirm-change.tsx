@@ -8,7 +8,7 @@ import { toast } from "../ui/toast.tsx";
 import { deleteKey, describeSave, type KeyState, saveKey } from "./changes.ts";
 import { DiffView } from "./diff-view.tsx";
 import type { Key } from "./intervals.ts";
-import { KeyText } from "./path.tsx";
+import { KeyText } from "./key-text.tsx";
 
 /** The props of the components in a key's panel. `onState` receives the key's state after an attempted write. */
 export type KeyProps = { readonly path: Key; readonly state: KeyState; readonly onState: (state: KeyState) => void };

@@ -11,9 +11,10 @@ import { Await, Empty } from "../ui/states.tsx";
 import { toast } from "../ui/toast.tsx";
 import { deleteFolder } from "./changes.ts";
 import { clip, covers, type Key, keyOf, under } from "./intervals.ts";
+import { KeyText } from "./key-text.tsx";
 import { browseHref, spaceHref } from "./links.ts";
 import { noteWrite, useLive, useReader, useRights } from "./live.ts";
-import { KeyList, KeyText, Path } from "./path.tsx";
+import { KeyList, Path } from "./path.tsx";
 
 const NAMED_KEYS = 5;
 const CopyDialog = lazyView(async () => (await import("./bulk/copy-dialog.tsx")).CopyDialog);

@@ -9,11 +9,12 @@ import { Await, Empty, Notice } from "../ui/states.tsx";
 import { type Column, Table } from "../ui/table.tsx";
 import { Bytes } from "../ui/text.tsx";
 import { type Key, keyOf } from "./intervals.ts";
+import { KeyText } from "./key-text.tsx";
 import { findLocks, type LockState, readLock } from "./leases.ts";
 import { textOf } from "./links.ts";
 import { useLive } from "./live.ts";
 import { Pager, pageOf } from "./pager.tsx";
-import { KeyLink, KeyText, LeaseLink } from "./path.tsx";
+import { KeyLink, LeaseLink } from "./path.tsx";
 import { mapFew, type Reader } from "./reader.ts";
 
 const PAGE_LOCKS = 10;

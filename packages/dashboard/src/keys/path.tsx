@@ -1,24 +1,12 @@
-/** Keys and leases as text and as links. */
-import { bytesFromLatin1 } from "@quorate/base";
+/** Keys and leases as links. */
 import { formatCount } from "../ui/format.ts";
-import { Bytes } from "../ui/text.tsx";
 import { foldersOf, type Key } from "./intervals.ts";
+import { KeyText } from "./key-text.tsx";
 import { leaseText } from "./leases.ts";
 import { browseHref, leaseHref } from "./links.ts";
 import { separator } from "./separator.ts";
 
-/** Longer keys are truncated for display, because a key can be as long as a value. */
-const MAX_SHOWN_BYTES = 1_000;
 const MAX_LINKED_FOLDERS = 20;
-
-export function KeyText({ path }: { readonly path: Key }) {
-  return (
-    <>
-      <Bytes value={bytesFromLatin1(path.slice(0, MAX_SHOWN_BYTES))} />
-      {path.length > MAX_SHOWN_BYTES && <span class="muted">{"\u2026"}</span>}
-    </>
-  );
-}
 
 export function KeyLink({ path }: { readonly path: Key }) {
   return (

@@ -12,10 +12,11 @@ import { Card, Meter, Stat } from "../ui/layout.tsx";
 import { Await, Empty } from "../ui/states.tsx";
 import { type Column, Table } from "../ui/table.tsx";
 import { folderOf, type Key } from "./intervals.ts";
+import { KeyText } from "./key-text.tsx";
 import { browseHref, spaceHref } from "./links.ts";
 import { useReader } from "./live.ts";
 import { Pager, pageOf } from "./pager.tsx";
-import { KeyText, Path } from "./path.tsx";
+import { Path } from "./path.tsx";
 import { separator } from "./separator.ts";
 import { bytesOf, measure, type Share, sharesOf } from "./space.ts";
 

@@ -5,8 +5,8 @@
 import { useId, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { formatCount, plural } from "../ui/format.ts";
 import { Icon } from "../ui/icon.tsx";
+import { KeyText } from "./key-text.tsx";
 import type { Node } from "./listing.ts";
-import { KeyText } from "./path.tsx";
 import { idOf, type Row, type Tree } from "./tree.ts";
 import { TypeAhead } from "./type-ahead.ts";
 

@@ -11,8 +11,8 @@ import { Meter } from "../../ui/layout.tsx";
 import { saveFile } from "../../ui/save-file.ts";
 import { toast } from "../../ui/toast.tsx";
 import { covers, type Key, under } from "../intervals.ts";
+import { KeyText } from "../key-text.tsx";
 import { useReader, useRights } from "../live.ts";
-import { KeyText } from "../path.tsx";
 import { exportedLines } from "./sources.ts";
 
 const MAX_NAME_LENGTH = 80;

@@ -10,8 +10,9 @@ import { formatCount, plural } from "../../ui/format.ts";
 import { Field, Meter } from "../../ui/layout.tsx";
 import { explain, Notice } from "../../ui/states.tsx";
 import { toast } from "../../ui/toast.tsx";
+import { KeyText } from "../key-text.tsx";
 import { noteWrite, useRights } from "../live.ts";
-import { KeyList, KeyText } from "../path.tsx";
+import { KeyList } from "../path.tsx";
 import {
   NOTHING_DONE,
   type Row,

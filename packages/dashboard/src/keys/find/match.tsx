@@ -1,6 +1,6 @@
 /** Shows a search result as a link to the key, with the matching text highlighted. */
 import type { Key } from "../intervals.ts";
-import { KeyText } from "../path.tsx";
+import { KeyText } from "../key-text.tsx";
 import { indexOfPart } from "./search.ts";
 
 export function Match({ path, part, href }: { readonly path: Key; readonly part: Key; readonly href: string }) {
