@@ -10,6 +10,7 @@ for (const [error, word] of [
   ["remote error: tls: unsupported certificate", "usage"],
   ["remote error: tls: unknown ca", "own_certificate"],
   ["tls: failed to verify certificate: x509: certificate signed by unknown authority", "their_certificate"],
+  ["tls: IP: 10.0.0.1 is not in the cert's list: 10.0.0.9", "their_certificate"],
   ["tls: first record does not look like a TLS handshake", "tls"],
   ["the peer refused the stream with 412: cluster ID mismatch", "rejected"],
   ["socket hang up", "other"],

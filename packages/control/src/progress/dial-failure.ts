@@ -7,7 +7,7 @@ const FAILURES = [
   ["name", /ENOTFOUND|EAI_|ESERVFAIL|ENODATA/],
   ["usage", /unsupported certificate|incompatible key usage/],
   ["own_certificate", /(remote error|alert).*(certificate|unknown ca)/],
-  ["their_certificate", /certificate|x509/],
+  ["their_certificate", /certificate|x509|cert's/],
   ["tls", /tls: |Parse Error/],
   ["silent", /no answer in time/],
   ["timeout", /in time|ETIMEDOUT|UNREACH/],
