@@ -55,14 +55,19 @@ async function main(): Promise<void> {
     isLogged = true;
     logNotice(startLine(version));
   };
+  let waiting = "";
+  const onWaiting = (what: string): void => {
+    waiting = what;
+  };
   tuneMemory();
   try {
-    const starting = startServer(config, { logger: log.logger, claimed, backups: backupPort }).then((running) => {
+    const deps = { logger: log.logger, claimed, onWaiting, backups: backupPort };
+    const starting = startServer(config, deps).then((running) => {
       // Flush the log, so that its "ready" line is written before systemd is notified.
       void running.ready.then(log.flush);
       return running;
     });
-    server = await notifySystemd(starting, { logger, env: process.env });
+    server = await notifySystemd(starting, { logger, env: process.env, status: () => waiting });
   } catch (error) {
     // Log the configuration if that has not happened yet, because it helps to diagnose the failure.
     if (!isLogged) claimed("not_decided");

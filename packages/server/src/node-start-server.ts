@@ -134,6 +134,7 @@ class RepairingServer implements RunningServer {
     const request = repairRequestOf(error, dataDirOf(this.#config));
     if (request === undefined || !this.#mayRepair) throw error;
     if (this.#exit !== undefined) return;
+    this.#deps.onWaiting?.("waiting for a repair from a healthy member");
     if (!(await runRepair(this.#config, request, { ...this.#deps, signal: this.#exiting.signal }))) throw error;
     if (this.#exit === undefined) this.#deps.audit?.recordOwn("Member.Repair", { cause: request.cause });
   }

@@ -30,6 +30,8 @@ export type ServerDeps = {
   readonly logger: StructuredLogger;
   /** Called once the etcd version that this member advertises is known. */
   readonly claimed?: (version: string) => void;
+  /** Called with a description of what the start is waiting for. Each call replaces the one before. */
+  readonly onWaiting?: ((what: string) => void) | undefined;
   /** Intercepts all connections that this member opens to its peers. */
   readonly wrapDialer?: ((dialer: Dialer) => Dialer) | undefined;
   /** Reads backups. If it is absent, --restore-from is refused. */

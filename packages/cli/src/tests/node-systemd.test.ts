@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
-import { LabMember } from "@quorate/harness";
+import { LabCluster, LabMember } from "@quorate/harness";
 import { createLogger, notifySystemd } from "@quorate/telemetry";
 import { freePort, skipWithoutLinux, tempFolder, until } from "@quorate/testkit";
 
@@ -41,8 +41,8 @@ describe("cli/node-systemd", () => {
   ] as const)
     it(`is notified at ${kind} when a member is ready and when it stops`, { skip }, async (t) => {
       const all = await listen(t, address());
-      // On a busy machine the start is long enough to ask for more time.
-      const heard = () => all().filter((word) => !word.startsWith("EXTEND_TIMEOUT_USEC="));
+      // On a busy machine the start is long enough to ask for more time, and to show a status line.
+      const heard = () => all().filter((word) => !/^(EXTEND_TIMEOUT_USEC|STATUS)=/.test(word));
       const place = { name: "m", clientPort: await freePort(), peerPort: await freePort() };
       const member = new LabMember({ ...place, dataDir: join(root, kind) }, "spawned");
       process.env["NOTIFY_SOCKET"] = address();
@@ -54,6 +54,36 @@ describe("cli/node-systemd", () => {
       await until(() => heard().length === 2, "the second word", WITHIN_MS);
       assert.deepEqual(heard(), ["READY=1", "STOPPING=1"]);
     });
+
+  it("learns what members wait for, while their client ports stay closed", { skip }, async (t) => {
+    const address = join(root, "waiting");
+    const heard = await listen(t, address);
+    const cluster = await LabCluster.placeFor(t, { mode: "spawned", size: 3 });
+    const [founder, restorer, absent] = cluster.members;
+    process.env["NOTIFY_SOCKET"] = address;
+    t.after(() => delete process.env["NOTIFY_SOCKET"]);
+    await cluster.boot(founder, [`--join=${absent.clientUrl}`, "--initial-cluster-state=new"]);
+    await cluster.boot(restorer, [`--restore-from=${tempFolder()}`, "--restore-required"]);
+    for (const what of [`the other members: .*${absent.peerUrl}`, "the other members or the backup: ."])
+      await cluster.wait(what, () => heard().find((word) => new RegExp(`^STATUS=waiting for ${what}`).test(word)));
+    for (const { clientUrl } of [founder, restorer]) await assert.rejects(fetch(`${clientUrl}/livez`));
+    assert.ok(!heard().includes("READY=1"));
+  });
+
+  it("gets the status as one line, which is cleared when the member is ready", { skip }, async (t) => {
+    const address = join(root, "status");
+    const heard = await listen(t, address);
+    const env = { ...process.env, NOTIFY_SOCKET: address };
+    const ready = until(() => heard().length > 0, "the status", WITHIN_MS);
+    await notifySystemd(Promise.resolve({ ready }), {
+      logger: logger([]),
+      env,
+      extendEveryMs: 10,
+      status: () => "a\nb",
+    });
+    await until(() => heard().length >= 3, "three words", WITHIN_MS);
+    assert.match(heard().sort().join(), /^READY=1,STATUS=,STATUS=a\\\w+b$/);
+  });
 
   it("is notified repeatedly during a long start", { skip }, async (t) => {
     const address = join(root, "long");

@@ -10,6 +10,8 @@ export type CallResult<T> = { readonly value: T; readonly error?: undefined } | 
 
 export type JoinRuntime = Pick<Runtime, "now" | "logger"> & {
   readonly timers: Pick<Timers, "after">;
+  /** Called before each pause, with a description of what the member is waiting for. */
+  readonly onWaiting?: ((what: string) => void) | undefined;
   /** Calls one of the endpoints of --join. Calls back exactly once. */
   readonly call: <Req, Res>(method: Method<Req, Res>, request: Req, done: (result: CallResult<Res>) => void) => void;
 };

@@ -11,13 +11,14 @@ export type RetryPause = (reason: string, pauseMs?: number) => Task<undefined>;
 /**
  * @param line The log message, which says what the member is waiting for.
  */
-export function retryPause({ now, timers, logger }: Omit<JoinRuntime, "call">, line: string): RetryPause {
+export function retryPause({ now, timers, logger, onWaiting }: Omit<JoinRuntime, "call">, line: string): RetryPause {
   let last = { reason: "", atMs: 0 };
   return (reason, pauseMs = PAUSE_MS) => {
     if (reason !== last.reason || now() - last.atMs >= REPEAT_MS) {
       last = { reason, atMs: now() };
       logger.warn(line, { reason });
     }
+    onWaiting?.(`${line}: ${reason}`);
     return wait((wake) => timers.after(pauseMs, () => wake(undefined)));
   };
 }

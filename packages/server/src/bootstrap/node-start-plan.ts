@@ -158,6 +158,7 @@ async function planFor(given: Config, dir: DataDir, deps: StartDeps): Promise<St
       : planJoinFlag({ ...given, join: given.join }, dir, deps));
     if (joined !== undefined) return joined;
   }
+  if (!hasLog && given.discovery !== undefined) deps.onWaiting?.("waiting to discover the other members");
   const options = hasLog ? given : await withDiscoveredMembers(given, { lookup, logger });
   if (options.initialClusterState === "existing") {
     if (hasLog) return { first: undefined, peers: [], version };

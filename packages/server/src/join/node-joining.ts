@@ -35,6 +35,7 @@ type ClientRuntime = JoinRuntime & { readonly roundTripMs: () => number };
 export type JoiningDeps = {
   readonly client: PeerClient;
   readonly logger: StructuredLogger;
+  readonly onWaiting?: JoinRuntime["onWaiting"];
   readonly peerTls?: PeerTls | undefined;
 };
 
@@ -48,7 +49,7 @@ export function seekAdmission(
   founders: ClusterPlan | undefined,
   deps: JoiningDeps,
 ): Promise<Admission | undefined> {
-  return withJoinRuntime(options.join, deps.logger, async (runtime) => {
+  return withJoinRuntime(options.join, deps, async (runtime) => {
     if (founders !== undefined && (await decideFounding(options, founders, { ...deps, runtime })) === "bootstrap")
       return undefined;
     return joinWith(options, runtime, deps);
@@ -58,12 +59,12 @@ export function seekAdmission(
 /** Runs `use` with a client that is connected to the --join endpoints, and then closes the client. */
 export async function withJoinRuntime<T>(
   remote: JoinConfig,
-  logger: StructuredLogger,
+  { logger, onWaiting }: Pick<JoiningDeps, "logger" | "onWaiting">,
   use: (runtime: ClientRuntime) => Promise<T>,
 ): Promise<T> {
   const core = await openRemoteClient(remote);
   try {
-    return await use(runtimeOf(core, logger));
+    return await use({ ...runtimeOf(core, logger), onWaiting });
   } finally {
     core.pool.close();
   }

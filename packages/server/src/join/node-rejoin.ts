@@ -52,7 +52,7 @@ export class Rejoin {
     try {
       const doubt = await withJoinRuntime<string | undefined>(
         this.#join,
-        this.#logger,
+        { logger: this.#logger },
         ({ call }) => new Promise((done) => confirmRemoval(member, call, done)),
       );
       if (doubt !== undefined) return failure(`cannot confirm that this member was removed: ${doubt}`);

@@ -39,7 +39,7 @@ export async function restoreOrJoin(
     new Restoring(options, dir, deps).run(founders, runtime);
   const { join: remote } = options;
   if (remote === undefined) return (await decide()) === "restored" ? "restored" : "bootstrap";
-  return withJoinRuntime(remote, deps.logger, async (runtime) => {
+  return withJoinRuntime(remote, deps, async (runtime) => {
     for (;;) {
       const outcome = await decide(runtime);
       if (outcome !== "join") return outcome;
@@ -107,10 +107,10 @@ class Restoring {
   }
 
   #depsOf({ id, clusterId, members }: ClusterPlan, runtime: JoinRuntime | undefined): RestoreDeps {
-    const { client, logger } = this.#deps;
+    const { client, logger, onWaiting } = this.#deps;
     const findLatest: RestoreDeps["findLatest"] = (done) => this.#start(this.#findLatest(), done);
     return {
-      ...{ id, clusterId, members, logger, get: client.get, call: runtime?.call },
+      ...{ id, clusterId, members, logger, onWaiting, get: client.get, call: runtime?.call },
       now: () => performance.now(),
       wallMs: Date.now,
       timers: nodeTimers,
