@@ -208,6 +208,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The limits file or the audit policy is invalid, so the member cannot start again. quorate top shows the error.
+      - alert: QuorateMemberProblem
+        expr: quorate_server_problem{kind!~"defrag|limits_file|audit_policy"} == 1
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: The member has the problem {{ $labels.kind }}. Run quorate status before you restart it.
       - alert: QuorateRepairStuck
         expr: quorate_repair_in_progress == 1
         for: 15m

@@ -149,6 +149,20 @@ tests:
               summary: The limits file or the audit policy is invalid, so the member cannot start again. quorate top shows the error.
   - interval: 1m
     input_series:
+      - { series: 'quorate_server_problem{kind="data_missing"}', values: 0x9 1x9 0x9 }
+      - { series: 'quorate_server_problem{kind="peer_tls_files"}', values: 0x12 1x1 0x15 }
+      - { series: 'quorate_server_problem{kind="limits_file"}', values: 1x30 }
+    alert_rule_test:
+      - { alertname: QuorateMemberProblem, eval_time: 12m }
+      - alertname: QuorateMemberProblem
+        eval_time: 14m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: data_missing }
+            exp_annotations:
+              summary: The member has the problem data_missing. Run quorate status before you restart it.
+      - { alertname: QuorateMemberProblem, eval_time: 21m }
+  - interval: 1m
+    input_series:
       - { series: "quorate_repair_in_progress", values: 0x9 1x20 }
     alert_rule_test:
       - { alertname: QuorateRepairStuck, eval_time: 24m }

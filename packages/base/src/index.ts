@@ -9,6 +9,7 @@ export { readDirectly } from "./direct-read.ts";
 export { CodedError, hasCode, messageOf } from "./errors.ts";
 export { formatBytes } from "./format-bytes.ts";
 export { bytesFromLatin1, flatLatin1, latin1FromBytes, writeLatin1 } from "./latin1.ts";
+export { PROBLEM_KINDS, type ProblemKind, type SettingName } from "./member-problems.ts";
 export { isIpv4, isIpv6, type MemberUrl, parseMemberUrl } from "./member-url.ts";
 export { BackendGoneError, MemoryBackend } from "./memory-backend.ts";
 export { OrderedMap } from "./ordered-map.ts";

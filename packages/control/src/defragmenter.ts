@@ -36,6 +36,8 @@ const COPY_MARGIN = 1.25;
 export type DefragmenterDeps = Runtime & { readonly cluster: ClusterPort; readonly backend: BackendPort };
 
 export class Defragmenter {
+  /** True from a failed automatic run until a run of either kind succeeds. */
+  isFailing = false;
   /** Outcomes of automatic defragmentations. */
   readonly counts = { succeeded: 0, failed: 0 };
   /** Notified when an automatic run has succeeded. */
@@ -90,6 +92,7 @@ export class Defragmenter {
     this.#manualRuns++;
     this.#deps.backend.defragment(
       () => {
+        this.isFailing = false;
         this.#manualRuns--;
         done();
       },
@@ -163,6 +166,7 @@ export class Defragmenter {
   #finish(outcome: "succeeded" | "failed"): void {
     assert(this.#state === "running", "only a running defragmentation finishes");
     this.counts[outcome]++;
+    this.isFailing = outcome === "failed";
     this.#state = "idle";
     for (const run of this.#waiting.splice(0)) run();
   }

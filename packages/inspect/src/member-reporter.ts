@@ -5,6 +5,7 @@ import { reportState } from "@quorate/control";
 import type {
   CertificateReport,
   DurationHistogram,
+  HealthReport,
   LoadReport,
   MemberReport,
   ProgressReport,
@@ -28,6 +29,7 @@ export type ReporterDeps = {
   readonly isDashboardOff: boolean;
   readonly audit?: { readonly state: AuditState; readonly errorCode: string | undefined } | undefined;
   readonly isOutOfFiles: () => boolean;
+  readonly problems: { report(): Pick<HealthReport, "problems" | "settings" | "configuredPeerUrls"> };
   readonly tickMs: number;
   /** Lists the member's certificates. It is undefined if the member does not use TLS. */
   readonly certificates: (() => readonly CertificateReport[]) | undefined;
@@ -65,10 +67,15 @@ export class MemberReporter {
   state(): ReturnType<typeof reportState> {
     const { totals, ...repairs } = this.#server.repairs;
     const state = reportState(this.#server);
-    const { audit, isOutOfFiles } = this.#deps;
+    const { audit, isOutOfFiles, problems } = this.#deps;
     return {
       ...state,
-      health: { ...state.health, isOutOfFiles: isOutOfFiles(), auditError: audit?.errorCode ?? "" },
+      health: {
+        ...state.health,
+        ...problems.report(),
+        isOutOfFiles: isOutOfFiles(),
+        auditError: audit?.errorCode ?? "",
+      },
       quorateVersion: VERSION,
       uptimeMs: Math.round(this.#server.now() - this.#startedMs),
       repair: { ...repairs, total: totals.damage + totals.divergence },

@@ -54,6 +54,10 @@ const HANDSHAKE_RECORD = 22;
 function secured(tls: TlsOptions): HandshakeOptions {
   const { cert, key, ca, minVersion, maxVersion, ciphers, clientCertAuth: requestCert } = tls;
   const options = { cert, key, ca, minVersion, maxVersion, ciphers, requestCert };
-  const handshake = { ...handshakeOf(options, ["http/1.1"], tls.renewed?.serving), rules: tls.rules };
+  const handshake = {
+    ...handshakeOf(options, ["http/1.1"], tls.renewed?.serving),
+    rules: tls.rules,
+    onDenied: tls.onDenied,
+  };
   return tls.skipClientSanVerification ? handshake : { ...handshake, check: checkPeerNames };
 }

@@ -167,6 +167,11 @@ export class Peer {
     for (const reader of this.#readers) reader.reconnect();
   }
 
+  /** Whether the peer has opened a stream from this member. */
+  get hasDialled(): boolean {
+    return this.#writers.message.isWorking;
+  }
+
   get activeSince(): number | undefined {
     return this.#status.activeSince;
   }

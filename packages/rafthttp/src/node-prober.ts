@@ -58,7 +58,8 @@ export class Prober {
   }
 
   #failed(error: unknown): void {
-    const { logger, peerName } = this.#deps;
+    const { logger, peerName, stats } = this.#deps;
+    stats.hasClockDrift = false;
     const nowMs = performance.now();
     if (nowMs - this.#lastLoggedMs < LOG_INTERVAL_MS) return;
     this.#lastLoggedMs = nowMs;
@@ -70,8 +71,9 @@ export class Prober {
     stats.roundTripMs = roundTripMs;
     onRoundTrip(roundTripMs / MS);
     const driftMs = Date.now() - timeOf(body) - roundTripMs / 2;
-    if (Math.abs(driftMs) > MAX_DRIFT_MS)
-      logger.warn(`the clock of peer ${peerName} differs by ${Math.round(driftMs)} ms`);
+    // The peer may have read its clock at any moment of the round trip, so a slow response alone proves no drift.
+    stats.hasClockDrift = Math.abs(driftMs) > MAX_DRIFT_MS + roundTripMs / 2;
+    if (stats.hasClockDrift) logger.warn(`the clock of peer ${peerName} differs by ${Math.round(driftMs)} ms`);
   }
 }
 

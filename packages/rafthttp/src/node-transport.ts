@@ -119,6 +119,11 @@ export class Transport {
     return this.#peers.get(id)?.activeSince;
   }
 
+  /** Whether the peer has connected to this member, and is reading its messages. */
+  isDialledBy(id: bigint): boolean {
+    return this.#peers.get(id)?.hasDialled === true;
+  }
+
   activePeers(): number {
     return [...this.#peers.values()].filter((peer) => peer.activeSince !== undefined).length;
   }

@@ -132,6 +132,8 @@ export type PeerStats = {
   disconnects: number;
   /** Last round trip of the prober, in milliseconds. */
   roundTripMs: number;
+  /** Whether the last probe has shown that the peer's clock differs from ours. */
+  hasClockDrift?: boolean;
 };
 
 export function newPeerStats(): PeerStats {

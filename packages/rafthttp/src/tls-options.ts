@@ -1,5 +1,5 @@
 /** How connections between peers are secured. */
-import type { CertificateRules, CredentialSource } from "@quorate/tls";
+import type { CertificateRules, CredentialSource, HandshakeOptions } from "@quorate/tls";
 
 export type SecureVersion = "TLSv1.2" | "TLSv1.3";
 
@@ -27,6 +27,7 @@ export type TlsOptions = {
   readonly skipClientSanVerification?: boolean;
   /** Further requirements for peers' certificates. They apply both when serving and when dialling. */
   readonly rules?: CertificateRules | undefined;
+  readonly onDenied?: HandshakeOptions["onDenied"];
   readonly minVersion?: SecureVersion;
   readonly maxVersion?: SecureVersion | undefined;
   /** The allowed cipher suites, as OpenSSL names joined by ":". */

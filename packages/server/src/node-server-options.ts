@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import type { ServiceLimits } from "@quorate/api";
 import { Prng } from "@quorate/base";
 import { type MemberUrl, textsOf } from "@quorate/flags";
-import { renewedTls, withTls13 } from "@quorate/http";
+import { renewedTls, type TlsFiles, withTls13 } from "@quorate/http";
 import { type MemberOptions, minLeaseTtl, requestTimeoutMs } from "@quorate/member";
 import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
 import { createNodeDisk, type DataDir, dataDir, hasWal } from "@quorate/storage";
@@ -51,16 +51,19 @@ export function dataDirOf({ dataDir: root, walDir }: Config): DataDir {
   return walDir === undefined ? dir : { ...dir, wal: walDir };
 }
 
-export function peerTlsOf(config: Config, logger: StructuredLogger): PeerTls | undefined {
+export function peerTlsOf(
+  config: Config,
+  logger: StructuredLogger,
+): (PeerTls & { readonly files?: TlsFiles | undefined }) | undefined {
   const { peerTls, peerSkipClientSanVerification: skipClientSanVerification } = config;
   const serverName = discoveryDomainOf(config);
   if (peerTls === undefined) return serverName === undefined ? undefined : { clientCertAuth: false, serverName };
   const { clientCertAuth, minVersion, maxVersion } = peerTls;
   const ciphers = withTls13(peerTls.ciphers);
-  const { rules, ...renewed } = renewedTls(peerTls, logger);
+  const { rules, files, ...renewed } = renewedTls(peerTls, logger);
   const verifiesNobody = peerTls.own !== undefined;
   const verifying = { clientCertAuth, skipClientSanVerification, verifiesNobody, rules, serverName };
-  return { ...verifying, renewed, minVersion, maxVersion, ciphers };
+  return { ...verifying, renewed, files, minVersion, maxVersion, ciphers };
 }
 
 /**

@@ -12,9 +12,9 @@ import { Router, Turn } from "@quorate/grpc";
 import { checkPortsFree } from "@quorate/http";
 import { SimpleTokens } from "@quorate/machine";
 import { isDamage } from "@quorate/member";
-import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
 import type { DataDir, DataDirLock } from "@quorate/storage";
 import { Metrics, RecentLogs, SlowLog, type StructuredLogger } from "@quorate/telemetry";
+import type { Denial } from "@quorate/tls";
 import { NodePasswords } from "./auth/node-passwords.ts";
 import { lostDiskDeps, undoFirstStart } from "./bootstrap/node-lost-disk.ts";
 import { type CheckedStart, checkOpened } from "./bootstrap/node-opened-checks.ts";
@@ -65,6 +65,7 @@ export async function openServer(
     await checkPortsFree([...options.listenPeerUrls, ...clientUrls(options)]);
     const plan = await planStart(options, dir, { ...deps, client: peerClient, logger, peerTls });
     lock = plan.lock;
+    deps.onWaiting?.("opening the data directory");
     // Cancel any pending repair. A repair is still pending here only if the operator has chosen to use the data as it
     // is.
     await deps.journal.cancel();
@@ -72,6 +73,7 @@ export async function openServer(
     const effective = { ...options, forceNewCluster: plan.forced !== undefined };
     const server = new QuorateServer(effective, { ...deps, dir, logger, recentLines, peerClient, lock, peerTls });
     await server.open(plan);
+    deps.onWaiting?.("waiting for a majority of the members, or catching up with them");
     finishOwnJoin(options, dir, server, logger);
     return server;
   } catch (error) {
@@ -88,7 +90,7 @@ type OpenDeps = {
   readonly recentLines: RecentLogs | undefined;
   readonly peerClient: PeerClient;
   readonly lock: DataDirLock;
-  readonly peerTls: PeerTls | undefined;
+  readonly peerTls: ReturnType<typeof peerTlsOf>;
   readonly claimed?: ServerDeps["claimed"];
   readonly isDisposable?: ServerDeps["isDisposable"];
   readonly journal: RepairJournal;
@@ -131,7 +133,9 @@ class QuorateServer implements RunningServer {
     const { token, bcryptCost, tokenTtlMs } = options.auth;
     this.#passwords = new NodePasswords(bcryptCost);
     this.#tokens = token.kind === "simple" ? new SimpleTokens(tokenTtlMs) : undefined;
-    const { logger, peerTls } = deps;
+    const { logger } = deps;
+    const onDenied = (denial: Denial): void => this.#served?.problems.denials.add(denial);
+    const peerTls = deps.peerTls && { ...deps.peerTls, onDenied };
     if (options.tracing !== undefined) this.#tracing = new Tracing(options.tracing, { logger, metrics: this.#metrics });
     this.#ports = new Ports(options, { logger, peerTls, router: this.#router, turn: this.#turn });
     this.ready = new Promise((resolve) => {
@@ -264,7 +268,9 @@ class QuorateServer implements RunningServer {
   #openServices(member: MemberServer): OpenedServices {
     const own = { router: this.#router, metrics: this.#metrics, slow: this.#slow, passwords: this.#passwords };
     const deps = { ...this.#deps, ...own, tracer: this.#tracing?.tracer, clientCredentials: this.#ports.credentials };
-    this.#served = openServices(member, this.#options, deps);
+    const tlsFiles = { client: this.#ports.tlsFiles, peer: this.#deps.peerTls?.files };
+    const isTracingFailing = (): boolean => this.#tracing?.isFailing === true;
+    this.#served = openServices(member, this.#options, { ...deps, tlsFiles, isTracingFailing });
     return this.#served;
   }
 

@@ -5,8 +5,16 @@
 import type { Socket } from "node:net";
 import { type SecureContext, TLSSocket, type TLSSocketOptions } from "node:tls";
 import { Alert, type Refusal, refusalOf, tlsReason } from "./certificate-errors.ts";
+import { type CertificateNames, parseSubjectAltName } from "./certificate-names.ts";
 import { sealAlert } from "./node-alert.ts";
 import type { CertificateRules } from "./node-certificate-rules.ts";
+
+/** The refusal of a client although a trusted CA has signed its certificate. "address" means that `check` refused it. */
+export type Denial = {
+  readonly cause: "revoked" | "name" | "address";
+  readonly remoteAddress: string;
+  readonly names: CertificateNames;
+};
 
 export type HandshakeOptions = {
   /** Called for each handshake, so that certificates can be replaced while the server runs. */
@@ -19,6 +27,7 @@ export type HandshakeOptions = {
   readonly settings?: TLSSocketOptions;
   /** A final check of a client with a valid certificate; returns why it is rejected. As in etcd, no alert is sent. */
   readonly check?: (socket: TLSSocket) => Promise<string | undefined>;
+  readonly onDenied?: ((denial: Denial) => void) | undefined;
 };
 
 export type HandshakeResult = {
@@ -56,7 +65,7 @@ const HUNG_UP =
 const SECRET = /^SERVER_TRAFFIC_SECRET_0 \S+ ([0-9a-f]+)/;
 
 export function runHandshake(raw: Socket, options: HandshakeOptions, { accepted, refused }: HandshakeResult): void {
-  const { asksClients, context, check, rules } = options;
+  const { asksClients, context, check, rules, onDenied } = options;
   const asked = asksClients ? { requestCert: true, rejectUnauthorized: true } : { rejectUnauthorized: false };
   const settings = { ...options.settings, ...asked, isServer: true, secureContext: context() };
   const socket = new TLSSocket(raw, settings) as ServerSide;
@@ -87,8 +96,11 @@ export function runHandshake(raw: Socket, options: HandshakeOptions, { accepted,
     const written = raw.bytesWritten;
     // Read the chain first. `verifyClient` calls getPeerX509Certificate, which removes a certificate from the chain.
     const shown = asksClients && rules !== undefined ? socket.getPeerCertificate(true) : undefined;
-    const refusal = asksClients ? (verifyClient(socket) ?? (shown && rules?.refusalOf(shown))) : undefined;
+    const distrust = asksClients ? verifyClient(socket) : undefined;
+    const refusal = distrust ?? (shown && rules?.refusalOf(shown));
     if (refusal !== undefined) {
+      if (distrust === undefined)
+        onDenied?.(denialOf(socket, refusal.alert === Alert.CertificateRevoked ? "revoked" : "name"));
       refused(refusal.why);
       // Send the alert in the next turn, when OpenSSL has written its post-handshake records.
       setImmediate(() => sendAlert(raw, socket, { refusal, secret, written }));
@@ -107,10 +119,17 @@ export function runHandshake(raw: Socket, options: HandshakeOptions, { accepted,
     if (!asksClients || check === undefined) return accept();
     void check(socket).then((why) => {
       if (why === undefined) return accept();
-      if (!socket.destroyed) refused(why);
+      if (socket.destroyed) return;
+      onDenied?.(denialOf(socket, "address"));
+      refused(why);
       socket.destroy();
     });
   });
+}
+
+function denialOf(socket: TLSSocket, cause: Denial["cause"]): Denial {
+  const names = parseSubjectAltName(socket.getPeerX509Certificate()?.subjectAltName);
+  return { cause, remoteAddress: socket.remoteAddress ?? "", names };
 }
 
 /**

@@ -32,6 +32,9 @@ export class RenewedFiles<T> {
   #text: string;
   /** The files' inodes, sizes and change times at the last read. Undefined forces the next use to reread the files. */
   #stamp: string | undefined;
+  /** Whether `#text` is valid. */
+  #isTextValid = true;
+  /** Why the files cannot be used, while that is so. */
   #trouble: string | undefined;
 
   constructor(options: RenewedFilesOptions<T>) {
@@ -59,11 +62,23 @@ export class RenewedFiles<T> {
     return this.#value;
   }
 
+  /** Whether the files, as they are now, can be read and are valid. */
+  areUsable(): boolean {
+    this.current();
+    return this.#trouble === undefined;
+  }
+
   #take(texts: readonly string[]): void {
     const text = texts.join("\0");
-    if (text === this.#text) return;
+    if (text === this.#text) {
+      // The files may have been unreadable in between.
+      if (this.#isTextValid) this.#trouble = undefined;
+      return;
+    }
     this.#text = text;
+    this.#isTextValid = false;
     this.#value = this.#options.read(texts);
+    this.#isTextValid = true;
     this.#trouble = undefined;
     this.#options.onRenewed(this.#value);
   }

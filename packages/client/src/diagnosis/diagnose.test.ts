@@ -67,6 +67,29 @@ const CASES: readonly (readonly [title: string, changes: Partial<Observations>, 
   [
     ["a healthy cluster", {}, []],
     [
+      "a setting that only one member reports",
+      trio(health({ settings: [{ name: "quota", value: "5" }] }), member(3, { quota: 2_000 })),
+      [],
+    ],
+    [
+      "a problem of a later release",
+      withThird(member(3, health({ problems: [{ kind: "new", peers: [] }] }))),
+      ["warning MemberProblem"],
+      /^m3: new$/,
+    ],
+    [
+      "a replica without its data",
+      withThird(member(3, health({ problems: [{ kind: "data_missing", peers: [] }] }), REPLICA)),
+      ["warning MemberProblem"],
+    ],
+    [
+      "a member that has not yet applied its new peer URL",
+      withThird(
+        member(3, health({ problems: [{ kind: "peer_url", peers: [] }], configuredPeerUrls: ["http://h3:2380"] })),
+      ),
+      [],
+    ],
+    [
       "a repair in progress",
       withThird(member(3, { hasLeader: false, appliedIndex: 0, repair: { isInProgress: true, recent: 0 } })),
       ["error Repairing"],

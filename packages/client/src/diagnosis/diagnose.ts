@@ -8,6 +8,7 @@ import { hasLeader, type Observations, type ObservedMember } from "./observation
 import type { Problem } from "./problem.ts";
 import { checkCommits, checkProgress, checkSteppedDown } from "./progress.ts";
 import { checkPeerPort, checkResponse, checkStrayEndpoints, failsOnCertificate } from "./reachability.ts";
+import { checkPeerUrl, checkReported, checkSettings } from "./reported.ts";
 import { checkAuditLog, checkDisk, checkMemory, checkOpenFiles, checkRepair, checkSlowness } from "./resources.ts";
 
 /** Returns the problems, errors before warnings. Certificate errors come first, since they usually cause the others. */
@@ -21,6 +22,8 @@ export function diagnose(cluster: Observations): Problem[] {
     ...checkCorruption(cluster),
     ...checkSpace(cluster),
     ...checkRetention(cluster),
+    ...checkReported(cluster),
+    ...checkSettings(cluster),
     ...cluster.members.flatMap((member) => checkMember(member, cluster)),
     ...checkStrayEndpoints(cluster),
   ];
@@ -33,6 +36,7 @@ function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
   const problems = [
     ...checkResponse(member, cluster),
     ...checkProgress(member, cluster),
+    ...checkPeerUrl(member, cluster),
     ...checkPeerPort(member, cluster),
     ...checkSteppedDown(member),
     ...checkSlowness(member),

@@ -16,6 +16,8 @@ export type Problem = {
     | "PeerLink"
     | "MemberLags"
     | "MemberSlow"
+    | "MemberProblem"
+    | "SettingsDiffer"
     | "Learner"
     | "NoSpace"
     | "NearQuota"
@@ -32,6 +34,8 @@ export type Problem = {
     | "OtherHistory"
     | "StrayEndpoint"
     | "ForeignEndpoint";
+  /** Names the problem of a "MemberProblem", or the setting of a "SettingsDiffer". */
+  readonly kind?: string;
   /** An error needs action now. */
   readonly severity: "error" | "warning";
   readonly summary: string;

@@ -15,9 +15,16 @@ import {
   viewOf,
 } from "./observations.ts";
 import type { Problem, Step } from "./problem.ts";
+import { denies, hasOtherPeerUrl } from "./reported.ts";
 
 type DialFailure = { readonly why: string; readonly advice: string; readonly provesRunning?: true };
 
+/** A waiting member keeps its client port closed, so from outside it cannot be told from one that is down. */
+const MAY_BE_WAITING: Step = {
+  text:
+    "A member without data may be waiting for the other founders, a join or a restore. " +
+    "`systemctl status quorate` on its machine, or its log, says what it waits for",
+};
 const OTHER_FAILURE: DialFailure = {
   why: "the connection breaks",
   advice: "Check that this is its peer port, with the right scheme, and read the logs at both ends",
@@ -111,7 +118,7 @@ export function checkResponse(member: ObservedMember, cluster: Observations): Pr
   }
   const summary = `${label} is connected to the cluster, but cannot be reached from here: ${error}`;
   const other = member.isAskedByPeer
-    ? ""
+    ? ". If it has moved, `quorate status` prints the `member update` that it needs"
     : " and its --listen-client-urls, or add an address at which it can be reached to --endpoints";
   const what = failsOnCertificate(member) ? "that certificate" : `the path to ${placeOf(member)}${other}`;
   const advice = [{ text: `It is running, so do not remove it. Check ${what}` }];
@@ -150,9 +157,10 @@ function adviceForMissing(member: ObservedMember, cluster: Observations): Step[]
   const remove = (text: string): Step[] => (isWitnessed ? memberCommand(member, cluster, "remove", text) : []);
   if (member.isReplica === true) {
     const text = "The voters do not need it. Start it if it is down, or check its log and network";
-    return [{ text }, ...remove("If it is gone for good, remove it")];
+    return [{ text }, MAY_BE_WAITING, ...remove("If it is gone for good, remove it")];
   }
   return [
+    MAY_BE_WAITING,
     { text: `Start it if it is down; if it exits, its log says why. If it is running, ${check}` },
     ...remove("Only if its data is lost or damaged, start it empty with --join ENDPOINTS --replace, or remove it"),
     ...waitingFor(member, cluster),
@@ -198,8 +206,11 @@ function dialFailureOf(caller: ObservedMember, member: ObservedMember): DialFail
 /** Reports the peers that cannot connect to a running member. Read replicas need no link to each other. */
 export function checkPeerPort(member: ObservedMember, { members }: Observations): Problem[] {
   const { state, peerUrls, isReplica } = member;
-  if (state?.repair?.isInProgress || state?.health?.hasJustStarted) return [];
-  const peers = members.filter((peer) => !(isReplica && peer.isReplica));
+  if (state?.repair?.isInProgress || state?.health?.hasJustStarted || hasOtherPeerUrl(member)) return [];
+  // If one end has reported why it refuses the other, the failed connections need no second explanation.
+  const isExplained = (peer: ObservedMember): boolean =>
+    denies(member, peer) || (denies(peer, member) && viewOf(peer, member)?.dialFailure === "their_certificate");
+  const peers = members.filter((peer) => !(isReplica && peer.isReplica) && !isExplained(peer));
   const place = peerUrls.length === 0 ? "" : ` at ${peerUrls.join(",")}`;
   return [...new Set(peers.flatMap((peer) => dialFailureOf(peer, member) ?? []))]
     .filter(({ provesRunning }) => state !== undefined || provesRunning)

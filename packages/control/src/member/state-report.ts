@@ -35,6 +35,7 @@ export function reportState(
   member: ReportingMember,
 ): MemberReport & { readonly raft: RaftReport; readonly health: HealthReport } {
   const { slowness, priority, hasSteppedDown } = member.leadership;
+  const auth = member.machine.parts.auth.isEnabled ? "on" : "off";
   member.progress.checkReads();
   return {
     ...newMemberReport(),
@@ -44,7 +45,7 @@ export function reportState(
     slowness: slowness && { ...slowness, ownMs: Math.round(slowness.ownMs), peersMs: Math.round(slowness.peersMs) },
     isCatchingUp: member.serving.isCatchingUp,
     leaderPriority: priority,
-    health: newHealthReport({ ...member.progress.report(), hasSteppedDown }),
+    health: newHealthReport({ ...member.progress.report(), hasSteppedDown, auth }),
   };
 }
 

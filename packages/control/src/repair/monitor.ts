@@ -82,6 +82,11 @@ export class RepairMonitor {
     return this.#hasBegun;
   }
 
+  /** Whether damage was found in the data that the member is using. */
+  get isDamaged(): boolean {
+    return this.#damaged === this.#deps.server.machine;
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#cancelCheck?.();

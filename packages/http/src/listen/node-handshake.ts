@@ -2,19 +2,19 @@
 
 import type { TlsConfig } from "@quorate/flags";
 import type { StructuredLogger } from "@quorate/telemetry";
-import { type CredentialSource, type HandshakeOptions, handshakeOf } from "@quorate/tls";
-import { renewedTls } from "./node-renewed-tls.ts";
+import { type HandshakeOptions, handshakeOf } from "@quorate/tls";
+import { type RenewedTls, renewedTls } from "./node-renewed-tls.ts";
 
 /** The handshake options of the https client ports, which share one context. */
 export function clientHandshakeOf(
   { clientTls }: { readonly clientTls?: TlsConfig | undefined },
   logger: StructuredLogger,
-): (HandshakeOptions & { readonly serving: CredentialSource }) | undefined {
+): (HandshakeOptions & Pick<RenewedTls, "serving" | "files">) | undefined {
   if (clientTls === undefined) return undefined;
   const { clientCertAuth: requestCert, minVersion, maxVersion } = clientTls;
   const ciphers = withTls13(clientTls.ciphers);
-  const { serving, rules } = renewedTls(clientTls, logger);
-  return { ...handshakeOf({ requestCert, minVersion, maxVersion, ciphers }, [], serving), rules, serving };
+  const { serving, rules, files } = renewedTls(clientTls, logger);
+  return { ...handshakeOf({ requestCert, minVersion, maxVersion, ciphers }, [], serving), rules, serving, files };
 }
 
 /**

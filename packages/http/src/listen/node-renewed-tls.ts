@@ -17,12 +17,22 @@ import {
 } from "@quorate/tls";
 import { readAutoCertificate } from "./node-auto-tls.ts";
 
+/** The current state of the TLS files for clients or for peers. */
+export type TlsFiles = {
+  /** Whether a start would accept the files. */
+  readonly areUsable: () => boolean;
+  /** Returns the revocation list that is in force, if there is one. */
+  readonly revoked: () => RevokedSerials | undefined;
+};
+
 /** The credentials with which a member accepts connections, and those with which it dials. */
 export type RenewedTls = {
   readonly serving: CredentialSource;
   readonly dialling: CredentialSource;
   /** Additional checks of certificates; undefined if there are none. */
   readonly rules: CertificateRules | undefined;
+  /** It is absent with auto TLS. */
+  readonly files?: TlsFiles | undefined;
 };
 
 export function renewedTls(config: TlsConfig, logger: StructuredLogger): RenewedTls {
@@ -30,10 +40,13 @@ export function renewedTls(config: TlsConfig, logger: StructuredLogger): Renewed
   const own = renewed(config, ["cert", "key"], logger);
   const dialling = config.clientCert === undefined ? own : renewed(config, ["clientCert", "clientKey"], logger);
   const authorities = renewed(config, ["ca"], logger);
+  const list = config.crl === undefined ? undefined : revocations(config, config.crl, logger);
+  const all = [...new Set([own, dialling, authorities, list])];
   return {
     serving: together(own, authorities),
     dialling: together(dialling, authorities),
-    rules: rulesOf(config, logger),
+    rules: rulesOf(config, list, logger),
+    files: { areUsable: () => all.every((files) => files?.areUsable() ?? true), revoked: () => list?.current() },
   };
 }
 
@@ -57,11 +70,15 @@ function autoTls(own: OwnCertificate): RenewedTls {
 /** An empty list of CAs. It is never consulted, because a member with auto TLS verifies no certificates. */
 const TRUSTS_NOBODY: Credentials = { ca: "" };
 
-function rulesOf(config: TlsConfig, logger: StructuredLogger): CertificateRules | undefined {
-  const { allowedNames: commonNames, allowedHostnames: hostnames, crl } = config;
-  if (commonNames.length + hostnames.length === 0 && crl === undefined) return undefined;
+function rulesOf(
+  config: TlsConfig,
+  list: RenewedFiles<RevokedSerials> | undefined,
+  logger: StructuredLogger,
+): CertificateRules | undefined {
+  const { allowedNames: commonNames, allowedHostnames: hostnames } = config;
+  if (commonNames.length + hostnames.length === 0 && list === undefined) return undefined;
   return new CertificateRules({
-    revoked: crl === undefined ? undefined : revocations(config, crl, logger),
+    revoked: list && (() => list.current()),
     commonNames,
     hostnames,
     onEnded: (remoteAddress, error) =>
@@ -69,8 +86,8 @@ function rulesOf(config: TlsConfig, logger: StructuredLogger): CertificateRules 
   });
 }
 
-function revocations({ files }: TlsConfig, crl: string, logger: StructuredLogger): () => RevokedSerials {
-  const list = new RenewedFiles<RevokedSerials>({
+function revocations({ files }: TlsConfig, crl: string, logger: StructuredLogger): RenewedFiles<RevokedSerials> {
+  return new RenewedFiles<RevokedSerials>({
     paths: [files.crl],
     first: { texts: [crl], value: revokedSerials(crl) },
     read: ([text = ""]) => revokedSerials(text),
@@ -78,18 +95,17 @@ function revocations({ files }: TlsConfig, crl: string, logger: StructuredLogger
     onFailure: (error) =>
       logger.warn("cannot reload the revocation list; keeping the old one", { file: files.crl, error }),
   });
-  return () => list.current();
 }
 
 /**
- * Returns a function that gives the current contents of the TLS files in `names`, such as a certificate and its key.
+ * Follows the TLS files in `names`, such as a certificate and its key.
  * The files are reloaded together, and only if all of them are valid.
  */
-function renewed(config: TlsConfig, names: readonly (keyof TlsTexts)[], logger: StructuredLogger): () => Texts {
+function renewed(config: TlsConfig, names: readonly (keyof TlsTexts)[], logger: StructuredLogger): RenewedFiles<Texts> {
   const given = names.filter((name) => config[name] !== undefined);
   const paths = given.map((name) => config.files[name]);
   const first = given.map((name) => config[name] ?? "");
-  const files = new RenewedFiles<Texts>({
+  return new RenewedFiles<Texts>({
     paths,
     first: { texts: first, value: first },
     read: (texts) => {
@@ -100,17 +116,16 @@ function renewed(config: TlsConfig, names: readonly (keyof TlsTexts)[], logger: 
     onRenewed: () => logger.info("reloaded certificates", { files: paths }),
     onFailure: (error) => logger.warn("cannot reload certificates; keeping the old ones", { files: paths, error }),
   });
-  return () => files.current();
 }
 
 type Texts = readonly (string | undefined)[];
 
-function together(pair: () => Texts, authorities: () => Texts): CredentialSource {
-  let [ofPair, ofAuthorities] = [pair(), authorities()];
+function together(pair: RenewedFiles<Texts>, authorities: RenewedFiles<Texts>): CredentialSource {
+  let [ofPair, ofAuthorities] = [pair.current(), authorities.current()];
   const join = (): Credentials => ({ cert: ofPair[0], key: ofPair[1], ca: ofAuthorities[0] });
   let joined = join();
   return () => {
-    const [newPair, newAuthorities] = [pair(), authorities()];
+    const [newPair, newAuthorities] = [pair.current(), authorities.current()];
     if (newPair !== ofPair || newAuthorities !== ofAuthorities) {
       [ofPair, ofAuthorities] = [newPair, newAuthorities];
       joined = join();

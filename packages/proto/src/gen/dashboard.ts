@@ -986,6 +986,14 @@ export type HealthReport = {
   isOutOfFiles: boolean;
   /** The system error code, such as "ENOSPC", while a system error makes the audit log fail. */
   auditError: string;
+  /** The member's lasting problems that no other field shows. Releases before 0.5.0 leave this field and the following ones empty. */
+  problems: ProblemReport[];
+  /** The settings in which all members should agree. */
+  settings: SettingReport[];
+  /** The member's --initial-advertise-peer-urls, while the membership lacks one of them. */
+  configuredPeerUrls: string[];
+  /** Whether auth is enabled: "on" or "off". */
+  auth: string;
 };
 
 /** A HealthReport with defaults for what `init` leaves out. */
@@ -1000,6 +1008,10 @@ export function newHealthReport(init: Partial<HealthReport> = {}): HealthReport 
     peers: init.peers ?? [],
     isOutOfFiles: init.isOutOfFiles ?? false,
     auditError: init.auditError ?? "",
+    problems: init.problems ?? [],
+    settings: init.settings ?? [],
+    configuredPeerUrls: init.configuredPeerUrls ?? [],
+    auth: init.auth ?? "",
   };
 }
 
@@ -1018,6 +1030,16 @@ export function sizeHealthReport(x: HealthReport): number {
   }
   if (x.isOutOfFiles) size += 2;
   if (x.auditError !== "") size += 1 + sizeString(x.auditError);
+  for (let i = 0; i < x.problems.length; i++) {
+    const length = sizeProblemReport(x.problems[i]!);
+    size += 1 + sizeNumber(length) + length;
+  }
+  for (let i = 0; i < x.settings.length; i++) {
+    const length = sizeSettingReport(x.settings[i]!);
+    size += 1 + sizeNumber(length) + length;
+  }
+  for (let i = 0; i < x.configuredPeerUrls.length; i++) size += 1 + sizeString(x.configuredPeerUrls[i]!);
+  if (x.auth !== "") size += 1 + sizeString(x.auth);
   return size;
 }
 
@@ -1060,6 +1082,24 @@ export function writeHealthReport(w: Writer, x: HealthReport): void {
     w.number(74);
     w.string(x.auditError);
   }
+  for (let i = 0; i < x.problems.length; i++) {
+    w.number(82);
+    w.number(sizeProblemReport(x.problems[i]!));
+    writeProblemReport(w, x.problems[i]!);
+  }
+  for (let i = 0; i < x.settings.length; i++) {
+    w.number(90);
+    w.number(sizeSettingReport(x.settings[i]!));
+    writeSettingReport(w, x.settings[i]!);
+  }
+  for (let i = 0; i < x.configuredPeerUrls.length; i++) {
+    w.number(98);
+    w.string(x.configuredPeerUrls[i]!);
+  }
+  if (x.auth !== "") {
+    w.number(106);
+    w.string(x.auth);
+  }
 }
 
 /**
@@ -1076,6 +1116,10 @@ export function readHealthReport(r: Reader): HealthReport {
   const peers: PeerHealth[] = [];
   let isOutOfFiles = false;
   let auditError = "";
+  const problems: ProblemReport[] = [];
+  const settings: SettingReport[] = [];
+  const configuredPeerUrls: string[] = [];
+  let auth = "";
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10:
@@ -1108,8 +1152,26 @@ export function readHealthReport(r: Reader): HealthReport {
       case 74:
         auditError = r.string();
         break;
+      case 82: {
+        const outer = r.enter();
+        problems.push(readProblemReport(r));
+        r.leave(outer);
+        break;
+      }
+      case 90: {
+        const outer = r.enter();
+        settings.push(readSettingReport(r));
+        r.leave(outer);
+        break;
+      }
+      case 98:
+        configuredPeerUrls.push(r.string());
+        break;
+      case 106:
+        auth = r.string();
+        break;
       default:
-        r.skip(tag, 9);
+        r.skip(tag, 13);
     }
   }
   return {
@@ -1122,6 +1184,10 @@ export function readHealthReport(r: Reader): HealthReport {
     peers,
     isOutOfFiles,
     auditError,
+    problems,
+    settings,
+    configuredPeerUrls,
+    auth,
   };
 }
 
@@ -1138,6 +1204,169 @@ export function encodeHealthReport(x: HealthReport): Uint8Array {
  */
 export function decodeHealthReport(bytes: Uint8Array): HealthReport {
   return readHealthReport(new Reader(bytes));
+}
+
+export type ProblemReport = {
+  /** A fixed word, as in the label of the metric quorate_server_problem. */
+  kind: string;
+  /** The other members that the problem concerns, if any. */
+  peers: bigint[];
+};
+
+/** A ProblemReport with defaults for what `init` leaves out. */
+export function newProblemReport(init: Partial<ProblemReport> = {}): ProblemReport {
+  return {
+    kind: init.kind ?? "",
+    peers: init.peers ?? [],
+  };
+}
+
+/** Encoded length in bytes. */
+export function sizeProblemReport(x: ProblemReport): number {
+  let size = 0;
+  if (x.kind !== "") size += 1 + sizeString(x.kind);
+  if (x.peers.length !== 0) {
+    let length = 0;
+    for (let i = 0; i < x.peers.length; i++) length += sizeId(x.peers[i]!);
+    size += 1 + sizeNumber(length) + length;
+  }
+  return size;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeProblemReport` bytes. */
+export function writeProblemReport(w: Writer, x: ProblemReport): void {
+  if (x.kind !== "") {
+    w.number(10);
+    w.string(x.kind);
+  }
+  if (x.peers.length !== 0) {
+    let length = 0;
+    for (let i = 0; i < x.peers.length; i++) length += sizeId(x.peers[i]!);
+    w.number(18);
+    w.number(length);
+    for (let i = 0; i < x.peers.length; i++) w.id(x.peers[i]!);
+  }
+}
+
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
+export function readProblemReport(r: Reader): ProblemReport {
+  let kind = "";
+  const peers: bigint[] = [];
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10:
+        kind = r.string();
+        break;
+      case 16:
+        peers.push(r.id());
+        break;
+      case 18: {
+        const outer = r.enter();
+        while (r.pos < r.end) peers.push(r.id());
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.skip(tag, 2);
+    }
+  }
+  return {
+    kind,
+    peers,
+  };
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeProblemReport(x: ProblemReport): Uint8Array {
+  const bytes = new Uint8Array(sizeProblemReport(x));
+  writeProblemReport(new Writer(bytes), x);
+  return bytes;
+}
+
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
+export function decodeProblemReport(bytes: Uint8Array): ProblemReport {
+  return readProblemReport(new Reader(bytes));
+}
+
+export type SettingReport = {
+  /** "quota", "request", "client_crl", "peer_crl" or "token". */
+  name: string;
+  /** A text that is equal on members that agree. Releases are compared with each other, so its form must not change. */
+  value: string;
+};
+
+/** A SettingReport with defaults for what `init` leaves out. */
+export function newSettingReport(init: Partial<SettingReport> = {}): SettingReport {
+  return {
+    name: init.name ?? "",
+    value: init.value ?? "",
+  };
+}
+
+/** Encoded length in bytes. */
+export function sizeSettingReport(x: SettingReport): number {
+  let size = 0;
+  if (x.name !== "") size += 1 + sizeString(x.name);
+  if (x.value !== "") size += 1 + sizeString(x.value);
+  return size;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeSettingReport` bytes. */
+export function writeSettingReport(w: Writer, x: SettingReport): void {
+  if (x.name !== "") {
+    w.number(10);
+    w.string(x.name);
+  }
+  if (x.value !== "") {
+    w.number(18);
+    w.string(x.value);
+  }
+}
+
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
+export function readSettingReport(r: Reader): SettingReport {
+  let name = "";
+  let value = "";
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10:
+        name = r.string();
+        break;
+      case 18:
+        value = r.string();
+        break;
+      default:
+        r.skip(tag, 2);
+    }
+  }
+  return {
+    name,
+    value,
+  };
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeSettingReport(x: SettingReport): Uint8Array {
+  const bytes = new Uint8Array(sizeSettingReport(x));
+  writeSettingReport(new Writer(bytes), x);
+  return bytes;
+}
+
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
+export function decodeSettingReport(bytes: Uint8Array): SettingReport {
+  return readSettingReport(new Reader(bytes));
 }
 
 /** The reporting member's view of one peer. */

@@ -95,6 +95,11 @@ export class EtcdCopy {
     if (hasRun && !isOutdated && this.#wanted !== this.#written) await this.#renew();
   }
 
+  /** Whether the last attempt to update the copy has failed. */
+  get isFailing(): boolean {
+    return this.#hasFailed;
+  }
+
   /** Finishes the copy in progress and starts no other. */
   async abandon(): Promise<void> {
     this.#phase = "stopped";

@@ -28,6 +28,10 @@ export class MemberLimits extends Limits {
     this.#monitor = new RuleMonitor({ ...deps, source, format: LIMITS_FORMAT, apply, onPoll: () => this.poll() });
   }
 
+  isValid(): boolean {
+    return this.#monitor.isValid;
+  }
+
   report(): LimitsStats {
     return { isFileValid: this.#monitor.isValid, rules: this.stats() };
   }

@@ -40,6 +40,7 @@ export type HandledOptions = {
   readonly features: readonly FeatureGate[];
   readonly isPolicyValid?: MetricsSources["isPolicyValid"];
   readonly certificates?: MetricsSources["certificates"];
+  readonly problems?: MetricsSources["problems"];
   readonly limits?: MetricsSources["limits"];
   readonly audit?: AuditLog | undefined;
 };
@@ -123,7 +124,7 @@ export function promotionCounter({ server }: Metrics): Confirmed {
 function metricsSourcesOf(
   server: MemberServer,
   services: Services,
-  { quotaBytes, features, limits, audit, isPolicyValid, certificates }: HandledOptions,
+  { quotaBytes, features, limits, audit, isPolicyValid, certificates, problems }: HandledOptions,
 ): MetricsSources {
   const { raft: member } = server;
   /** As in etcd, slow watchers include the victims, which are watchers whose queue is full. */
@@ -162,6 +163,7 @@ function metricsSourcesOf(
     limits,
     isPolicyValid,
     certificates,
+    problems,
     history: () => server.history,
     repairs: () => server.repairs,
     audit: audit && (() => ({ ...audit.counts, isRefusing: audit.state === "refusing" })),

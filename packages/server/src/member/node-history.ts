@@ -12,14 +12,20 @@ import { writeHistoryRecord } from "../bootstrap/node-history-file.ts";
 export class HistoryFile {
   /** Resolves when the latest write of `history.json` has ended. It never rejects. */
   saving: Promise<void> | undefined;
+  /** Whether that write has failed. */
+  isFailing = false;
   readonly save: ControlPorts["history"]["save"];
 
   constructor(dir: DataDir, logger: StructuredLogger) {
     this.save = (record, done) => {
       this.saving = writeHistoryRecord(dir, record).then(
-        () => done(true),
+        () => {
+          this.isFailing = false;
+          done(true);
+        },
         (error: unknown) => {
           logger.warn("cannot store the history ID yet", { error: messageOf(error) });
+          this.isFailing = true;
           done(false);
         },
       );

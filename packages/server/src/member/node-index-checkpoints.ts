@@ -58,6 +58,8 @@ export type IndexCheckpointsDeps = {
 };
 
 export class IndexCheckpoints {
+  /** Whether the last attempt to save a checkpoint has failed. */
+  isFailing = false;
   readonly #deps: IndexCheckpointsDeps;
   /** Aborted at shutdown, to wake the background loops from their sleep. */
   readonly #stopping = new AbortController();
@@ -143,11 +145,13 @@ export class IndexCheckpoints {
       if (!this.#isCurrent(machine)) return 0;
       await rename(`${path}.tmp`, path);
       published();
+      this.isFailing = false;
       logger.info("saved index checkpoint", { path, revision, "size-bytes": size });
       return performance.now() - startedMs;
     } catch (error) {
       await removeQuietly(`${path}.tmp`);
       if (!this.#isCurrent(machine)) return 0;
+      this.isFailing = true;
       logger.warn("failed to save index checkpoint", { path, error: messageOf(error) });
       return RETRY_MS;
     }

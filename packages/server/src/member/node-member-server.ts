@@ -181,6 +181,11 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
     };
   }
 
+  /** Tells for each of these files whether the last attempt to write it has failed. */
+  get unwrittenFiles(): Readonly<Record<"checkpoint" | "history", boolean>> {
+    return { checkpoint: this.#checkpoints.isFailing, history: this.#historyFile.isFailing };
+  }
+
   get repairs(): RepairStatus {
     return this.#deps.repairs();
   }

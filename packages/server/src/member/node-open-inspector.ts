@@ -6,7 +6,7 @@ import type { Config } from "../config/config.ts";
 import type { PeerClient } from "../peers/node-peer-client.ts";
 import type { MemberServer } from "./node-member-server.ts";
 
-export type OpenInspectorDeps = Pick<InspectorDeps, "metrics" | "find" | "audit" | "certificates"> & {
+export type OpenInspectorDeps = Pick<InspectorDeps, "metrics" | "find" | "audit" | "certificates" | "problems"> & {
   readonly peerClient: PeerClient;
 };
 

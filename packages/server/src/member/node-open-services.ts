@@ -16,6 +16,7 @@ import { featureMetrics } from "../config/feature-gates.ts";
 import { MemberLimits } from "../limits/node-open-limits.ts";
 import { type CallObserverDeps, callObserver } from "../metrics/call-observer.ts";
 import { CallTrace } from "../metrics/call-trace.ts";
+import { MemberProblems, type ProblemDeps } from "../problems/node-problems.ts";
 import { TracedCalls } from "../tracing/traced-calls.ts";
 import { announceHealth } from "./node-announce.ts";
 import { handledMember, promotionCounter } from "./node-handled-member.ts";
@@ -27,7 +28,8 @@ const MS = 1_000;
 const SEED_BYTES = 16;
 const JITTER_STEPS = 1_000;
 
-export type OpenServicesDeps = Omit<OpenInspectorDeps, "find" | "audit" | "certificates"> &
+export type OpenServicesDeps = Omit<OpenInspectorDeps, "find" | "audit" | "certificates" | "problems"> &
+  ProblemDeps &
   CertificateDeps & {
     readonly router: Router;
     readonly logger: StructuredLogger;
@@ -42,6 +44,7 @@ export type OpenServicesDeps = Omit<OpenInspectorDeps, "find" | "audit" | "certi
 export type OpenedServices = {
   readonly services: Services;
   readonly inspector: MemberInspector;
+  readonly problems: MemberProblems;
   readonly health: HealthDeps;
   readonly traces: Traces | undefined;
   /** Stops polling the audit policy file for changes. */
@@ -56,14 +59,16 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
   const { observer, traces } = observersOf(deps, () => services.methods);
   const tracing = tracer && new TracedCalls(tracer, observer);
   const certificates = watchCertificates(member, config, deps);
-  const inspector = openInspector(member, config, {
-    ...deps,
-    certificates,
-    find: (path) => services.served.find(path),
-  });
   const monitoring = { member, logger, takesCommonNames: config.auth.takesCommonNames };
   const limiter = config.limits && new MemberLimits(config.limits, monitoring);
   const policy = audit && config.audit?.policy && followPolicy(config.audit.policy, audit, monitoring);
+  const problems = new MemberProblems(member, config, { ...deps, limitsFile: limiter, auditPolicy: policy });
+  const inspector = openInspector(member, config, {
+    ...deps,
+    certificates,
+    problems,
+    find: (path) => services.served.find(path),
+  });
   const services: Services = new Services(deps.router, member, {
     // This disables only the member's own Dashboard service. The dashboards of its peers still show the member.
     inspector: config.dashboard === "off" ? undefined : inspector,
@@ -86,14 +91,14 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
   });
   const limits = limiter && (() => limiter.report());
   const features = featureMetrics(featureGates);
-  const files = { isPolicyValid: policy?.isValid, certificates };
-  const handled = handledMember(member, services, metrics, { quotaBytes, features, limits, audit, ...files });
+  const checks = { isPolicyValid: policy?.isValid, certificates, problems: () => problems.list() };
+  const handled = handledMember(member, services, metrics, { quotaBytes, features, limits, audit, ...checks });
   const strictAudit = audit?.isStrict
     ? { isRefusing: () => audit.state === "refusing", peerAcceptsWrites: inspector.peerAcceptsWrites.bind(inspector) }
     : undefined;
   const inspected = { inspect: inspector.peerHandler, ownState: inspector.ownState.bind(inspector) };
   const health = { server: { ...handled, ...inspected, strictAudit }, metrics, logger };
-  return { services, inspector, health, traces, stopPolicy: policy?.stop };
+  return { services, inspector, problems, health, traces, stopPolicy: policy?.stop };
 }
 
 /** Counts calls, and records them for /debug/requests if that endpoint is enabled. */

@@ -44,6 +44,7 @@ import {
   rejectionLog,
   requestStreams,
   type StreamedPaths,
+  type TlsFiles,
   type Traces,
   traceHandlers,
   uniqueUrls,
@@ -126,6 +127,10 @@ export class Ports {
   /** The certificates of the https client ports. */
   get credentials(): CredentialSource | undefined {
     return this.#handshake?.serving;
+  }
+
+  get tlsFiles(): TlsFiles | undefined {
+    return this.#handshake?.files;
   }
 
   /**

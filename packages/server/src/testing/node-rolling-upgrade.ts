@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { it } from "node:test";
 import { haveEqualHashes, LabCluster, LabMember, startFailoverLoad } from "@quorate/harness";
+import { LONG_TIMEOUTS, statusAt, untilStatus } from "./node-status.ts";
 
 type Origin = {
   readonly name: string;
@@ -38,6 +39,9 @@ export function testUpgradeFrom({ name, program, skip, hasId }: Origin): void {
     await roll(1);
     await progress();
     assert.deepEqual(members.map(idOf), [oldId, oldId, oldId]);
+    const mixed = await statusAt(cluster.clientUrls, ...LONG_TIMEOUTS);
+    assert.equal(mixed.exitCode, 0, mixed.text);
+    assert.doesNotMatch(mixed.text, /MemberProblem|SettingsDiffer/);
     await roll(2);
     await cluster.wait("all have an ID", () => members.every(idOf) || undefined);
     const id = oldId ?? idOf(members[0]!);
@@ -54,6 +58,7 @@ export function testUpgradeFrom({ name, program, skip, hasId }: Origin): void {
       assert.doesNotMatch(member.log, /another history|history mismatch/);
     }
     assert.equal(await haveEqualHashes(members), true);
+    await untilStatus(cluster, []);
   });
 }
 

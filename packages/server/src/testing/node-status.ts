@@ -14,6 +14,9 @@ export type Status = {
   readonly text: string;
 };
 
+/** With these flags, a busy machine does not make a member look unreachable. */
+export const LONG_TIMEOUTS: readonly string[] = ["--dial-timeout=30s", "--command-timeout=30s"];
+
 export async function statusAt(endpoints: readonly string[], ...flags: string[]): Promise<Status> {
   const args = [SERVER_MAIN, "status", "--json", ...flags, `--endpoints=${endpoints.join(",")}`];
   const { exitCode, stdout } = await runCommand(process.execPath, args, { timeoutMs: 60_000 });

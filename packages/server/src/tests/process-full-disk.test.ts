@@ -1,7 +1,7 @@
 /** Members whose disk fills up, on a small file system of their own. Needs root and tmpfs. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { closeSync, mkdirSync, openSync, rmSync, writeSync } from "node:fs";
+import { closeSync, mkdirSync, openSync, rmSync, statfsSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { hasCode } from "@quorate/base";
@@ -37,6 +37,16 @@ describe("server/process-full-disk", {
     for (const key of ["before", "after"]) {
       assert.deepEqual(pairs((await member.client.ok(KVService.range, get(key))).kvs), [`${key}=1`]);
     }
+  });
+
+  it("reports a disk that has space, but hardly any inodes", async (t) => {
+    const cluster = await startOnSmallDisk(t, 1);
+    const [member] = cluster.members;
+    const { files, ffree } = statfsSync(member.place.dataDir);
+    const limit = `remount,nr_inodes=${files - ffree + 8}`;
+    assert.equal(spawnSync("mount", ["-o", limit, member.place.dataDir]).status, 0);
+    await member.logged("running out of inodes");
+    await untilStatus(cluster, ["warning MemberProblem"], member, /m1 is running out of inodes/);
   });
 
   it("fails no write of a cluster whose leader's disk runs full, and catches that member up once there is space", async (t) => {

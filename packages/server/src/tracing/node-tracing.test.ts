@@ -95,6 +95,8 @@ describe("server/tracing/node-tracing", () => {
       return Number(/^quorate_tracing_spans_dropped_total (\d+)$/m.exec(body)?.[1]) >= 512 || undefined;
     });
     assert.match(member.log, /cannot send traces to the collector/);
+    const { body } = await request(member.place.clientPort, "GET", "/metrics");
+    assert.match(body, /^quorate_server_problem\{kind="tracing"\} 1$/m);
     await cluster.stop();
   });
 });

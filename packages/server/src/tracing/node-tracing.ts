@@ -32,6 +32,10 @@ export class Tracing {
     logger.info("distributed tracing enabled", { address, "sampling-rate": samplesPerMillion });
   }
 
+  get isFailing(): boolean {
+    return this.#exporter.isFailing;
+  }
+
   close(): Promise<void> {
     return this.#exporter.close();
   }

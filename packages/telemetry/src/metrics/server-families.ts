@@ -1,5 +1,5 @@
 /** The server's metric families: raft, health, client requests and peers. Names, types and labels are etcd's. */
-import { idToHex } from "@quorate/base";
+import { idToHex, PROBLEM_KINDS } from "@quorate/base";
 import { STALLS } from "@quorate/control";
 import type { Exposition, Labels } from "./exposition.ts";
 import type { LabelledCounter } from "./labelled.ts";
@@ -117,6 +117,11 @@ function writeHealth(out: Exposition, { health }: Metrics, sources: MetricsSourc
   if (sources.isOutOfFiles !== undefined) {
     const help = "1 while this member turns new clients away because of its limit of open files.";
     out.gauge("quorate_server_out_of_files", help, Number(sources.isOutOfFiles()));
+  }
+  if (sources.problems !== undefined) {
+    const current = sources.problems().map(({ kind }) => kind);
+    out.family("quorate_server_problem", "gauge", "1 while this member has this problem.");
+    for (const kind of PROBLEM_KINDS) out.sample(Number(current.includes(kind)), ["kind", kind]);
   }
   if (sources.stall === undefined) return;
   out.family(

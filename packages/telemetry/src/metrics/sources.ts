@@ -43,6 +43,7 @@ export interface MetricsSources {
   lastEntry(): { readonly term: number; readonly index: number };
   pendingProposals(): number;
   isOutOfFiles?(): boolean;
+  readonly problems?: (() => readonly { readonly kind: string }[]) | undefined;
   stall?(): Stall | undefined;
   /** Alarm names as in the API: NOSPACE, CORRUPT. */
   alarms(): readonly { readonly memberId: bigint; readonly alarm: string }[];

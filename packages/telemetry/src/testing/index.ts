@@ -71,6 +71,7 @@ export const EVERY_SOURCE: Required<MetricsSources> = {
   }),
   isCatchingUp: () => false,
   isOutOfFiles: () => false,
+  problems: () => [],
   stall: () => undefined,
   leadership: () => ({ slowness: undefined, counts: { slow: 0, priority: 0, stall: 0 }, priority: 0 }),
   isPolicyValid: () => true,

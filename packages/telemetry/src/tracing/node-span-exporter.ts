@@ -87,6 +87,11 @@ export class SpanExporter {
     });
   }
 
+  /** Whether the last export has lost spans. */
+  get isFailing(): boolean {
+    return this.#hasFailed;
+  }
+
   /** Warns once per outage of the collector. */
   #lose(spans: number, error: string): void {
     this.#deps.lost(spans);

@@ -50,6 +50,12 @@ function revisionOf({ members }: Observations): number | undefined {
   return Math.max(0, ...members.map(({ state }) => state?.revision ?? 0)) || undefined;
 }
 
+/** Returns "on" or "off", according to the most current member that reports it. etcd and 0.4.0 do not. */
+function authOf({ members }: Observations): string | undefined {
+  const states = members.flatMap(({ state }) => (state?.health?.auth ? [state] : []));
+  return states.sort((a, b) => b.appliedIndex - a.appliedIndex)[0]?.health?.auth;
+}
+
 function jsonOf(cluster: Observations, problems: readonly Problem[]): object {
   const members = cluster.members.map((member) => {
     const { state, replicaLag: _, ...rest } = member;
@@ -59,7 +65,7 @@ function jsonOf(cluster: Observations, problems: readonly Problem[]): object {
   });
   const { historyId, alarms } = cluster;
   const leader = cluster.members.find(({ state }) => state?.isLeader)?.id;
-  return { leader, revision: revisionOf(cluster), historyId, members, alarms, problems };
+  return { leader, revision: revisionOf(cluster), historyId, members, alarms, auth: authOf(cluster), problems };
 }
 
 function printMembers(out: Output, cluster: Observations): void {
@@ -71,7 +77,9 @@ function printMembers(out: Output, cluster: Observations): void {
   );
   const alarmText = alarms === undefined ? "unknown" : [...new Set(alarms.map(({ type }) => type))].join(", ");
   out.line("");
-  out.line(`Revision: ${revisionOf(cluster) ?? "unknown"}. Alarms: ${alarmText || "none"}.`);
+  out.line(
+    `Revision: ${revisionOf(cluster) ?? "unknown"}. Alarms: ${alarmText || "none"}. Auth: ${authOf(cluster) ?? "unknown"}.`,
+  );
   // The history ID is printed only on a terminal. Scripts can read it with --json.
   if (out.isTerminal && cluster.historyId !== undefined) out.line(`History: ${idToHex(cluster.historyId)}.`);
 }

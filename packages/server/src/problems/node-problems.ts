@@ -1,0 +1,104 @@
+/**
+ * The list of a member's current problems, for `status`, the dashboard and the metrics. The list is never stored. Each
+ * part of the member knows whether it is failing, and is asked when somebody looks, so no entry outlives its cause.
+ */
+import { PROBLEM_KINDS, type ProblemKind } from "@quorate/base";
+import { textsOf } from "@quorate/flags";
+import type { TlsFiles } from "@quorate/http";
+import type { HealthReport } from "@quorate/proto";
+import type { DataDir } from "@quorate/storage";
+import type { StructuredLogger } from "@quorate/telemetry";
+import { systemResolver } from "@quorate/tls";
+import type { Config } from "../config/config.ts";
+import type { MemberServer } from "../member/node-member-server.ts";
+import { DataDirCheck } from "./node-data-dir-check.ts";
+import { settingsSampler } from "./node-settings.ts";
+import { PeerDenials } from "./peer-denials.ts";
+import { PeerUrlCheck } from "./peer-url-check.ts";
+
+export type ProblemDeps = {
+  readonly dir: DataDir;
+  readonly logger: StructuredLogger;
+  readonly isDisposable?: boolean | undefined;
+  readonly tlsFiles: Readonly<Record<"client" | "peer", TlsFiles | undefined>>;
+  readonly isTracingFailing: () => boolean;
+};
+
+type RuleFiles = Readonly<Record<"limitsFile" | "auditPolicy", { isValid(): boolean } | undefined>>;
+
+/** The interval of the checks that need I/O. */
+const CHECK_MS = 5_000;
+
+export class MemberProblems {
+  readonly denials: PeerDenials;
+  readonly #member: MemberServer;
+  readonly #deps: ProblemDeps & RuleFiles;
+  readonly #dataDir: DataDirCheck;
+  readonly #peerUrls: PeerUrlCheck;
+  readonly #settings: () => HealthReport["settings"];
+
+  constructor(member: MemberServer, config: Config, deps: ProblemDeps & RuleFiles) {
+    const { dir, logger } = deps;
+    this.#member = member;
+    this.#deps = deps;
+    this.#settings = settingsSampler(member, config, deps.tlsFiles);
+    this.#dataDir = new DataDirCheck(dir, () => member.backend.file, logger);
+    this.denials = new PeerDenials({
+      now: () => performance.now(),
+      peers: () => member.machine.parts.cluster.list().filter(({ id }) => id !== member.memberId),
+      isDialledBy: (id) => member.transport.isDialledBy(id),
+    });
+    this.#peerUrls = new PeerUrlCheck({
+      configured: config.hasGivenPeerUrls ? textsOf(config.initialAdvertisePeerUrls) : [],
+      listed: () => member.machine.parts.cluster.members.get(member.memberId)?.peerUrls,
+      addressesOf: (host) => systemResolver.addressesOf(host),
+      logger,
+    });
+    void this.#peerUrls.check();
+    member.sharedTimers.every(CHECK_MS, () => {
+      if (deps.isDisposable !== true) void this.#dataDir.check();
+      void this.#peerUrls.check();
+    });
+  }
+
+  /** Returns the part of the member's report that this class knows. */
+  report(): Pick<HealthReport, "problems" | "settings" | "configuredPeerUrls"> {
+    return { problems: this.list(), settings: this.#settings(), configuredPeerUrls: this.#peerUrls.published };
+  }
+
+  list(): HealthReport["problems"] {
+    const found = this.#ask();
+    return PROBLEM_KINDS.flatMap((kind) => {
+      const state = found[kind];
+      const peers = typeof state === "boolean" ? [] : state;
+      return state === true || peers.length > 0 ? [{ kind, peers }] : [];
+    });
+  }
+
+  /** Returns for each kind whether the member has that problem, or with which peers it has it. */
+  #ask(): Record<ProblemKind, boolean | bigint[]> {
+    const { tlsFiles, limitsFile, auditPolicy, isTracingFailing } = this.#deps;
+    const { machine, transport, repairMonitor, controller, etcdCopy, unwrittenFiles } = this.#member;
+    const connected = [...machine.parts.cluster.members.keys()].filter((id) => transport.activeSince(id) !== undefined);
+    return {
+      data_missing: this.#dataDir.fault === "missing",
+      data_read_only: this.#dataDir.fault === "read-only",
+      inodes: this.#dataDir.fault === "inodes",
+      damage: repairMonitor.isDamaged,
+      client_tls_files: tlsFiles.client?.areUsable() === false,
+      peer_tls_files: tlsFiles.peer?.areUsable() === false,
+      limits_file: limitsFile?.isValid() === false,
+      audit_policy: auditPolicy?.isValid() === false,
+      peer_url: this.#peerUrls.differs,
+      peer_revoked: this.denials.deniedFor("revoked"),
+      peer_address: this.denials.deniedFor("address"),
+      peer_name: this.denials.deniedFor("name"),
+      clock: connected.filter((id) => transport.stats(id)?.hasClockDrift),
+      defrag: controller.defragmenter.isFailing,
+      checkpoint: unwrittenFiles.checkpoint,
+      etcd_copy: etcdCopy.isFailing,
+      history_file: unwrittenFiles.history,
+      tracing: isTracingFailing(),
+    };
+  }
+}
