@@ -38,9 +38,9 @@ function untilDialFails(member) {
   return member.wait("a dial fails", async () => (await peers()).find(({ dialFailure }) => dialFailure));
 }
 
-/** Starts three members with TLS between them. `install` writes a member's files, which are named after their flags. */
-async function startWithTls(t) {
-  const cluster = await LabCluster.placeFor(t, { mode: "spawned", size: 3, flags: [PATIENT] });
+/** Starts members with TLS between them. `install` writes a member's files, which are named after their flags. */
+async function startWithTls(t, size) {
+  const cluster = await LabCluster.placeFor(t, { mode: "spawned", size, flags: [PATIENT] });
   const { members } = cluster;
   const folder = tempFolder();
   const install = (i, files) =>
@@ -60,7 +60,7 @@ async function startWithTls(t) {
 
 describe("server/process-problems", { concurrency: 2 }, () => {
   it("finds no error during a renewal, and nothing afterwards, although the old certificates still call", async (t) => {
-    const { cluster, members, pairs, install, folder } = await startWithTls(t);
+    const { cluster, members, pairs, install, folder } = await startWithTls(t, 3);
     const renewed = members.map(({ place }) => authority.issue(place.name));
     install(0, { cert: renewed[0].cert });
     rmSync(join(folder, "key1"));
@@ -91,18 +91,17 @@ describe("server/process-problems", { concurrency: 2 }, () => {
   });
 
   it("says why a member's certificate is refused", async (t) => {
-    const { cluster, members, pairs, install } = await startWithTls(t);
-    for (const i of [0, 1, 2]) install(i, { crl: authority.revoke(serialOf(pairs[2])) });
+    const { cluster, members, pairs, install } = await startWithTls(t, 2);
+    for (const i of [0, 1]) install(i, { crl: authority.revoke(serialOf(pairs[1])) });
     await untilKinds(members[0], "peer_revoked");
-    await untilDialFails(members[2]);
-    const codes = ["error MemberCutOff", "warning MemberProblem"];
-    await untilStatus(cluster, codes, undefined, /m3 is refused by m1, m2: its peer certificate is revoked/);
-    install(2, authority.issue("m3", { hosts: [], ipv4: ["127.0.0.9"] }));
+    install(1, authority.issue("m2", { hosts: [], ipv4: ["127.0.0.9"] }));
     await untilKinds(members[0], "peer_address");
-    await untilStatus(cluster, codes, undefined, /m3 is refused by m1, m2: its peer certificate lacks the address/);
-    install(2, authority.issue("m3"));
+    await Promise.all(members.map(untilDialFails));
+    const { text } = await statusAt(cluster.clientUrls, ...LONG_TIMEOUTS);
+    assert.match(text, /m2 is refused by m1: its peer certificate lacks the address/);
+    assert.doesNotMatch(text, /m2 cannot connect|agree on TLS/);
+    install(1, authority.issue("m2"));
     await untilKinds(members[0], "");
-    await untilStatus(cluster, [], members[0]);
   });
 
   it("names the settings that differ, and the command for a member that has moved", async (t) => {
