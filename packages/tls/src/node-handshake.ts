@@ -9,7 +9,7 @@ import { type CertificateNames, parseSubjectAltName } from "./certificate-names.
 import { sealAlert } from "./node-alert.ts";
 import type { CertificateRules } from "./node-certificate-rules.ts";
 
-/** The refusal of a client although a trusted CA has signed its certificate. "address" means that `check` refused it. */
+/** The refusal of a client whose certificate a trusted CA has signed. "address" means that `check` refused it. */
 export type Denial = {
   readonly cause: "revoked" | "name" | "address";
   readonly remoteAddress: string;
