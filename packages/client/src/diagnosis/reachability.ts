@@ -160,8 +160,8 @@ function adviceForMissing(member: ObservedMember, cluster: Observations): Step[]
     return [{ text }, MAY_BE_WAITING, ...remove("If it is gone for good, remove it")];
   }
   return [
-    MAY_BE_WAITING,
     { text: `Start it if it is down; if it exits, its log says why. If it is running, ${check}` },
+    MAY_BE_WAITING,
     ...remove("Only if its data is lost or damaged, start it empty with --join ENDPOINTS --replace, or remove it"),
     ...waitingFor(member, cluster),
   ];
