@@ -87,7 +87,7 @@ export class MemoryBackend implements HostBackend {
     return this.#tables[bucket].get(latin1FromBytes(key))?.value;
   }
 
-  /** Overwrites the value that was borrowed before, as a real backend does, so that tests notice if it is still used. */
+  /** Overwrites the value that was borrowed before, as a real backend does, so that tests notice a later use. */
   borrow(bucket: BucketName, key: Uint8Array): Uint8Array | undefined {
     this.#borrowed?.fill(0xff);
     this.#borrowed = this.get(bucket, key)?.slice();

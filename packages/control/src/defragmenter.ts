@@ -40,6 +40,8 @@ type ManualRequest = { readonly done: () => void; readonly failed: (error: unkno
 export type DefragmenterDeps = Runtime & { readonly cluster: ClusterPort; readonly backend: BackendPort };
 
 export class Defragmenter {
+  /** True from a failed automatic run until a run of either kind succeeds. */
+  isFailing = false;
   /** Outcomes of automatic defragmentations. */
   readonly counts = { succeeded: 0, failed: 0 };
   /** Notified when an automatic run has succeeded. */
@@ -106,7 +108,10 @@ export class Defragmenter {
     };
     this.#isRunningManually = true;
     this.#deps.backend.defragment(
-      () => finish(({ done }) => done()),
+      () => {
+        this.isFailing = false;
+        finish(({ done }) => done());
+      },
       (error) => finish(({ failed }) => failed(error)),
     );
   }
@@ -174,6 +179,7 @@ export class Defragmenter {
   #finish(outcome: "succeeded" | "failed"): void {
     assert(this.#state === "running", "only a running defragmentation finishes");
     this.counts[outcome]++;
+    this.isFailing = outcome === "failed";
     this.#state = "idle";
     this.#serveWaiting();
   }
