@@ -27,9 +27,8 @@ const PACKAGES = join(ROOT, "packages");
 const NATIVE = ["lmdb"];
 /** Loaded only when there is a configuration file, or when there are users. */
 const SELDOM = ["yaml", "@node-rs/bcrypt"];
-const MAP = { sourcemap: "external", sourcesContent: false } as const;
-/** Bundlers for browsers warn about a map whose sources they cannot find. */
-const MAP_WITH_SOURCES = { sourcemap: "external" } as const;
+/** A map includes its sources, because the package has no other copy for a debugger to show. */
+const MAP = { sourcemap: "external" } as const;
 
 const programs = {
   quorate: "cli/quorate-main",
@@ -91,12 +90,9 @@ const outdir = join(ROOT, "dist");
 const { "client-fetch": forBrowsers, raft, ...forNode } = { ...libraries, ...lazy };
 const results = await Promise.all([
   bundleModules({ ...programs, ...Object.fromEntries(threads) }),
-  bundleModules({ raft }, MAP_WITH_SOURCES),
+  bundleModules({ raft }, MAP),
   bundleModules(forNode, { ...MAP, plugins: [sharedClient, realTimerPromises], inject: [REAL_TIME.node] }),
-  bundleModules(
-    { "client-fetch": forBrowsers },
-    { ...MAP_WITH_SOURCES, plugins: [tableCodec], inject: [REAL_TIME.web] },
-  ),
+  bundleModules({ "client-fetch": forBrowsers }, { ...MAP, plugins: [tableCodec], inject: [REAL_TIME.web] }),
 ]);
 const outputs = new Map(
   results.flatMap(({ outputFiles }) => outputFiles.map(({ path, text }) => [basename(path), text])),
@@ -109,7 +105,6 @@ if (foreign.length > 0)
 
 /** Node can require an ES module, but Jest cannot. The other libraries find their threads through `import.meta`. */
 const forJest = await transform(withInlineMap(outputs.get("client.js")!, outputs.get("client.js.map")!), {
-  ...MAP,
   sourcemap: "inline",
   format: "cjs",
   platform: "node",
@@ -151,7 +146,7 @@ replaceFolder(
 /** @param modules by the names of their bundles. */
 function bundleModules(
   modules: Readonly<Record<string, string>>,
-  options: Pick<BuildOptions, "plugins" | "inject" | "sourcemap" | "sourcesContent"> = {},
+  options: Pick<BuildOptions, "plugins" | "inject" | "sourcemap"> = {},
 ): Promise<BuildResult<{ metafile: true; write: false }>> {
   return build({
     entryPoints: Object.entries(modules).map(([out, module]) => ({ in: fileOf(module, "js"), out })),
