@@ -42,7 +42,7 @@ describe("member/compaction-schedule", () => {
     assert.equal(nowMs, 105);
   });
 
-  it("leaves two thirds of the time to writes while its rows are slow, and speeds up after ten seconds", () => {
+  it("leaves five sixths of the time to writes while its rows are slow, and speeds up after ten seconds", () => {
     let nowMs = 0;
     const rows = new Rows(1_000);
     rows.stepCompaction = (budget, isOver) => {
@@ -58,7 +58,7 @@ describe("member/compaction-schedule", () => {
       return 60 - idleMs;
     };
     schedule.step(rows, nowMs, newWants());
-    assert.equal(busyMsOf60(), 20);
+    assert.equal(busyMsOf60(), 10);
     nowMs = 10_000;
     assert.equal(busyMsOf60(), 50);
   });
@@ -86,7 +86,7 @@ describe("member/compaction-schedule", () => {
 
   for (const [when, writes, isHeld, pauseMs] of [
     ["skips the default pause while nothing is written", 0, false, undefined],
-    ["pauses between writes", 10, false, 2],
+    ["pauses between writes", 10, false, 5],
     ["skips the default pause if writes outrun it", 600, false, undefined],
     ["pauses while a read holds it up", 0, true, 10],
   ] as const) {
@@ -111,13 +111,20 @@ describe("member/compaction-schedule", () => {
       schedule.step(rows, nowMs, wants);
       return [rows.slices.at(-1), wants.stepAgainMs];
     };
-    assert.deepEqual(at(100, 1), [100, 2]);
-    assert.deepEqual(at(1_090, 0), [100, 2]);
+    assert.deepEqual(at(100, 1), [100, 5]);
+    assert.deepEqual(at(1_090, 0), [100, 5]);
     assert.deepEqual(at(1_100, 0), [500, undefined]);
     assert.deepEqual(at(10_000, 1), [100, 1]);
   });
 
-  it("does not pause for writes from before its start, and fills a gentle slice if its rows are fast", () => {
+  it("is gentle from its first slice in a large store, if clients have just written", () => {
+    const [rows, wants] = [new Rows(5_000), newWants()];
+    Object.assign(rows.index, { size: 100_000, changes: 1 });
+    new CompactionSchedule({ compactionBatchRows: 1_000, compactionPauseMs: 10 }).step(rows, 0, wants);
+    assert.equal(wants.stepAgainMs, 5);
+  });
+
+  it("does not pause for earlier writes in a small store, and fills a gentle slice if its rows are fast", () => {
     const rows = new Rows(5_000);
     const schedule = new CompactionSchedule({ compactionBatchRows: 1_000, compactionPauseMs: 10 });
     for (const nowMs of [0, 1]) {

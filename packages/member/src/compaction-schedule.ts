@@ -16,14 +16,16 @@ const SLICE_ROWS = 500;
 const SLICE_MS = 5;
 /** A gentle slice checks the time after this many rows, because only the removal of rows checks the time itself. */
 const GENTLE_ROWS = 100;
-/** Slices are gentle from the first write during a compaction, until this long after the last write. */
+/** Slices are gentle until this long after the last write. */
 const WRITING_MS = 1_000;
 /**
  * While clients write, a compaction works for up to `sliceMs` and then pauses for `pauseMs`. It switches to the faster
  * `late` pace once it has run for `EARLY_MS`.
  */
-const GENTLE_PACE = { early: { sliceMs: 1, pauseMs: 2 }, late: { sliceMs: SLICE_MS, pauseMs: 1 } } as const;
+const GENTLE_PACE = { early: { sliceMs: 1, pauseMs: 5 }, late: { sliceMs: SLICE_MS, pauseMs: 1 } } as const;
 const EARLY_MS = 10_000;
+/** A store with fewer keys is usually compacted before the next write, so earlier writes do not slow it down. */
+const FEW_KEYS = 2_000;
 /** etcd's default batch size and pause. If an operator has configured a slower pace, no pause is skipped. */
 const DEFAULT_BATCH_ROWS = 1_000;
 const DEFAULT_PAUSE_MS = 10;
@@ -61,9 +63,6 @@ type Run = {
   visitsAtBatch: number;
   visitsAtCommit: number;
   rowsLeft: number;
-  /** The store's count of changes at the last step. */
-  changes: number;
-  writingUntilMs: number;
 };
 
 export class CompactionSchedule {
@@ -72,6 +71,9 @@ export class CompactionSchedule {
   readonly #now: () => number;
   #run: Run | undefined;
   #resumeMs = Number.NEGATIVE_INFINITY;
+  /** The store's count of changes at the last step. */
+  #changes = 0;
+  #writingUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: CompactionScheduleOptions, now: () => number = () => 0) {
     const { compactionBatchRows, compactionPauseMs } = options;
@@ -92,6 +94,8 @@ export class CompactionSchedule {
     effects: Pick<Effects<unknown>, "more" | "stepAgainMs">,
     commit: () => boolean = () => true,
   ): number | undefined {
+    if (store.index.changes !== this.#changes) this.#writingUntilMs = nowMs + WRITING_MS;
+    this.#changes = store.index.changes;
     if (!store.compacting) {
       this.#run = undefined;
       return undefined;
@@ -99,8 +103,6 @@ export class CompactionSchedule {
     // A snapshot may replace the store in the middle of a compaction.
     if (this.#run?.store !== store) this.#run = this.#begin(store, nowMs);
     const run = this.#run;
-    if (store.index.changes !== run.changes) run.writingUntilMs = nowMs + WRITING_MS;
-    run.changes = store.index.changes;
     if (nowMs < this.#resumeMs) stepWithin(effects, this.#resumeMs - nowMs);
     else if (!this.#commitIfDue(run, commit)) stepWithin(effects, COMMIT_RETRY_MS);
     else if (this.#slice(run, nowMs, effects)) {
@@ -112,7 +114,7 @@ export class CompactionSchedule {
 
   /** Compacts a limited number of rows, and schedules the next call. Returns true if the compaction has finished. */
   #slice(run: Run, nowMs: number, effects: Pick<Effects<unknown>, "more" | "stepAgainMs">): boolean {
-    const isGentle = this.#maySkipPauses && nowMs < run.writingUntilMs && !isBehindWrites(run);
+    const isGentle = this.#maySkipPauses && nowMs < this.#writingUntilMs && !isBehindWrites(run);
     const gentle = isGentle ? GENTLE_PACE[nowMs - run.startedMs < EARLY_MS ? "early" : "late"] : undefined;
     const beganMs = this.#now();
     const endMs = beganMs + (gentle?.sliceMs ?? SLICE_MS);
@@ -133,16 +135,8 @@ export class CompactionSchedule {
   #begin(store: CompactingStore, startedMs: number): Run {
     const start = markOf(store);
     const rowsLeft = this.#options.compactionBatchRows;
-    return {
-      store,
-      startedMs,
-      start,
-      visitsAtBatch: start.visits,
-      visitsAtCommit: start.visits,
-      rowsLeft,
-      changes: start.changes,
-      writingUntilMs: Number.NEGATIVE_INFINITY,
-    };
+    if (store.index.size < FEW_KEYS) this.#writingUntilMs = Number.NEGATIVE_INFINITY;
+    return { store, startedMs, start, visitsAtBatch: start.visits, visitsAtCommit: start.visits, rowsLeft };
   }
 
   /**
