@@ -124,14 +124,14 @@ describe("member/compaction-schedule", () => {
     assert.equal(wants.stepAgainMs, 5);
   });
 
-  it("does not pause for earlier writes in a small store, and fills a gentle slice if its rows are fast", () => {
+  it("does not pause for earlier writes in a small store", () => {
     const rows = new Rows(5_000);
     const schedule = new CompactionSchedule({ compactionBatchRows: 1_000, compactionPauseMs: 10 });
     for (const nowMs of [0, 1]) {
       rows.index.changes++;
       schedule.step(rows, nowMs, newWants());
     }
-    assert.deepEqual(rows.slices, [500, 100, 100, 100, 100, 100]);
+    assert.deepEqual(rows.slices, [500, 100]);
   });
 
   it("starts no batch until the one before is being committed", () => {

@@ -14,7 +14,7 @@ import { type Effects, stepWithin } from "./events.ts";
 const SLICE_ROWS = 500;
 /** A slice also ends after this time, because a row that is not in the page cache can take a millisecond. */
 const SLICE_MS = 5;
-/** A gentle slice checks the time after this many rows, because only the removal of rows checks the time itself. */
+/** A gentle slice visits only this many rows. With more, the p99 of writes rises. */
 const GENTLE_ROWS = 100;
 /** Slices are gentle until this long after the last write. */
 const WRITING_MS = 1_000;
@@ -115,14 +115,11 @@ export class CompactionSchedule {
   /** Compacts a limited number of rows, and schedules the next call. Returns true if the compaction has finished. */
   #slice(run: Run, nowMs: number, effects: Pick<Effects<unknown>, "more" | "stepAgainMs">): boolean {
     const isGentle = this.#maySkipPauses && nowMs < this.#writingUntilMs && !isBehindWrites(run);
+    const rows = isGentle ? GENTLE_ROWS : Math.min(SLICE_ROWS, run.rowsLeft);
     const gentle = isGentle ? GENTLE_PACE[nowMs - run.startedMs < EARLY_MS ? "early" : "late"] : undefined;
     const beganMs = this.#now();
     const endMs = beganMs + (gentle?.sliceMs ?? SLICE_MS);
-    const isOver = (): boolean => this.#now() >= endMs;
-    const isFinished = isGentle
-      ? compactGently(run.store, isOver)
-      : run.store.stepCompaction(Math.min(SLICE_ROWS, run.rowsLeft), isOver);
-    if (isFinished) return true;
+    if (run.store.stepCompaction(rows, () => this.#now() >= endMs)) return true;
     if (isGentle || this.#pausesAfterSlice(run)) {
       const pauseMs = gentle?.pauseMs ?? this.#options.compactionPauseMs;
       // Count the pause from the end of this work. Otherwise it could be over already when the next request arrives.
@@ -167,15 +164,6 @@ export class CompactionSchedule {
     run.rowsLeft = this.#options.compactionBatchRows;
     return !this.#maySkipPauses || isHeld;
   }
-}
-
-/** Visits the rows of one slice in small steps, until `isOver`. Returns true if the compaction has finished. */
-function compactGently(store: CompactingStore, isOver: () => boolean): boolean {
-  for (let rows = 0; rows < SLICE_ROWS; rows += GENTLE_ROWS) {
-    if (store.stepCompaction(GENTLE_ROWS, isOver)) return true;
-    if (isOver()) break;
-  }
-  return false;
 }
 
 function markOf({ compactionVisits, index }: CompactingStore): Mark {
