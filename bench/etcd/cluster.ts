@@ -6,9 +6,9 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { LabClient, LabCluster, type LabMember, tlsFlags } from "@quorate/harness";
 import { ClusterService, KVService, newMemberAddRequest, newRangeRequest, type StatusResponse } from "@quorate/proto";
-import { type CertificateAuthority, freePort, removeFolder, type SlowLink } from "@quorate/testkit";
+import { type CertificateAuthority, cpuSeconds, freePort, removeFolder, type SlowLink } from "@quorate/testkit";
 import { keyOf } from "./keys.ts";
-import { cpuSeconds, type Memory, memoryOf } from "./process-figures.ts";
+import { type Memory, memoryOf } from "./process-figures.ts";
 import { BRIEF, revisionOf, statusOf } from "./queries.ts";
 import type { System } from "./systems.ts";
 

@@ -2,11 +2,10 @@
 import { Agent } from "node:http";
 import { setTimeout as delay } from "node:timers/promises";
 import { Prng } from "@quorate/base";
-import { request } from "@quorate/testkit";
+import { cpuSeconds, request } from "@quorate/testkit";
 import { percentile } from "../measure.ts";
 import { Connections, millisecondsOf, PUT, RANGE, runWorkers, type Target } from "./connections.ts";
 import { singleGet, singlePut, VALUE_BYTES } from "./messages.ts";
-import { cpuSeconds } from "./process-figures.ts";
 import type { Scale } from "./scale.ts";
 import { dueTimes, runAt } from "./schedule.ts";
 

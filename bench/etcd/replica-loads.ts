@@ -11,11 +11,11 @@ import {
   newRangeRequest,
   newWatchCreateRequest,
 } from "@quorate/proto";
+import { cpuSeconds } from "@quorate/testkit";
 import { percentile } from "../measure.ts";
 import { Connections, millisecondsOf, PUT, secondsSince } from "./connections.ts";
 import { groupOf, keyOf, NAMESPACE_GROUPS, namespaceGroup } from "./keys.ts";
 import { list } from "./list.ts";
-import { cpuSeconds } from "./process-figures.ts";
 import { dueTimes, runAt } from "./schedule.ts";
 import { WatchStream } from "./watch-stream.ts";
 

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, it } from "node:test";
+import { skipWithoutLinux } from "@quorate/testkit";
 import { JobPool } from "./node-job-pool.ts";
 import { Campaign } from "./run/campaign.ts";
 import type { Failure } from "./run/run-seed.ts";
-import { TOY_KEYS } from "./testing/toy-run.ts";
+import { STARVED_MS, TOY_KEYS } from "./testing/toy-run.ts";
 
 const JOB = join(import.meta.dirname, "testing/toy-job-main.js");
 
@@ -25,6 +26,11 @@ describe("sim/node-job-pool", () => {
   it("kills a run that hangs", async () => {
     const failures = await run({ keys: TOY_KEYS.circles, seeds: 2, runLimitMs: 300 });
     assert.deepEqual(failures.map(({ seed, rule }) => `${seed} ${rule}`).sort(), ["1 process", "2 process"]);
+    assert.equal(failures[0]?.sentence, "the process of the run ended: it was killed after 0.3 s of processor time");
+  });
+
+  it("does not kill a run that waits for a processor", { skip: skipWithoutLinux("/proc") }, async () => {
+    assert.deepEqual(await run({ keys: TOY_KEYS.starves, seeds: 1, runLimitMs: STARVED_MS - 100 }), []);
   });
 
   it("gives up if every process dies", async () => {

@@ -3,13 +3,17 @@
  * out. The campaign decides which task comes next.
  */
 import { type ChildProcess, fork } from "node:child_process";
+import { cpuSeconds } from "@quorate/testkit";
 import type { FailureFiles } from "./node-failure-files.ts";
 import type { JobReport, JobTask } from "./node-sim-job.ts";
 import type { Campaign, Task } from "./run/campaign.ts";
 import type { PlanHint } from "./run/plan-hint.ts";
 import type { Failure } from "./run/run-seed.ts";
 
-/** A run takes less than a second, unless a bug makes it loop for ever. */
+/**
+ * A run takes a few seconds, unless a bug makes it loop for ever. The limits count processor time, because a process at
+ * a low priority can get as little as a hundredth of a core on a busy machine.
+ */
 const RUN_LIMIT_MS = 180_000;
 const SHRINK_LIMIT_MS = 1_200_000;
 /** After this many deaths without a finished task, starting more processes is pointless. */
@@ -31,7 +35,13 @@ export type PoolEvents = {
   readonly onNotShrunk: (failure: Failure, why: string) => void;
 };
 
-type Job = { readonly child: ChildProcess; task: Task | undefined; timer: NodeJS.Timeout | undefined };
+type Job = {
+  readonly child: ChildProcess;
+  task: Task | undefined;
+  timer: NodeJS.Timeout | undefined;
+  /** Set if the process was killed for exceeding its limit. */
+  overrun?: string;
+};
 
 export class JobPool {
   readonly #options: PoolOptions;
@@ -85,7 +95,7 @@ export class JobPool {
     const job: Job = { child, task: undefined, timer: undefined };
     this.#jobs.add(job);
     child.on("message", (report) => this.#reported(job, report as JobReport));
-    child.on("exit", (code, signal) => this.#died(job, signal ?? `exit code ${code}`));
+    child.on("exit", (code, signal) => this.#died(job, job.overrun ?? signal ?? `exit code ${code}`));
     // A process that could not be started has no exit.
     child.on("error", (error) => this.#died(job, error.message));
     return job;
@@ -97,8 +107,7 @@ export class JobPool {
     const { hint, out, runLimitMs = RUN_LIMIT_MS } = this.#options;
     const message: JobTask =
       task.kind === "run" ? { ...task, hint } : { kind: "shrink", failure: task.failure, hint, out };
-    const limitMs = task.kind === "run" ? runLimitMs : SHRINK_LIMIT_MS;
-    job.timer = setTimeout(() => job.child.kill("SIGKILL"), limitMs);
+    killAfter(job, task.kind === "run" ? runLimitMs : SHRINK_LIMIT_MS);
     job.child.send(message, () => {
       // A failed send is handled by the exit event.
     });
@@ -141,6 +150,28 @@ export class JobPool {
     this.#jobs.delete(job);
     clearTimeout(job.timer);
     job.child.kill(signal);
+  }
+}
+
+/** Kills the job's process once it has used `limitMs` more processor time. Without /proc, elapsed time counts. */
+function killAfter(job: Job, limitMs: number): void {
+  const startMs = cpuMsOf(job.child) ?? 0;
+  const check = (): void => {
+    const leftMs = startMs + limitMs - (cpuMsOf(job.child) ?? Infinity);
+    if (leftMs > 0) job.timer = setTimeout(check, leftMs);
+    else {
+      job.overrun = `it was killed after ${limitMs / 1000} s of processor time`;
+      job.child.kill("SIGKILL");
+    }
+  };
+  job.timer = setTimeout(check, limitMs);
+}
+
+function cpuMsOf({ pid }: ChildProcess): number | undefined {
+  try {
+    return pid === undefined ? undefined : cpuSeconds(pid) * 1000;
+  } catch {
+    return undefined;
   }
 }
 

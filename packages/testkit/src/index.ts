@@ -22,6 +22,7 @@ export {
   startCommand,
 } from "./node-command.ts";
 export { replayCorpus } from "./node-corpus.ts";
+export { cpuSeconds } from "./node-cpu-time.ts";
 export { DnsServer } from "./node-dns-server.ts";
 export {
   ETCD_RELEASES,

@@ -5,7 +5,18 @@ import type { RunOptions } from "../run/run-plan.ts";
 import type { RunResult } from "../run/run-result.ts";
 
 /** A workload with one of these key counts makes the toy fail in that way. No drawn plan has so many keys. */
-export const TOY_KEYS = { breaks: 101, throws: 102, dies: 103, drifts: 104, asksTheTime: 105, circles: 106 } as const;
+export const TOY_KEYS = {
+  breaks: 101,
+  throws: 102,
+  dies: 103,
+  drifts: 104,
+  asksTheTime: 105,
+  circles: 106,
+  starves: 107,
+} as const;
+
+/** How long a run that starves gets no processor. */
+export const STARVED_MS = 3_000;
 
 let drift = 0;
 
@@ -14,6 +25,7 @@ export function runToy(plan: Plan, { trace, onRaftTrace }: RunOptions): RunResul
   if (keys === TOY_KEYS.throws) throw new Error(`entry ${plan.seed} is not there`);
   if (keys === TOY_KEYS.dies) process.kill(process.pid, "SIGKILL");
   while (keys === TOY_KEYS.circles);
+  if (keys === TOY_KEYS.starves) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, STARVED_MS);
   if (keys === TOY_KEYS.asksTheTime) performance.now();
   const faults: Partial<Record<FaultKind, number>> = {};
   for (const { atMs, kind } of plan.faults) {
