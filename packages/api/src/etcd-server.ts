@@ -24,6 +24,8 @@ export type ReadPace = {
   readonly turnUnits: number;
   /** The work that one read may do before it yields to other reads. */
   readonly sliceUnits: number;
+  /** The size from which a read's unfinished response counts as large. */
+  readonly largeBytes?: number;
 };
 
 /** The limits and options that apply to requests. Sizes are in bytes, times in milliseconds. */

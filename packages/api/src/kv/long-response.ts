@@ -26,6 +26,12 @@ export class ResponseRows implements RowBuffer {
    * the buffer's used bytes, because only an array that covers its whole buffer is freed as soon as it is sent.
    */
   #open: Writer | undefined = undefined;
+  readonly #onPart: ((bytes: number) => void) | undefined;
+
+  /** @param onPart receives the size of each new part. */
+  constructor(onPart?: (bytes: number) => void) {
+    this.#onPart = onPart;
+  }
 
   get borrowsRows(): boolean {
     return this.#open !== undefined;
@@ -85,6 +91,7 @@ export class ResponseRows implements RowBuffer {
   #addPart(part: Uint8Array): void {
     this.#parts.push(part);
     this.#partBytes += part.length;
+    this.#onPart?.(part.length);
   }
 }
 

@@ -9,6 +9,8 @@ import {
   newRangeRequest,
   newTxnRequest,
   type RangeRequest,
+  SortOrder,
+  SortTarget,
 } from "@quorate/proto";
 import type { Origin } from "../account/account.ts";
 import type { Client } from "../call/call.ts";
@@ -18,7 +20,7 @@ import { KvService } from "./kv-service.ts";
 const KEYS = 400;
 const ALL = { key: bytesFromLatin1("\0"), rangeEnd: bytesFromLatin1("\0"), serializable: true };
 /** So little that hundreds of keys take a hundred slices. */
-const PACE = { turnUnits: 200, sliceUnits: 50 };
+const PACE = { turnUnits: 200, sliceUnits: 50, largeBytes: 100_000 };
 
 type State = ReadonlyMap<string, string>;
 
@@ -135,6 +137,11 @@ describe("api/kv-reads", () => {
   });
 
   const HOST = { front: "grpc", address: "192.0.2.1", port: 1 } as const;
+  /** Another connection of the same client, and another client. */
+  const OTHERS = [
+    { ...HOST, port: 2 },
+    { ...HOST, address: "192.0.2.2" },
+  ];
 
   /** Starts a list on each of `origins`, and returns for each a promise of the turns that it took. */
   const turnsOfLists = (lab, origins, request = range()) =>
@@ -148,7 +155,8 @@ describe("api/kv-reads", () => {
   const largeLab = (t) => {
     const lab = new Lab(t, 1);
     const txn = lab.server.machine.parts.store.write();
-    for (let i = 0; i < 10 * KEYS; i++) txn.put(newPutRequest({ key: bytesFromLatin1(`more${i}`) }));
+    const value = new Uint8Array(2_000);
+    for (let i = 0; i < 10 * KEYS; i++) txn.put(newPutRequest({ key: bytesFromLatin1(`more${i}`), value }));
     txn.end();
     return lab;
   };
@@ -161,14 +169,23 @@ describe("api/kv-reads", () => {
 
   it("lets no large read wait for a much larger one, and takes no slice from another client", async (t) => {
     const lab = largeLab(t);
-    const others = [
-      { ...HOST, port: 2 },
-      { ...HOST, address: "192.0.2.2" },
-    ];
-    const lists = [...turnsOfLists(lab, [HOST]), ...turnsOfLists(lab, others, range({ limit: KEYS }))];
+    const lists = [...turnsOfLists(lab, [HOST]), ...turnsOfLists(lab, OTHERS, range({ limit: 2 * KEYS }))];
     const [largest, sameClient, otherClient] = await Promise.all(lists);
     assert.ok(2 * otherClient < sameClient && sameClient < largest, `${[largest, sameClient, otherClient]}`);
   });
+
+  const TOP_TEN = { sortTarget: SortTarget.VALUE, sortOrder: SortOrder.DESCEND, limit: 10 };
+  for (const [name, older, later] of [
+    ["a long read with a small response", range(), range({ keysOnly: true })],
+    ["a large read beside one with a small response", range(TOP_TEN), range({ limit: 2 * KEYS })],
+  ]) {
+    it(`takes no slice from ${name}`, async (t) => {
+      const lab = largeLab(t);
+      const lists = [...turnsOfLists(lab, [HOST], older), ...turnsOfLists(lab, OTHERS, later)];
+      const [, sameClient, otherClient] = await Promise.all(lists);
+      assert.ok(sameClient < 2 * otherClient, `${[sameClient, otherClient]}`);
+    });
+  }
 
   const FLOOD = 200;
   for (const [name, floodFrom, other] of [

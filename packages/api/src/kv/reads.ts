@@ -8,8 +8,8 @@
  * can starve the others.
  *
  * A response is built in memory before it is sent. If twenty large lists advanced at the same pace, all twenty
- * responses would be in memory together. So the large reads of a client give most of their slices to the oldest among
- * them. They keep the rest, so that a very long read slows the later ones but never stops them.
+ * responses would be in memory together. So the reads of a client that hold a large response give most of their slices
+ * to the oldest among them. They keep the rest, so that a very long read slows the later ones but never stops them.
  *
  *     read --fits into the turn--> respond
  *          --longer--> queue --a slot is free--> rotation: a slice each --done--> respond
@@ -23,7 +23,7 @@ import { failCall } from "../call/statuses.ts";
 import type { EtcdServer, ReadPace } from "../etcd-server.ts";
 import { FairQueue, type Sender } from "./fair-queue.ts";
 
-const DEFAULT_PACE: ReadPace = { turnUnits: 40_000, sliceUnits: 5_000 };
+const DEFAULT_PACE: Required<ReadPace> = { turnUnits: 40_000, sliceUnits: 5_000, largeBytes: 3 * 1024 * 1024 };
 /**
  * The bounds on the time that long reads get in one turn of the event loop. Within these bounds, long reads get as much
  * time as other work has taken since their last slice. On a quiet member this keeps turns short, which helps small
@@ -39,8 +39,6 @@ const MAX_ROTATION = 64;
  * other is for connections that have no running read.
  */
 const RESERVED_SLOTS = 8;
-/** A read is large after this many slices, in which it reads about 2,000 short rows, or 3 MB of long ones. */
-const LARGE_SLICES = 40;
 /** A large read keeps one in this many of its slices. */
 const SLICES_PER_KEPT = 4;
 
@@ -60,7 +58,9 @@ type Read = Sender & {
   work: Work<void> | undefined;
   /** Undoes `store.hold()`. It is set once the read spans more than one turn of the event loop. */
   release: (() => void) | undefined;
-  /** How often it has been this read's turn in the rotation. */
+  /** The size of the response that this read has built so far. */
+  heldBytes: number;
+  /** How often it has been this read's turn since it became large. */
   slices: number;
   /** True once the read has ended. If that was during another read's turn, it is still in the rotation. */
   isEnded: boolean;
@@ -72,16 +72,18 @@ export class KvReads {
   readonly #server: EtcdServer;
   readonly #rotation = new FairQueue<Read>();
   readonly #queue = new FairQueue<Read>();
-  /** The large reads of the rotation, oldest first. */
+  /** The large reads, oldest first. */
   readonly #large = new Set<Read>();
-  readonly #pace: ReadPace;
+  readonly #pace: Required<ReadPace>;
+  /** The read whose step is running. */
+  #running: Read | undefined;
   #turnLeft: number;
   #isWaking = false;
   #yieldedMs = 0;
 
   constructor(server: EtcdServer, pace: ReadPace = DEFAULT_PACE) {
     this.#server = server;
-    this.#pace = pace;
+    this.#pace = { ...DEFAULT_PACE, ...pace };
     this.#turnLeft = pace.turnUnits;
   }
 
@@ -99,6 +101,14 @@ export class KvReads {
     if (this.#turnLeft < this.#pace.turnUnits / 2) this.#wakeNextTurn();
   }
 
+  /** Records that the response of the running read has grown. */
+  readonly hold = (bytes: number): void => {
+    const read = this.#running;
+    if (read === undefined) return;
+    read.heldBytes += bytes;
+    if (read.heldBytes >= this.#pace.largeBytes) this.#large.add(read);
+  };
+
   /** Begins a read, which ends in this turn if it is short. */
   add<Req, Res>(call: Call<Req, Res>, begin: Reading, kind: Read["kind"] = "range"): void {
     const { store } = this.#server.machine.parts;
@@ -113,6 +123,7 @@ export class KvReads {
       store,
       work: undefined,
       release: undefined,
+      heldBytes: 0,
       slices: 0,
       isEnded: false,
     };
@@ -147,8 +158,7 @@ export class KvReads {
 
   /** Counts a turn of `read`, and returns the read that runs in it. */
   #takerOfSlice(read: Read): Read {
-    if (++read.slices === LARGE_SLICES) this.#large.add(read);
-    if (read.slices < LARGE_SLICES || read.slices % SLICES_PER_KEPT === 0) return read;
+    if (read.heldBytes < this.#pace.largeBytes || ++read.slices % SLICES_PER_KEPT === 0) return read;
     for (const older of this.#large) if (older.client === read.client) return older;
     return read;
   }
@@ -182,7 +192,9 @@ export class KvReads {
     if (call.isFinished) failCall(call, "Timeout");
     else {
       read.work ??= read.begin(store);
+      this.#running = read;
       state = stepped(this.#server, call, read.work);
+      this.#running = undefined;
     }
     this.spend(units - this.budget.left);
     if (state === "running") {
@@ -190,7 +202,7 @@ export class KvReads {
       return;
     }
     read.isEnded = true;
-    if (read.slices >= LARGE_SLICES) this.#large.delete(read);
+    if (read.heldBytes >= this.#pace.largeBytes) this.#large.delete(read);
     read.release?.();
     this.#server.observer?.read(read.kind, state === "done", this.#server.now() - read.startedMs);
   }
