@@ -15,7 +15,13 @@ export function driftNotes(name: string, path: string, { before, after, folder }
   const peerUrls = variablesOf(after).get(PEER_URLS);
   const notes: string[] = [];
   if (changed.length > 0) notes.push(`Changed ${changed.join(", ")}.`);
-  if (local.length > 0) notes.push(localEditWarning(`${local.join(", ")} in ${path}`));
+  const removed = local.filter((one) => !variablesOf(after).has(one));
+  const edited = local.filter((one) => !removed.includes(one));
+  if (edited.length > 0) notes.push(localEditWarning(`${edited.join(", ")} in ${path}`));
+  if (removed.length > 0)
+    notes.push(
+      `Warning: you have removed ${removed.join(", ")} from ${path}. Copy that from the machine's folder, or remove it in the cluster's folder too.`,
+    );
   if (changed.includes(PEER_URLS) && peerUrls !== undefined) notes.push(movedAdvice(name, peerUrls));
   return notes;
 }

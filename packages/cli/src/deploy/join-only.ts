@@ -9,6 +9,8 @@ const COMMENT =
   "# This member never forms a new cluster. Remove the next line to restore a backup, or to start again without data.";
 const JOIN_ONLY = `\n${COMMENT}\n${CLUSTER_STATE}=existing\n`;
 const RESTORES = /^[^#;\n]*(ETCD_RESTORE_FROM\s*=[ "']*[^\s"']|--restore-from)/m;
+/** A member refuses to start if it gets both a flag and its variable. */
+const HAS_FLAG = /^[^#;\n]*-initial-cluster-state/m;
 
 export type JoinOnly = {
   readonly settings: string;
@@ -22,5 +24,6 @@ export function decideJoinOnly({ settings, wasSet }: JoinOnly, units: string, ha
   if (restores && settings.includes(JOIN_ONLY)) return { settings: settings.replace(JOIN_ONLY, "\n"), wasSet: false };
   // 0.4.0 kept no record, so only the remaining comment shows that the operator has removed the setting.
   if (wasSet || settings.includes(COMMENT) || settings.includes(CLUSTER_STATE)) return { settings, wasSet: true };
-  return restores || !hasClusterStarted ? { settings, wasSet } : { settings: settings + JOIN_ONLY, wasSet: true };
+  if (restores || !hasClusterStarted || HAS_FLAG.test(units)) return { settings, wasSet };
+  return { settings: settings + JOIN_ONLY, wasSet: true };
 }

@@ -127,7 +127,8 @@ async function installKey(path: string, key: string, account: Account | undefine
   const { mode, uid, gid } = statSync(path);
   if (account !== undefined && (uid !== 0 || gid !== account.gid)) chownSync(path, 0, account.gid);
   // With --root, it is the operator who lets the service's group read the key, and we must not undo that.
-  if (![wanted, GROUP_READABLE].includes(mode & 0o777)) chmodSync(path, wanted);
+  const readers = wanted & 0o440;
+  if ((mode & readers) !== readers || (mode & 0o777 & ~GROUP_READABLE) !== 0) chmodSync(path, wanted);
 }
 
 async function installJoinOnly(

@@ -70,12 +70,16 @@ export function checkInstallable(folder: MachineFolder, paths: InstalledPaths): 
   if (problem !== undefined) throw usageError(`${problem}\nNothing was changed.`);
 }
 
-/** Detects the folder of another cluster. Even during a CA rotation, the old and new ca.crt have a CA in common. */
-function caProblem({ dir, ca }: MachineFolder, { etc }: InstalledPaths): string | undefined {
-  const [installed, given] = [parseCertificates(readText(join(etc, "ca.crt")) ?? ""), parseCertificates(ca)];
+/**
+ * Detects the folder of another cluster. Even during a CA rotation, the old and new ca.crt have a CA in common. The
+ * file that was last installed counts too, because the current one may have been overwritten by mistake.
+ */
+function caProblem({ dir, ca }: MachineFolder, { etc, bases }: InstalledPaths): string | undefined {
+  const casIn = (folder: string): X509Certificate[] => parseCertificates(readText(join(folder, "ca.crt")) ?? "");
+  const [installed, given] = [casIn(etc), parseCertificates(ca)];
   if (given.length === 0) return `${join(dir, "ca.crt")} holds no certificate`;
-  const isShared = installed.some((one) => given.some(({ publicKey }) => publicKey.equals(one.publicKey)));
-  if (installed.length === 0 || isShared) return undefined;
+  const isGiven = (one: X509Certificate): boolean => given.some(({ publicKey }) => publicKey.equals(one.publicKey));
+  if (installed.length === 0 || [...installed, ...casIn(bases)].some(isGiven)) return undefined;
   return `${dir} belongs to another cluster: its CA is not in ${join(etc, "ca.crt")}`;
 }
 

@@ -5,6 +5,7 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import {
   appendFileSync,
+  chmodSync,
   cpSync,
   existsSync,
   mkdirSync,
@@ -212,6 +213,28 @@ describe("cli/process-deploy", { skip }, () => {
     assert.equal(stateIn(later), undefined);
   });
 
+  it("adds no setting that conflicts with a flag of the unit", async () => {
+    const { ok, root, install, settings, m1 } = released();
+    const dropIns = join(root, "etc/systemd/system/quorate.service.d");
+    mkdirSync(dropIns, { recursive: true });
+    writeFileSync(join(dropIns, "own.conf"), "ExecStart=\nExecStart=quorate --initial-cluster-state=existing\n");
+    await ok(install, m1);
+    assert.equal(stateIn(settings), undefined);
+  });
+
+  it("keeps a key readable for its group below --root, but not for everybody", async () => {
+    const { ok, root, install, m1 } = released();
+    const key = join(root, "etc/quorate/m1.key");
+    for (const [before, after] of [
+      [0o440, 0o440],
+      [0o644, 0o600],
+    ]) {
+      chmodSync(key, before);
+      await ok(install, m1);
+      assert.equal(statSync(key).mode & 0o777, after);
+    }
+  });
+
   it("lets a new machine restore by itself", async () => {
     const { ok, root, install, m1 } = released();
     appendFileSync(join(m1, "quorate.env"), "ETCD_RESTORE_FROM=/backup\n");
@@ -252,6 +275,23 @@ describe("cli/process-deploy", { skip }, () => {
     await ok("member m4=10.0.0.4");
     assert.ok(read("machines/m4/quorate.env").endsWith(quota));
     assert.doesNotMatch(await ok(install, m1), /Warning/);
+  });
+
+  it("says that a setting was removed on this machine", async () => {
+    const { ok, install, settings, m1 } = released();
+    writeFileSync(settings, readFileSync(settings, "utf8").replace(/^ETCD_AUTO_COMPACTION_RETENTION=.*/m, ""));
+    assert.match(await ok(install, m1), /you have removed ETCD_AUTO_COMPACTION_RETENTION from/);
+  });
+
+  it("says how to undo a ca.crt that was overwritten with another cluster's", async () => {
+    const { ok, refuses, root, install, m1 } = released();
+    const other = adminMachine();
+    await other.ok(THREE);
+    const installed = join(root, "etc/quorate/ca.crt");
+    writeFileSync(installed, other.read("ca.crt"));
+    await refuses(/You have edited .*ca.crt: remove it/, install, m1);
+    rmSync(installed);
+    await ok(install, m1);
   });
 
   it("refuses `export`, which systemd ignores", async () => {
