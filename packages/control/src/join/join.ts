@@ -31,7 +31,11 @@ import { type ClusterView, isPredecessor, type Joiner, type JoinStep, nextStep }
 import { type CallError, callCluster, isDenied, type JoinRuntime } from "./ports.ts";
 import { type RetryPause, retryPause } from "./retry.ts";
 
-const NEEDS_ROOT = "--join needs root's rights: set --join-user and ETCD_JOIN_PASSWORD, or --join-cert and --join-key";
+const NEEDS_ROOT =
+  "--join needs root's rights: set --join-user and ETCD_JOIN_PASSWORD, or --join-cert and --join-key, for a user that " +
+  "has the role root";
+const NO_QUORUM =
+  "nothing is changed until a member with a quorum responds (if all members have lost their data, restore a backup)";
 /** The pause after rejected credentials. It is long, because each login costs the cluster a password check. */
 const DENIED_PAUSE_MS = 10_000;
 /**
@@ -114,7 +118,7 @@ class Join {
       // A member is replaced only after it has ignored probes for a while. No probes are sent without a member list, so
       // restart that wait.
       this.#probedSinceMs.clear();
-      return yield* this.#callFailed("nothing is changed until a member with a quorum responds", list.error);
+      return yield* this.#callFailed(NO_QUORUM, list.error);
     }
     // Ignore read replicas, unless this member replaces one. They do not affect a join, and probing a hung replica
     // would delay each step.

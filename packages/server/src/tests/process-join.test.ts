@@ -111,6 +111,7 @@ describe("server/process-join", { concurrency: true }, () => {
     rmSync(joiner.place.dataDir, { recursive: true });
     await joiner.start([...flags, "--replace"]);
     await logs(joiner, "nothing is changed until a member with a quorum responds");
+    await logs(joiner, "restore a backup");
     assert.deepEqual(await joiner.stop(), { code: null, signal: "SIGTERM" });
     assert.equal((await db.cluster.members({ serializable: true })).length, 2);
   });
@@ -182,7 +183,7 @@ describe("server/process-join", { concurrency: true }, () => {
     // As if it had been killed after it was added, before it had any data.
     await db.cluster.add([byCertificate.peerUrl], { learner: true });
     const guest = as("guest");
-    await assertRefused(byCertificate, guest, /--join needs root's rights/);
+    await assertRefused(byCertificate, guest, /--join needs root's rights.*has the role root/);
     await assertRefused(byCertificate, [...guest, "--join-user=root:wrong one"], /authentication failed/);
     await byCertificate.start(as("root"));
     await byPassword.start(guest);
