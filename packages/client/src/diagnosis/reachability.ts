@@ -122,6 +122,8 @@ export function checkResponse(member: ObservedMember, cluster: Observations): Pr
     : " and its --listen-client-urls, or add an address at which it can be reached to --endpoints";
   const what = failsOnCertificate(member) ? "that certificate" : `the path to ${placeOf(member)}${other}`;
   const advice = [{ text: `It is running, so do not remove it. Check ${what}` }];
+  if (refusedCertificate(error ?? "") === "client")
+    advice.push({ text: "If other members accept it, compare their --trusted-ca-file, --client-crl-file and clocks" });
   if (state === undefined) advice.push({ text: "Its own health has not been checked" });
   return [{ code: "MemberUnreachable", severity: "warning", summary, advice }];
 }

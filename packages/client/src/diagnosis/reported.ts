@@ -59,6 +59,8 @@ const SETTINGS: Readonly<Record<SettingName, readonly [flag: string, advice: str
   client_crl: ["--client-crl-file", COPY_LIST],
   peer_crl: ["--peer-crl-file", COPY_LIST],
   token: ["--auth-token", `Some members refuse the tokens of others. ${RESTART}`],
+  cert_auth: ["--client-cert-auth", `A certificate identifies its user only at some members. ${RESTART}`],
+  compaction: ["--auto-compaction-retention", `Only the value of the current leader applies. ${RESTART}`],
 };
 
 /** Members that report the same problem share one entry. */

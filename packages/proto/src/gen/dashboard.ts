@@ -1295,7 +1295,7 @@ export function decodeProblemReport(bytes: Uint8Array): ProblemReport {
 }
 
 export type SettingReport = {
-  /** "quota", "request", "client_crl", "peer_crl" or "token". */
+  /** "quota", "request", "client_crl", "peer_crl", "token", "cert_auth" or "compaction". */
   name: string;
   /** A text that is equal on members that agree. Releases are compared with each other, so its form must not change. */
   value: string;

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
 import { describe, it } from "node:test";
-import { describeRevoked, describeTokens } from "./node-settings.ts";
+import { describeRevoked, describeTokens, settingsSampler } from "./node-settings.ts";
 import { PeerDenials } from "./peer-denials.ts";
 import { PeerUrlCheck } from "./peer-url-check.ts";
 
@@ -42,6 +42,19 @@ describe("server/problems/node-problems", () => {
       assert.deepEqual([check.differs, check.published], [differs, published]);
     });
   }
+
+  it("reports auto-compaction and --client-cert-auth, but not at a read replica", () => {
+    const sample = (autoCompaction, clientTls, isReplica = false) => {
+      const member = { machine: { parts: { cluster: { isReplica: () => isReplica } } } };
+      const auth = { token: { kind: "simple" }, takesCommonNames: false };
+      const settings = settingsSampler(member, { auth, autoCompaction, clientTls }, {})();
+      return ["compaction", "cert_auth"].map((kind) => settings.find(({ name }) => name === kind)?.value);
+    };
+    assert.deepEqual(sample({ mode: "off" }, { clientCertAuth: true }), ["off", "false"]);
+    assert.deepEqual(sample({ mode: "periodic", retentionMs: 3_600_000 }), ["1h0m0s", undefined]);
+    assert.deepEqual(sample({ mode: "revision", retentionRevisions: 5 }), ["5 revisions", undefined]);
+    assert.deepEqual(sample({ mode: "off" }, {}, true), [undefined, undefined]);
+  });
 
   it("describes a JWT key by its public half, and a shared secret not at all", () => {
     const [one, other] = [1, 2].map(() => generateKeyPairSync("ed25519"));

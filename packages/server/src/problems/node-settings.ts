@@ -5,11 +5,12 @@
 import { createHash, createPublicKey } from "node:crypto";
 import { isReplica } from "@quorate/api";
 import type { SettingName } from "@quorate/base";
+import { formatGoDuration } from "@quorate/flags";
 import type { TlsFiles } from "@quorate/http";
 import type { SettingReport } from "@quorate/proto";
 import type { RevokedSerials } from "@quorate/tls";
 import type { AuthTokenKind } from "../config/auth.ts";
-import type { Config } from "../config/config.ts";
+import type { AutoCompaction, Config } from "../config/config.ts";
 import type { MemberServer } from "../member/node-member-server.ts";
 
 /** Each revocation list is described once, because it may be long. */
@@ -18,7 +19,7 @@ const described = new WeakMap<RevokedSerials, string>();
 /** Returns a function that lists the current settings, without those that have no effect on this member. */
 export function settingsSampler(
   member: MemberServer,
-  { quotaBackendBytes, maxRequestBytes, auth, clientTls, peerTls }: Config,
+  { quotaBackendBytes, maxRequestBytes, auth, clientTls, peerTls, autoCompaction }: Config,
   files: Readonly<Record<"client" | "peer", TlsFiles | undefined>>,
 ): () => SettingReport[] {
   const token = describeTokens(auth.token);
@@ -30,9 +31,18 @@ export function settingsSampler(
       client_crl: clientTls?.clientCertAuth ? describeRevoked(files.client?.revoked()) : undefined,
       peer_crl: peerTls?.clientCertAuth ? describeRevoked(files.peer?.revoked()) : undefined,
       token,
+      // A read replica may serve other clients than the voters do, and it never leads.
+      cert_auth: isReplica(member) || clientTls === undefined ? undefined : `${auth.takesCommonNames}`,
+      compaction: isReplica(member) ? undefined : describeCompaction(autoCompaction),
     };
     return Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [{ name, value }]));
   };
+}
+
+function describeCompaction(compaction: AutoCompaction): string {
+  if (compaction.mode === "off") return "off";
+  if (compaction.mode === "periodic") return formatGoDuration(compaction.retentionMs);
+  return `${compaction.retentionRevisions} revisions`;
 }
 
 export function describeTokens(tokens: AuthTokenKind): string {

@@ -3,7 +3,7 @@ substitute 10.0.0.2:2379 127.0.0.1:12379
 substitute 10.0.0.3:2379 127.0.0.1:22379
 substitute 10.0.0.3:2380 127.0.0.1:22380
 substitute 10.0.0. 127.0.0.
-three_members
+three_members --auto-compaction-retention 1h
 quorate put kept yes
 stop m3
 rm -r data/m3
