@@ -3,6 +3,9 @@ import assert from "node:assert/strict";
 import { after, before, it } from "node:test";
 import { startCluster } from "quorate";
 
+// An orderly exit removes the temporary data, also after Ctrl-C.
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
+
 let cluster;
 
 before(async () => {

@@ -1,6 +1,9 @@
 // Live configuration: a view follows the settings, and the program keeps the last good value.
 import { startMember } from "quorate";
 
+// An orderly exit removes the temporary data, also after Ctrl-C.
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
+
 // With a cluster of your own, use `await connect({ endpoints })` of "quorate/client" instead.
 const member = await startMember();
 const db = member.client();
@@ -28,7 +31,7 @@ reload();
 settings.onChange(reload);
 
 // An operator changes the setting twice, and mistypes it the second time.
-for (const value of ["8", "eight"]) {
+for (const value of ["8", "8.5"]) {
   const { revision } = await db.put("settings/workers", value);
   await settings.waitFor(revision);
 }

@@ -1,6 +1,9 @@
 // A lock with fencing: a holder that has lost its lock without noticing can no longer write.
 import { startMember } from "quorate";
 
+// An orderly exit removes the temporary data, also after Ctrl-C.
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
+
 // With a cluster of your own, each process uses `await connect({ endpoints })` of "quorate/client" instead.
 const member = await startMember();
 const [ann, bob] = [member.client(), member.client()];

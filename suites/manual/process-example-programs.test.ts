@@ -1,5 +1,7 @@
 /** Copies each program of examples/ into an empty project that has the package, and runs it there. */
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
@@ -35,6 +37,19 @@ describe("suites/manual/example-programs", () => {
         sources.some((source) => source.includes(text)),
         `${page}:${line}`,
       );
+  });
+
+  it("leaves neither data nor the worker if the queue's example is interrupted", async () => {
+    const TMPDIR = tempFolder();
+    const env = { ...process.env, TMPDIR };
+    const child = spawn(process.execPath, [join(EXAMPLES, "queue/main.mjs")], { env });
+    // The worker shares these pipes, so they close only when it has exited too.
+    const closed = once(child, "close");
+    child.stdout.once("data", () => child.kill("SIGINT")).resume();
+    child.stderr.resume();
+    await once(child, "exit");
+    assert.deepEqual(readdirSync(TMPDIR), []);
+    await closed;
   });
 
   for (const [program, texts] of Object.entries(PRINTS)) {

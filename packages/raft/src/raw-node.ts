@@ -63,6 +63,7 @@ export type Peer = { readonly id: NodeId; readonly context?: Uint8Array };
  *   const ready = node.ready();
  *   storage.save(ready);
  *   // Now send ready.messages, and apply ready.committedEntries.
+ *   // Pass each change of the members among them to node.applyConfChange().
  *   node.advance();
  * }
  * console.log(storage.lastIndex()); // prints 1
