@@ -175,7 +175,7 @@ function naiveEncode(name: string, x: Value): number[][] {
         out.push(tagged(number, 2, sized([...encodeOne("string", 1, key), ...encodeOne(mapValue(f), 2, entry)])));
     } else if (f.label === "repeated") {
       const list = value as unknown[];
-      const isPacked = isProto3 && (enums.has(type) || type === "int64" || type === "int32");
+      const isPacked = isProto3 && !tables.has(type) && type !== "string" && type !== "bytes";
       if (isPacked && list.length > 0)
         out.push(tagged(number, 2, sized(list.flatMap((v) => varint(BigInt(v as number))))));
       if (!isPacked) for (const v of list) out.push(encodeOne(type, number, v));
