@@ -66,7 +66,7 @@ export class KvService {
     this.#server = server;
     this.#encoder = new KvEncoder(server);
     this.#reads = new KvReads(server, pace);
-    this.#host = { budget: this.#reads.budget, newBuffer: () => new ResponseRows(this.#reads.hold) };
+    this.#host = { budget: this.#reads.budget, newBuffer: () => new ResponseRows(this.#reads.recordGrowth) };
   }
 
   register(registry: MethodRegistry): void {

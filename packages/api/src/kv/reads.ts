@@ -102,7 +102,7 @@ export class KvReads {
   }
 
   /** Records that the response of the running read has grown. */
-  readonly hold = (bytes: number): void => {
+  readonly recordGrowth = (bytes: number): void => {
     const read = this.#running;
     if (read === undefined) return;
     read.heldBytes += bytes;
