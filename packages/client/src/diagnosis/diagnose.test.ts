@@ -239,6 +239,23 @@ const CASES: readonly (readonly [title: string, changes: Partial<Observations>, 
       /disk of m3$/,
     ],
     [
+      "writes that wait for the leader's full disk",
+      trio({ isDiskLow: true, ...health({ stall: "disk", disk: "full" }) }, member(3, health({ stall: "write" }))),
+      ["error CommitStalled", "error DiskSpace"],
+      /no write succeeds: it waits for the disk of m1$/,
+    ],
+    [
+      "reads that wait for the leader's hung disk",
+      trio(health({ stall: "disk" }), member(3, health({ stall: "read" }))),
+      ["error CommitStalled", "error MemberStalled"],
+      /disk of m1$/,
+    ],
+    [
+      "a leader's hung disk that delays no other member",
+      trio(health({ stall: "disk" }), member(3, health())),
+      ["error MemberStalled"],
+    ],
+    [
       "commits that wait for a thin link",
       trio(health({ stall: "commit" }), member(3, health({ stall: "write", isReceiving: true }))),
       ["error CommitStalled"],
@@ -265,6 +282,17 @@ const CASES: readonly (readonly [title: string, changes: Partial<Observations>, 
     [
       "a full disk on which a write waits",
       withThird(member(3, { isDiskLow: true, isAway: true, slowness: { cause: "disk", ownMs: 9_000, peersMs: 2 } })),
+      ["error DiskSpace"],
+    ],
+    [
+      "the same while too few others have space to take its clients",
+      withThird(
+        member(3, {
+          isDiskLow: true,
+          slowness: { cause: "disk", ownMs: 900, peersMs: 2 },
+          ...health({ disk: "full" }),
+        }),
+      ),
       ["error DiskSpace"],
     ],
     [

@@ -73,16 +73,26 @@ const STALLS: ReadonlyMap<string, Finding> = new Map<string, Finding>([
 
 export function checkCommits(cluster: Observations): Problem[] {
   const leader = leaderOf(cluster);
-  if (leader === undefined || ownStallOf(leader.state) !== "commit") return [];
+  if (leader === undefined || !cannotCommit(leader, cluster)) return [];
   const [why, ...texts] = causeOfStalledCommits(leader, cluster);
   const summary = `The leader ${labelOf(leader)} cannot commit, so no write succeeds: ${why}`;
   return [{ code: "CommitStalled", severity: "error", summary, advice: texts.map((text) => ({ text })) }];
 }
 
+/**
+ * A leader whose disk is stalled reports only that. Its followers may still form a quorum without it, so it counts as
+ * unable to commit only if requests are stalled at another member.
+ */
+function cannotCommit(leader: ObservedMember, { members }: Observations): boolean {
+  const stall = ownStallOf(leader.state);
+  const stalls = members.map(({ state }) => ownStallOf(state));
+  return stall === "commit" || (stall === "disk" && (stalls.includes("write") || stalls.includes("read")));
+}
+
 function causeOfStalledCommits(leader: ObservedMember, { members, hasMemberList }: Observations): Finding {
   const voters = members.filter(({ isLearner }) => !isLearner);
   const followers = voters.filter((voter) => voter !== leader && voter.state?.hasLeader && !voter.state.isAway);
-  const onDisk = followers.filter(({ state }) => ownStallOf(state) === "disk");
+  const onDisk = [leader, ...followers].filter(({ state }) => ownStallOf(state) === "disk");
   if (onDisk.length > 0) return [`it waits for the disk of ${labelsOf(onDisk)}`, "Fix that first, as advised below"];
   const receiving = followers.filter(
     (voter) => voter.state?.health?.isReceiving || viewOf(leader, voter)?.replication === "snapshot",
@@ -118,8 +128,7 @@ export function stallOf(member: ObservedMember, cluster: Observations): string |
   if (!state?.hasLeader || own === "commit") return undefined;
   if (replication === "silent" && state.tested !== "ok" && !state.health?.hasJustStarted) return "silent";
   // A stalled leader delays the requests at all members. That is reported once, as the leader's problem.
-  const ofLeader = ownStallOf(leader?.state);
-  if (ofLeader === "commit" || ofLeader === "disk") return undefined;
+  if (leader !== undefined && cannotCommit(leader, cluster)) return undefined;
   if (state.health === undefined) return replication === "stuck" ? "stuck" : own;
   return own === "append" && replication === "snapshot" && state.health.stallMs < SNAPSHOT_PAUSE_MS ? undefined : own;
 }

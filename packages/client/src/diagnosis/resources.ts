@@ -12,11 +12,11 @@ const SLOW_CAUSES: ReadonlyMap<string, readonly [what: string, verb: string, adv
 ]);
 
 export function checkSlowness(member: ObservedMember): Problem[] {
-  const { slowness, isLeader, isDiskLow, isAway } = member.state ?? {};
+  const { slowness, isLeader, isDiskLow, isAway, health } = member.state ?? {};
   if (slowness === undefined) return [];
   const { cause, ownMs, peersMs } = slowness;
   // A write that waits for free space looks like a slow disk. `checkDisk` reports the real cause.
-  if (cause === "disk" && isDiskLow === true && isAway === true) return [];
+  if (cause === "disk" && isDiskLow === true && (isAway === true || health?.disk === "full")) return [];
   // A later release may have further causes.
   const [what, verb, text] = SLOW_CAUSES.get(cause) ?? [cause, "takes", "Check its disk and CPU"];
   const times =
