@@ -21,6 +21,11 @@ const MISREAD = {
 };
 /** The number of recent results that are checked for changes after each command. */
 const MAX_WATCHED = 32;
+/** The limit for the total length of their texts, which the check's time depends on. The newest is always checked. */
+const MAX_WATCHED_LENGTH = 16_384;
+
+/** A result, with its text at the time when `apply` returned it. */
+type Watched = { readonly index: number; readonly value: unknown; readonly text: string };
 
 /** One of the user's machines, with the callbacks that belong to it. */
 export type Subject<Command> = {
@@ -50,8 +55,8 @@ export class ObservedMachine<Command> implements StateMachine<unknown> {
   /** The index of the last applied command. Each snapshot stores it and the generation before the user's bytes. */
   #index = 0;
   #wasRestored = false;
-  /** The recent results that are objects, with their text at the time when `apply` returned them. */
-  readonly #results: { readonly index: number; readonly value: unknown; readonly text: string }[] = [];
+  /** The recent results that are objects. */
+  readonly #results: Watched[] = [];
   /** Reads the rest of the snapshot that is in progress. */
   #readRest: (() => Promise<Uint8Array>) | undefined;
 
@@ -72,8 +77,7 @@ export class ObservedMachine<Command> implements StateMachine<unknown> {
       const result = describe(value);
       observations.commands.set(index, { bytes, text, isRejected: false });
       this.#applied(result);
-      if (typeof value === "object" && this.#results.push({ index, value, text: result }) > MAX_WATCHED)
-        this.#results.shift();
+      if (typeof value === "object") this.#watch({ index, value, text: result });
       return value;
     } catch (error) {
       observations.commands.set(index, { bytes, text, isRejected: true });
@@ -142,6 +146,13 @@ export class ObservedMachine<Command> implements StateMachine<unknown> {
     } catch (error) {
       observations.fail(`check() or digest() failed after ${observations.commandAt(point.index)}`, error);
     }
+  }
+
+  #watch(result: Watched): void {
+    const results = this.#results;
+    const length = (): number => results.reduce((sum, { text }) => sum + text.length, result.text.length);
+    while (results.length >= MAX_WATCHED || (results.length > 0 && length() > MAX_WATCHED_LENGTH)) results.shift();
+    results.push(result);
   }
 
   #checkEarlierResults(): void {

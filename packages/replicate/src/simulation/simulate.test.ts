@@ -128,6 +128,18 @@ describe("replicate/simulate", () => {
       await assert.rejects(running, { code: "BadMachine", message });
     });
 
+  it("reads a large result again only after the next command", async () => {
+    const reads: number[] = [];
+    class Verbose extends Tickets {
+      override apply() {
+        const nth = reads.push(0) - 1;
+        return { toJSON: () => ++reads[nth] && "x".repeat(20_000) };
+      }
+    }
+    await simulate({ ...options, commands: 20, machine: () => new Verbose() });
+    assert.equal(Math.max(...reads), 2);
+  });
+
   describe("with an upgrade that renames a field of the snapshot", () => {
     class Renamed extends Tickets {
       override readonly version = 2;
