@@ -1,7 +1,15 @@
 /** A watch between its old stream and a new one. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { encodeUtf8, newEvent, newKeyValue, newWatchCreateRequest, newWatchResponse } from "@quorate/proto";
+import {
+  encodeUtf8,
+  KVService,
+  newEvent,
+  newKeyValue,
+  newRangeRequest,
+  newWatchCreateRequest,
+  newWatchResponse,
+} from "@quorate/proto";
 import { ScriptedMembers } from "../testing/scripted-members.ts";
 
 const send = (stream, revision, more) =>
@@ -79,6 +87,17 @@ describe("client/standby", () => {
     REFUSALS.Compacted(members.last, members);
     assert.deepEqual(seen, ["canceled", "Compacted"]);
   });
+
+  for (const hasSocketPerCall of [true, false])
+    it(`${hasSocketPerCall ? "frees" : "keeps"} a silent stream when calls hang after the new one was created`, () => {
+      const { members, old, next } = stalled({}, { hasSocketPerCall });
+      Object.assign(next.connection, { hasSocketPerCall });
+      create(next, 9);
+      members.conditions.set("a", "frozen");
+      members.start(members.core.call(KVService.range, newRangeRequest()));
+      members.advance(2_500);
+      assert.deepEqual([old.isOpen, next.isOpen], [!hasSocketPerCall, true]);
+    });
 
   it("returns to the old stream if new ones keep failing", () => {
     const { members, statuses, next, recover } = stalled();

@@ -109,8 +109,11 @@ export class Standby {
     if (!old.isOpen || this.#silentTicks >= SILENT_TICKS) return false;
     const next = this.#successor;
     if (!next?.stream.isOpen) return true;
-    if (next.stream.isCreated) return next.createdTicks < ESTABLISHED_TICKS;
-    const distanceMs = BLOCKED.roundTrips * next.stream.route.connection.lastRoundTripMs;
+    const { channel, isSilent, lastRoundTripMs } = next.stream.route.connection;
+    // If the new stream was answered but probes are not, the two streams may have taken the last sockets of a pool.
+    const blocksCalls = channel.hasSocketPerCall && isSilent && !old.isAlive;
+    if (next.stream.isCreated) return next.createdTicks < (blocksCalls ? BLOCKED.ticks : ESTABLISHED_TICKS);
+    const distanceMs = BLOCKED.roundTrips * lastRoundTripMs;
     return old.isAlive || next.blockedTicks < BLOCKED.ticks + Math.ceil(distanceMs / TICK_MS);
   }
 }
