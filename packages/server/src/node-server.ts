@@ -93,6 +93,7 @@ type OpenDeps = {
   readonly peerTls: ReturnType<typeof peerTlsOf>;
   readonly claimed?: ServerDeps["claimed"];
   readonly isDisposable?: ServerDeps["isDisposable"];
+  readonly acceptsOtherPeerUrls?: ServerDeps["acceptsOtherPeerUrls"];
   readonly journal: RepairJournal;
   readonly audit?: AuditLog | undefined;
   readonly onLeader: () => void;

@@ -27,6 +27,8 @@ export type RunningServer = {
 export type ServerDeps = {
   /** Whether the data is discarded with the process. The member then writes without threads and without syncing. */
   readonly isDisposable?: boolean | undefined;
+  /** Set if the user cannot choose the advertised peer URL, so that another one in the membership is no mistake. */
+  readonly acceptsOtherPeerUrls?: boolean | undefined;
   readonly logger: StructuredLogger;
   /** Called once the etcd version that this member advertises is known. */
   readonly claimed?: (version: string) => void;

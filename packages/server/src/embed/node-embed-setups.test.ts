@@ -1,7 +1,9 @@
 /** The methods of embedded members with auth, TLS, several members and restarts. */
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { describe, it } from "node:test";
 import type { Client } from "@quorate/client";
+import { freePort, tempFolder } from "@quorate/testkit";
 import { startCluster, startMember } from "../embed.ts";
 
 const ROOT = { user: "root", password: "secret", timeoutMs: 60_000 };
@@ -59,6 +61,28 @@ describe("server/embed-setups", () => {
     await cluster.members.find((member) => member !== last)!.clear();
     await assertEmpty(db);
     assert.doesNotThrow(() => JSON.stringify(cluster));
+  });
+
+  it("does not warn about its old peer URL after a restart on another port", async () => {
+    const [dataDir, lines] = [join(tempFolder(), "data"), []];
+    for (const peerPort of [await freePort(), await freePort()])
+      await (await startMember({ dataDir, peerPort, log: (line) => lines.push(line) })).close();
+    assert.notEqual(lines.length, 0);
+    assert.doesNotMatch(lines.join(), /other peer URLs/);
+  });
+
+  it("keeps a relative data directory when its host changes the working directory", async (t) => {
+    const before = process.cwd();
+    process.chdir(tempFolder());
+    const member = await startMember({ dataDir: "data", flags: { "wal-dir": "wal" } }).finally(() =>
+      process.chdir(before),
+    );
+    t.after(() => member.close());
+    await member.client().put("k", "v");
+    await member.client().maintenance.defragment(member.clientUrl);
+    await member.stop();
+    await member.start();
+    assert.equal(await member.client().count({ prefix: "k" }), 1);
   });
 
   it("takes null for the default, and a port of zeros for a free one", async (t) => {

@@ -2,6 +2,7 @@
  * A member inside another program, for tests and for services that want their store in-process. It accepts and
  * validates the flags of `bin/quorate`. It never prints or exits the process; `ended` reports why it stopped.
  */
+import { isAbsolute, sep } from "node:path";
 import { updateMember } from "@quorate/api";
 import { hasCode, messageOf, parseMemberUrl } from "@quorate/base";
 import type { Client } from "@quorate/client";
@@ -114,7 +115,7 @@ export class HostedMember implements EmbeddedMember {
         "initial-cluster": shared?.initialCluster ?? `${name}=${peerUrl}`,
         ...checkedFlags(flags),
         name,
-        "data-dir": folder.path,
+        "data-dir": absolute(folder.path),
         "listen-client-urls": clientUrl,
         "advertise-client-urls": clientUrl,
         "listen-peer-urls": peerUrl,
@@ -184,7 +185,7 @@ export class HostedMember implements EmbeddedMember {
     // The previous server holds the ports and the directory until it has exited.
     await this.#ended;
     const deps = { logger: this.#logger, wrapDialer: this.#wrapDialer, isDisposable: this.#isDisposable };
-    const server = await startServer(this.#config, deps);
+    const server = await startServer(this.#config, { ...deps, acceptsOtherPeerUrls: true });
     this.#server = server;
     this.#exit = undefined;
     this.#ended = server.ended.then((end) => {
@@ -259,9 +260,15 @@ function checkedFlags(flags: NonNullable<StartOptions["flags"]>): NonNullable<St
   return flags;
 }
 
+/** The host may change its working directory later. Unlike `resolve`, this keeps a ".." after a symbolic link. */
+function absolute(path: string): string {
+  return isAbsolute(path) ? path : process.cwd() + sep + path;
+}
+
 function configOf(flags: NonNullable<StartOptions["flags"]>): Config {
   const argv = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
   const reading = readConfig(argv, {}, createConfigHost(""));
-  if (reading.kind === "run") return reading.config;
+  if (reading.kind === "run")
+    return { ...reading.config, walDir: reading.config.walDir && absolute(reading.config.walDir) };
   throw new EmbedError("BadOption", reading.kind === "refuse" ? reading.message : reading.text);
 }

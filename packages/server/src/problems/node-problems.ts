@@ -20,6 +20,7 @@ export type ProblemDeps = {
   readonly dir: DataDir;
   readonly logger: StructuredLogger;
   readonly isDisposable?: boolean | undefined;
+  readonly acceptsOtherPeerUrls?: boolean | undefined;
   readonly tlsFiles: Readonly<Record<"client" | "peer", TlsFiles | undefined>>;
   readonly isTracingFailing: () => boolean;
 };
@@ -49,7 +50,7 @@ export class MemberProblems {
       isDialledBy: (id) => member.transport.isDialledBy(id),
     });
     this.#peerUrls = new PeerUrlCheck({
-      configured: config.hasGivenPeerUrls ? textsOf(config.initialAdvertisePeerUrls) : [],
+      configured: config.hasGivenPeerUrls && !deps.acceptsOtherPeerUrls ? textsOf(config.initialAdvertisePeerUrls) : [],
       listed: () => member.machine.parts.cluster.members.get(member.memberId)?.peerUrls,
       addressesOf: (host) => systemResolver.addressesOf(host),
       logger,
