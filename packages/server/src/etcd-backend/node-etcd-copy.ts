@@ -150,7 +150,7 @@ export class EtcdCopy {
     const isBackground = this.#phase === "running" && this.#schedule.isIdle(performance.now());
     // A small copy is made in slices on the event loop, because starting a thread would take longer.
     const image = await (bytes > SMALL_COPY_BYTES
-      ? backend.exportImage({ isBackground })
+      ? backend.exportImage({ user: "member", isBackground })
       : exportImage(backend.snapshot()));
     try {
       await writeEtcdBackend(image, this.#deps.dir);

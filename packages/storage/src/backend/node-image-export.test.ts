@@ -176,7 +176,7 @@ describe("storage/node-image-export", () => {
       await backend.close();
     });
 
-  it("lets go when it is left early, when it is never begun, and refuses a fifth at a time", async () => {
+  it("lets go when it is left early, when it is never begun, and refuses a ninth at a time", async () => {
     // More than is produced ahead: a complete image no longer needs its thread.
     const { backend } = await openFilled(newFile(), 20_000);
     for (let i = 0; i < 3; i++) {
@@ -184,10 +184,20 @@ describe("storage/node-image-export", () => {
       if (i % 2 === 0) for await (const chunk of image.chunks) if (chunk.length > 0) break;
       await image.close();
     }
-    const images = await Promise.all(Array.from({ length: 4 }, () => backend.exportImage()));
-    await assert.rejects(backend.exportImage(), { code: "SnapshotExpired" });
+    const images = await Promise.all(Array.from({ length: 8 }, () => backend.exportImage()));
+    await assert.rejects(backend.exportImage(), { code: "SnapshotExpired", message: /^8 .* try again later$/ });
     await Promise.all(images.map((image) => image.close()));
     await assert.rejects(collect(images[0] as ImageExport), { code: "Poisoned" });
+    await backend.close();
+  });
+
+  it("serves a peer and the member's own copy while clients hold all their downloads", async () => {
+    const { backend } = await openFilled(newFile(), 20_000, "small");
+    const downloads = await Promise.allSettled(Array.from({ length: 9 }, () => backend.exportImage()));
+    assert.equal(downloads.at(-1).status, "rejected");
+    const { snapshot, image } = await backend.exportSnapshot();
+    assert.deepEqual(imageRows(await collect(image)), backendRows(snapshot));
+    assert.deepEqual(imageRows(await collect(await backend.exportImage({ user: "member" }))), backendRows(snapshot));
     await backend.close();
   });
 

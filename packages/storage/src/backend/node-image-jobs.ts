@@ -5,12 +5,18 @@ import type { BackendThread } from "./node-backend-thread.ts";
 import { ImageJob } from "./node-image-job.ts";
 import type { LmdbReader } from "./node-lmdb-reader.ts";
 
-/** The limit of concurrent jobs. Each holds a read transaction, and may have its own thread. */
-const MAX_JOBS = 4;
+/** Clients have a limit of their own, so that slow downloads cannot keep the member from sending a peer a snapshot. */
+type JobUser = "client" | "member";
+
+/** The default user is a client. */
+export type JobOptions = Pick<ImageJobInit, "isBackground"> & { readonly user?: JobUser };
+
+/** The limit of concurrent jobs for each user. A job holds a read transaction, and may need a thread and 20 MB. */
+const MAX_JOBS = 8;
 
 export class ImageJobs {
   /** Each job with the reader of its file. A job continues on the old file after a defragmentation. */
-  readonly #running = new Map<ImageJob, LmdbReader>();
+  readonly #running = new Map<ImageJob, { readonly reader: LmdbReader; readonly user: JobUser }>();
 
   get all(): ImageJob[] {
     return [...this.#running.keys()];
@@ -18,7 +24,7 @@ export class ImageJobs {
 
   /** Returns the jobs that read the same file as `reader`. */
   on(reader: LmdbReader): ImageJob[] {
-    return this.all.filter((job) => this.#running.get(job) === reader);
+    return this.all.filter((job) => this.#running.get(job)?.reader === reader);
   }
 
   /**
@@ -26,13 +32,16 @@ export class ImageJobs {
    * @param thread the writer's thread, if jobs may use it.
    * @throws StorageError `SnapshotExpired` at the limit
    */
-  start(init: ImageJobInit, reader: LmdbReader, thread: BackendThread | undefined): ImageJob {
+  start(request: ImageJobInit & JobOptions, reader: LmdbReader, thread: BackendThread | undefined): ImageJob {
+    const { user = "client", ...init } = request;
     const { file: path, isBackground } = init;
-    if (this.#running.size >= MAX_JOBS)
-      throw new StorageError("SnapshotExpired", `${path}: ${MAX_JOBS} images are already in progress`, { path });
+    if ([...this.#running.values()].filter((job) => job.user === user).length >= MAX_JOBS) {
+      const message = `${MAX_JOBS} snapshots or hashes are already in progress; try again later`;
+      throw new StorageError("SnapshotExpired", message, { path });
+    }
     // A background job needs its own thread, because a thread cannot raise its priority again.
     const job = thread === undefined || isBackground === true ? new ImageJob(init) : startOn(thread, init, reader);
-    this.#running.set(job, reader);
+    this.#running.set(job, { reader, user });
     void job.whenEnded.then(() => this.#running.delete(job));
     return job;
   }

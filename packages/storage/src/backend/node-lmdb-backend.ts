@@ -38,7 +38,7 @@ import {
   retire,
 } from "./node-defragment.ts";
 import type { ImageJob } from "./node-image-job.ts";
-import { ImageJobs } from "./node-image-jobs.ts";
+import { ImageJobs, type JobOptions } from "./node-image-jobs.ts";
 import { lmdbFailure, MAX_KEY_BYTES, readHeader, unusable } from "./node-lmdb-file.ts";
 import { LmdbReader } from "./node-lmdb-reader.ts";
 import { PoolTrimmer } from "./node-pool-trimmer.ts";
@@ -265,8 +265,8 @@ class LmdbBackend implements HostBackend {
    * result's `applied` field identifies the commit.
    * @throws StorageError `SnapshotExpired` if too many jobs are running. The image can also expire later.
    */
-  async exportImage({ isBackground = false }: Pick<ImageJobInit, "isBackground"> = {}): Promise<ImageExport> {
-    const job = await this.#startJob("image", isBackground);
+  async exportImage(options: JobOptions = {}): Promise<ImageExport> {
+    const job = await this.#startJob("image", options);
     return job.image();
   }
 
@@ -294,7 +294,7 @@ class LmdbBackend implements HostBackend {
     try {
       if (this.#afterSwitch !== undefined) await this.#switched();
       snapshot = this.snapshot();
-      starting = this.#startJob("image");
+      starting = this.#startJob("image", { user: "member" });
     } finally {
       this.#gate.release();
     }
@@ -384,12 +384,12 @@ class LmdbBackend implements HostBackend {
     if (this.isCommitUrgent) this.onCommitUrgent?.();
   }
 
-  async #startJob(work: ImageJobInit["work"], isBackground = false): Promise<ImageJob> {
+  async #startJob(work: ImageJobInit["work"], options: JobOptions = {}): Promise<ImageJob> {
     this.#gate.hold();
     try {
       if (this.#afterSwitch !== undefined) await this.#switched();
       const { file, mapSizeBytes } = this.#options;
-      const job = this.#jobs.start({ file, mapSizeBytes, work, isBackground }, this.#check(), this.#writer.jobThread);
+      const job = this.#jobs.start({ ...options, file, mapSizeBytes, work }, this.#check(), this.#writer.jobThread);
       await job.pinned();
       return job;
     } finally {
