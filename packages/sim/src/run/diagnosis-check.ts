@@ -27,7 +27,7 @@ const OF_ONE: ReadonlySet<Problem["code"]> = new Set([
 const OF_LOAD: ReadonlySet<Problem["code"]> = new Set(["NoSpace", "NearQuota", "NoRetention", "Memory"]);
 
 /** For each kind of request, how long the diagnosis has been silent on a member since one last succeeded there. */
-type Silence = Record<(typeof REQUESTS)[number], number>;
+type Silence = Record<(typeof REQUESTS)[number], number> & { readonly process: SimMember["running"] };
 
 export class DiagnosisCheck {
   readonly #cluster: Cluster;
@@ -107,11 +107,12 @@ export class DiagnosisCheck {
   }
 
   #checkMember(listed: ClusterMember, problems: readonly Problem[]): void {
-    const silence = this.#silences.get(listed.id) ?? { read: 0, write: 0 };
+    const process = this.#cluster.roster.byId(listed.id)?.running;
+    const known = this.#silences.get(listed.id);
+    // A new process knows nothing of the requests that have failed so far, even if no poll has seen its member down.
+    const silence = known !== undefined && known.process === process ? known : { read: 0, write: 0, process };
     this.#silences.set(listed.id, silence);
     const isNamed = problems.some((problem) => OF_ALL.has(problem.code) || isAbout(problem, listed));
-    // The next process knows nothing of the requests that have failed so far.
-    if (isNamed && this.#cluster.roster.byId(listed.id)?.isUp !== true) return void this.#silences.delete(listed.id);
     for (const request of REQUESTS) {
       if (!isNamed) silence[request] += POLL_MS;
       if (silence[request] <= this.#limitMs) continue;
