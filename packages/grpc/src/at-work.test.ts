@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { HeaderField } from "./hpack/header-field.ts";
 import { ErrorCode, Flag, FrameType, PREFACE, readUint32 } from "./http2/frame.ts";
 import { DEFAULT_LIMITS, type Limits, newSharedUsage, type SharedUsage } from "./http2/limits.ts";
-import { BIDI, CLIENT, frame, RawClient, resets, SERVER, uint32 } from "./testing/raw-client.ts";
+import { BIDI, CLIENT, frame, RawClient, resets, SERVER, UNARY, uint32 } from "./testing/raw-client.ts";
 
 /** A well-behaved client that starts many uploads at once, and sends on each in turn what its windows allow. */
 class Uploads extends RawClient {
@@ -130,6 +131,21 @@ describe("grpc/at-work", () => {
     }
     client.call(9);
     assert.equal(client.calls.length, 1);
+  });
+
+  it("does not cut a sliced response short at its deadline", () => {
+    const client = new RawClient();
+    for (const id of [1, 3]) {
+      client.open(id, UNARY.path, [new HeaderField("grpc-timeout", "1S")]);
+      client.send(frame(FrameType.Data, Flag.EndStream, id, [0, 0, 0, 0, 0]));
+    }
+    const [begun, waiting] = client.calls;
+    begun.respondSliced(10);
+    begun.writeSlice(new Uint8Array(5));
+    client.deadlines.advance(2_000);
+    assert.deepEqual([begun.isFinished, waiting.isFinished], [false, true]);
+    client.send(frame(FrameType.RstStream, 0, 1, uint32(ErrorCode.Cancel)));
+    assert.equal(begun.isCancelled, true);
   });
 
   it("stops counting a call that becomes cancellable after its handler has returned", () => {

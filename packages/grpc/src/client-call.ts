@@ -15,7 +15,7 @@ import { MessageReader } from "./message-reader.ts";
 import { type Metadata, NO_METADATA } from "./metadata.ts";
 import type { MethodDescriptor } from "./method.ts";
 import { parseResponseHead, type ResponseHead, statusOfHttp } from "./response-head.ts";
-import { codeOfReset, type Status, StatusCode } from "./status.ts";
+import { codeOfReset, EXPIRED, type Status, StatusCode } from "./status.ts";
 
 export type ClientConnectionCore = Connection<ClientCall<never, unknown>, ResponseHead>;
 
@@ -157,8 +157,7 @@ export class ClientCall<Req = unknown, Res = unknown> {
 
   /** @internal */
   expireAt(dueAtMs: number): void {
-    const expire = (): void =>
-      this.#giveUp({ code: StatusCode.DeadlineExceeded, message: "context deadline exceeded" });
+    const expire = (): void => this.#giveUp(EXPIRED);
     this.#deadline = newDeadline(dueAtMs, expire);
     this.#context.deadlines.add(this.#deadline);
   }

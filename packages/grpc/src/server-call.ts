@@ -17,7 +17,7 @@ import { type Metadata, NO_METADATA } from "./metadata.ts";
 import { areTrailersLegal, type RequestHead } from "./request-head.ts";
 import { GZIP_RESPONSE_HEAD, RESPONSE_HEAD, trailersOf, trailersOnly } from "./response-fields.ts";
 import type { MethodOf } from "./server-method.ts";
-import { OK, type Status, StatusCode } from "./status.ts";
+import { EXPIRED, OK, type Status, StatusCode } from "./status.ts";
 import { LARGE_RESPONSE_BYTES, SMALL_RESPONSE_BYTES, type Waiting } from "./workload.ts";
 
 const PREFIX_BYTES = 5;
@@ -29,7 +29,6 @@ const MAX_UNREAD_BYTES = 1024 * 1024;
 const MAX_RESERVED_BYTES = 4 * 1024 * 1024;
 const NO_BYTES = new Uint8Array(0);
 const NO_FIELDS: readonly HeaderField[] = [];
-const GO_DEADLINE = "context deadline exceeded";
 
 export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recipient, Waiting {
   /** The handler sets this to receive the messages of a streaming client. It is not called during a pause. */
@@ -446,8 +445,9 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#context.workload.end(this.#isCompressed);
   }
 
+  /** A response that has begun is left to the client's timer, as grpc-go reports a cut message as "unexpected EOF". */
   #expire(): void {
-    this.refuse({ code: StatusCode.DeadlineExceeded, message: GO_DEADLINE });
+    if (this.#sliceBytesLeft === 0) this.refuse(EXPIRED);
   }
 
   #cancel(code: StatusCode): void {

@@ -10,6 +10,7 @@ const LARGEST_CODE = StatusCode.Unauthenticated;
 export type Status = { readonly code: StatusCode; readonly message: string };
 
 export const OK: Status = { code: StatusCode.OK, message: "" };
+export const EXPIRED: Status = { code: StatusCode.DeadlineExceeded, message: "context deadline exceeded" };
 
 /** Parses a grpc-status field. An invalid value is treated as Unknown. */
 export function parseStatusCode(text: string): StatusCode {

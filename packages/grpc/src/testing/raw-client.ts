@@ -47,6 +47,7 @@ export function uint32(value: number): Uint8Array {
 export class RawClient {
   nowMs = 0;
   readonly calls: ServerCall<Uint8Array, Uint8Array>[] = [];
+  readonly deadlines: Deadlines = new Deadlines(0);
   readonly core: ServerConnection;
   readonly #encoder = new HpackEncoder();
 
@@ -69,7 +70,7 @@ export class RawClient {
         pool: new BufferPool(),
         now: () => this.nowMs,
         wake: () => {},
-        deadlines: new Deadlines(0),
+        deadlines: this.deadlines,
         gzip: new NodeGzip(),
         holdings,
         peer: undefined,
