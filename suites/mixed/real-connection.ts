@@ -13,7 +13,7 @@ import {
 import { StatusCode } from "@quorate/grpc";
 import { type WatchRequest, type WatchResponse, WatchService } from "@quorate/proto";
 import type { Connection, SimStream, StreamHandlers, UnaryCall } from "@quorate/sim";
-import { CancelledWatches, withoutOwnId } from "./cancelled-watches.ts";
+import { EtcdWatches, withoutOwnId } from "./etcd-watches.ts";
 import { harmIn } from "./harmful.ts";
 import type { Side } from "./lines.ts";
 
@@ -78,16 +78,19 @@ export class RealConnection implements Connection {
       });
     if (channel === undefined) onEnd(NO_CONNECTION);
     const isWatchOfEtcd = method.path === WatchService.watch.path && this.#deps.find()?.side === "etcd";
-    const cancelled = isWatchOfEtcd ? new CancelledWatches() : undefined;
+    const watches = isWatchOfEtcd ? new EtcdWatches() : undefined;
     const onMessage = (message: Res): void => {
-      if (!isOver && (cancelled?.passes(message as WatchResponse) ?? true)) handlers.onMessage(message);
+      if (isOver) return;
+      if (watches === undefined) return handlers.onMessage(message);
+      const response = watches.withoutEarlyEvents(message as WatchResponse);
+      if (response !== undefined && watches.passes(response)) handlers.onMessage(response as Res);
     };
     /** Opened with its first request. */
     let stream: Stream<Req> | undefined;
     return {
       send: (given) => {
         const request = isWatchOfEtcd ? (withoutOwnId(given as WatchRequest) as Req) : given;
-        cancelled?.sent(request as WatchRequest);
+        watches?.sent(request as WatchRequest);
         if (stream !== undefined) stream.write(request);
         else stream = channel?.stream(method, request, headers, { onMessage, onEnd });
       },
