@@ -6,6 +6,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
+import { beginBuild, finishFullBuild, hashInputs, isUpToDate } from "./build-stamp.js";
 import { INSTALL_INTO_CLONE, isInnerGlobalInstall, restoreGlobalFolder } from "./global-git-install.js";
 
 const ROOT = join(import.meta.dirname, "..");
@@ -23,7 +24,15 @@ if (isInnerGlobalInstall()) {
   // npm runs this script again when it packs the clone, and that run builds.
   restoreGlobalFolder(ROOT);
   run(process.env.npm_execpath, ...INSTALL_INTO_CLONE, "--prefix", ROOT);
-} else if (isForPackage || event !== "prepare") build(isForPackage ? FOR_PACKAGE : []);
+} else if (isForPackage) build(FOR_PACKAGE);
+else if (event !== "prepare") buildIfChanged();
+
+function buildIfChanged() {
+  const inputs = hashInputs(ROOT);
+  if (isUpToDate(ROOT, inputs)) return;
+  build([]);
+  finishFullBuild(ROOT, inputs);
+}
 
 /** Compiles the given projects, or all of them if the list is empty, and then bundles the package. */
 function build(projects) {
@@ -35,6 +44,7 @@ function build(projects) {
   }
   const isFirst = !existsSync(BUNDLER);
   process.stderr.write(`building Quorate${isFirst ? "; the first time takes a while" : ""} ...\n`);
+  beginBuild(ROOT);
   rmSync(LEFT_BY_PACK, { recursive: true, force: true });
   run(COMPILER, "-b", ...projects);
   run(BUNDLER);
