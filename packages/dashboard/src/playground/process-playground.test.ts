@@ -225,6 +225,8 @@ describeInBrowser("dashboard/playground", { size: 1 }, (lab) => {
     const requests: string[] = [];
     page.on("request", (request) => requests.push(request.url()));
     await page.goto(url);
+    assert.match(await page.locator(".pg-header a[aria-current]").getAttribute("href"), /\/tour/);
+    await page.locator(".pg-header a").first().click();
     await button(page, "提案").click();
     await stepUntil(page, /成员 1 已应用 x=1/);
     await lab.check(page, "playground-file-chinese");
