@@ -71,6 +71,11 @@ export const SUITES: Catalogue = {
       takes: "20 min",
       run: ["mutants/main.js"],
     },
+    newcomer: {
+      does: "types the commands of the README and Getting started in this checkout",
+      takes: "1 min",
+      run: ["manual/newcomer-main.js"],
+    },
     overload: {
       does: "overloads three members; fails above two automatic leadership transfers",
       takes: "10 min",

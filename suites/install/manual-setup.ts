@@ -21,7 +21,9 @@ export async function trySetupExamples(
     const own = mkdtempSync(join(folder, "example-"));
     const inClone = { cwd: clone, env: environment(process.execPath) };
     const shell = text.includes(".tgz") ? await besideTarball(tarball, own) : inClone;
-    await tell(`${page}:${line}`, () => run(text.replace("npm test", ONE_PACKAGE), shell, `${own}.log`));
+    await tell(`${page}:${line}`, async () => {
+      await runUntilServing(text.replace("npm test", ONE_PACKAGE), shell, `${own}.log`);
+    });
   }
 }
 
@@ -42,13 +44,14 @@ async function besideTarball(tarball: string, cwd: string): Promise<Shell> {
   return { cwd, env };
 }
 
-/** The script must succeed, or serve. Then its process group gets Ctrl-C, as from a terminal. */
-async function run(script: string, shell: Shell, logFile: string): Promise<void> {
+/** The script must succeed, or serve. Then its process group gets Ctrl-C, as from a terminal. Returns its output. */
+export async function runUntilServing(script: string, shell: Shell, logFile: string): Promise<string> {
   const { child, exited, output } = spawnLogged(["bash", "-ec", script], logFile, { ...shell, detached: true });
   const hasExited = (): boolean => child.exitCode !== null || child.signalCode !== null;
   try {
     await waitUntil("it ends or serves", WITHIN_MS, () => hasExited() || SERVING.test(output()) || undefined);
     if (hasExited() && child.exitCode !== 0) throw new Error(`it failed:\n${output()}`);
+    return output();
   } finally {
     if (!hasExited()) process.kill(-child.pid!, "SIGINT");
     await exited;

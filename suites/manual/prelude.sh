@@ -54,6 +54,12 @@ substitute() {
   grep -qF -- "$1" "$BLOCKS"/*.sh || { echo "no block has \"$1\"" >&2; return 1; }
   for _file in "$BLOCKS"/*.sh; do _text=$(< "$_file"); printf '%s\n' "${_text//"$1"/"$2"}" > "$_file"; done
 }
+# in_checkout makes this folder look like a built checkout, in which the package is not installed.
+in_checkout() {
+  rm ../node_modules/quorate
+  cp "$ROOT/package.json" .
+  ln -s "$ROOT/bin" "$ROOT/dist" .
+}
 
 # --- Waiting and checking.
 

@@ -1,4 +1,4 @@
 # `npm start` has its own test, so one member takes its place here.
-ln -s "$ROOT/bin" bin
+in_checkout
 one_member
 rest

@@ -1,4 +1,6 @@
 # Follows the page in three terminals, with the endpoints that `quorate dev` prints.
+in_checkout
+substitute "quorate " "node bin/quorate "
 substitute "quorate dev" "quorate dev --port $DEV_PORT"
 background dev "Start a cluster"
 await logs dev "Ctrl-C stops them"
