@@ -2,6 +2,7 @@
 
 plan=$steps_folder/plan
 SKIPS=--expect-skips=.ci/skips/rights
+[[ ${QUORATE_NO_SKIPS:-} != 1 ]] || SKIPS=--expect-skips=/dev/null
 
 # The jobs' commands do what `npm test`, `npm run suite` and `npm run sim` do, without building again.
 tests() { node tools/dist/runner/main.js "$SKIPS" "$@"; }

@@ -39,11 +39,27 @@ describe("suites/catalogue", () => {
   it("has a workflow that runs what the README says, and every part of .ci/run", () => {
     const runs = Object.values(jobsOf("ci")).map(({ steps }) => steps.flatMap(({ run }) => run ?? []));
     assert.deepEqual(runs, [["npm install", "npm test"], ['.ci/run --full "$PART"']]);
-    assert.match(read(".github/workflows/release.yml"), /run: \.ci\/run --full$/m);
     const script = read(".ci/run");
     const parts = /^PARTS=\((.*)\)$/m.exec(script)[1].split(" ");
     assert.deepEqual(jobsOf("ci").part.strategy.matrix.part, parts);
     assert.deepEqual(script.match(/(?<=if wants )\S+(?=;)/g), parts);
+  });
+
+  it("publishes a release only after every test has run as root", () => {
+    const { test, pack, build: _, ...publishers } = jobsOf("release");
+    assert.match(test.steps.at(-1).run, /^sudo .*\.ci\/run --full --no-skips$/m);
+    assert.equal(pack.needs, "test");
+    for (const { needs } of Object.values(publishers)) assert.ok(needs.includes("pack"));
+  });
+
+  it("skips the power cuts without root, unless skips are forbidden", async () => {
+    const args = ["--import=data:text/javascript,process.getuid=()=>1000", join(import.meta.dirname, "power/main.js")];
+    for (const strict of [0, 1]) {
+      const env = { ...process.env, QUORATE_NO_SKIPS: `${strict}` };
+      const { exitCode, stdout, stderr } = await runCommand(process.execPath, args, { env });
+      assert.match(stdout + stderr, /the power cuts: needs Linux with root/);
+      assert.equal(exitCode, strict);
+    }
   });
 
   it("has every script, suite and benchmark that CI and the pages name", () => {

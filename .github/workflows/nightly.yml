@@ -42,6 +42,9 @@ jobs:
           - suite -- services
           - suite -- windows
           - bench -- micro
+    env:
+      # Building and running the images needs root, and so do power cuts.
+      NEEDS_ROOT: ${{ contains(fromJSON('["suite -- artifacts", "suite -- power", "suite -- robustness"]'), matrix.script) }}
     steps:
       - uses: actions/checkout@v6
         with:
@@ -55,8 +58,7 @@ jobs:
       - uses: ./.github/actions/setup
       - run: .ci/install
       - run: npm ci
-      - if: matrix.script != 'suite -- artifacts' && matrix.script != 'suite -- power'
+      - if: env.NEEDS_ROOT == 'false'
         run: npm run ${{ matrix.script }}
-      # Building and running the images needs root, and so do power cuts.
-      - if: matrix.script == 'suite -- artifacts' || matrix.script == 'suite -- power'
-        run: sudo env "PATH=$PATH" "QUORATE_PROGRAMS=$HOME/.cache/quorate-tests" npm run ${{ matrix.script }}
+      - if: env.NEEDS_ROOT == 'true'
+        run: sudo env "PATH=$PATH" "QUORATE_PROGRAMS=$HOME/.cache/quorate-tests" QUORATE_NO_SKIPS=1 npm run ${{ matrix.script }}

@@ -9,9 +9,9 @@ permissions:
   contents: read
 
 jobs:
-  pack:
+  test:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v6
         with:
@@ -23,7 +23,25 @@ jobs:
       - name: Check that the tag names the package's version
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
       - uses: ./.github/actions/setup
-      - run: .ci/run --full
+      # Some tests nest user namespaces, which Ubuntu denies even if root has created the outer one.
+      - run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0
+      # Power cuts and images need root. Some tests then become another user, who cannot enter a home directory.
+      - name: Run every test, and fail if one is skipped
+        run: |
+          sudo cp -r . /srv/checkout
+          sudo -H env "PATH=$PATH" CI=true QUORATE_PROGRAMS=/srv/programs /srv/checkout/.ci/run --full --no-skips
+
+  pack:
+    needs: test
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - run: npm ci
       - name: Give the package the name that the repository's owner has set
         id: name
         env:

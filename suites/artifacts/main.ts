@@ -5,6 +5,7 @@
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { skipWithoutLinux } from "@quorate/testkit";
+import { skipStep } from "../common/skip.ts";
 import { buildArchive, compareWithEtcd, tryArmArchive, tryLaunchers } from "./archive.ts";
 import { buildImages } from "./build-images.ts";
 import { CAN_RUN_CONTAINERS } from "./container.ts";
@@ -25,4 +26,4 @@ if (skip === false) {
   // The images and kubeadm's pod have fixed ports, so they get a network of their own.
   const args = [join(import.meta.dirname, "containers-main.js"), JSON.stringify({ images, isQuick })];
   await runVisibly("unshare", ["--net", process.execPath, ...args]);
-} else console.log(`the images are SKIPPED: ${skip}`);
+} else skipStep("the images", skip);

@@ -11,6 +11,7 @@ import { drawSeed } from "@quorate/testkit";
 import { Falsifier } from "../common/falsifier.ts";
 import type { Part } from "../common/part.ts";
 import { findReference } from "../common/reference.ts";
+import { skipStep } from "../common/skip.ts";
 import { type Entry, partsNamed, runParts } from "./parts.ts";
 
 const SUBJECT = join(import.meta.dirname, "../../../bin/quorate");
@@ -66,7 +67,7 @@ async function testAll(entries: readonly Entry[]): Promise<boolean> {
 async function testPart({ name, test }: Entry, part: Part): Promise<boolean> {
   const start = performance.now();
   const { count, unit, failures, note = "", skipped } = await test(part);
-  if (skipped !== undefined) console.log(`${name.padEnd(14)} SKIPPED: ${skipped}`);
+  if (skipped !== undefined) skipStep(name, skipped);
   if (skipped !== undefined) return true;
   for (const [i, { short, whole }] of failures.entries()) console.log(i < MAX_SHOWN_WHOLE ? `\n${whole}` : short);
   const again = `npm run suite -- clients ${name} --seed ${part.seed}${part.isQuick ? " --quick" : ""}`;

@@ -23,6 +23,7 @@ import {
   type Toolchain,
 } from "@quorate/testkit";
 import { ROOT } from "../common/root.ts";
+import { skipStep } from "../common/skip.ts";
 import { buildContextOf } from "./build-context.ts";
 import { tryConsumers } from "./consumers.ts";
 import { commandsOf, stagesOf } from "./dockerfile.ts";
@@ -111,7 +112,7 @@ async function tryCheckout(): Promise<void> {
   await tell("the installed dashboard in Chromium", tryDashboard);
   const noMusl = whyNoMusl();
   if (noMusl === undefined) await tell("musl, in a root without glibc", () => tryMusl(tarballIn(folder), folder));
-  else process.stdout.write(`skipped: ${noMusl}\n`);
+  else skipStep("musl", noMusl);
 }
 
 async function tryToolchain(toolchain: Toolchain, nodeVersion: string): Promise<void> {

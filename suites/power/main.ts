@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 import { Prng } from "@quorate/base";
 import { drawSeed } from "@quorate/testkit";
+import { skipStep } from "../common/skip.ts";
 import { checkGuard } from "./guard-check.ts";
 import { enterMountNamespace, whyNoPowerCuts } from "./namespace.ts";
 import { compile } from "./programs.ts";
@@ -123,4 +124,4 @@ async function main(): Promise<void> {
 
 const obstacle = whyNoPowerCuts();
 if (obstacle === undefined) await main();
-else console.log(`skipped: the suite power ${obstacle}`);
+else skipStep("the power cuts", obstacle);

@@ -9,6 +9,7 @@ import { messageOf, Prng } from "@quorate/base";
 import { SERVER_MAIN } from "@quorate/harness";
 import { drawSeed, etcdRelease, removeFolder } from "@quorate/testkit";
 import { ROOT } from "../common/root.ts";
+import { skipStep } from "../common/skip.ts";
 import { enterMountNamespace, whyNoPowerCuts } from "../power/namespace.ts";
 import { whyNoChecker } from "./checker.ts";
 import type { Plan } from "./faulty-cluster.ts";
@@ -31,7 +32,7 @@ type Options = { readonly seed: number; readonly rounds: number; readonly keep: 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 const options = readOptions();
 if (process.arch === "x64") await runAll(options);
-else print("skipped: etcd's robustness checker needs amd64");
+else skipStep("etcd's robustness checker", "needs amd64");
 
 async function runAll({ seed, rounds, kinds: wanted }: Options): Promise<void> {
   const missing = whyNoChecker() ?? (wanted.includes("mixed") && ETCD.skip);
@@ -55,7 +56,7 @@ async function prepareKinds(kinds: Kind[]): Promise<Kind[]> {
   if (!kinds.includes("power")) return kinds;
   const reason = whyNoPowerCuts();
   if (reason === undefined) await enterMountNamespace();
-  else print(`skipped: the kind power ${reason}`);
+  else skipStep("the power cuts", reason);
   return kinds.filter((kind) => kind !== "power" || reason === undefined);
 }
 

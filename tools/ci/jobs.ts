@@ -50,6 +50,9 @@ const WHOLE_PROGRAMS = [
   "node-embed.test",
 ];
 
+/** These run the programs that the manual prints. */
+const MANUAL_PROGRAMS = ["node-manual", "node-examples", "process-example-programs", "node-readme"];
+
 const MUTANTS = [
   "follower-acks-before-sync",
   "entries-applied-twice",
@@ -75,11 +78,14 @@ const fixed = (part: Part, name: string): Job => ({ part, name, isFixed: true })
 const rotating = (part: Part, name: string): Job => ({ part, name, isFixed: false });
 
 const COMMANDS: readonly Job[] = [
-  // .ci/run starts these three commands itself. They are listed for the budget.
-  fixed("sample", "npm run build"),
+  // .ci/run starts these four commands itself. They are listed for the budget.
+  fixed("sample", ".ci/first-build"),
+  fixed("sample", "suite newcomer"),
   fixed("sample", "npm test"),
   fixed("sample", "npm run check"),
-  rotating("old-node", `tests --expect-skips=.ci/skips/node-20 ${WHOLE_PROGRAMS.join(" ")}`),
+  ...[WHOLE_PROGRAMS, MANUAL_PROGRAMS].map((files) =>
+    rotating("old-node", `tests --expect-skips=.ci/skips/node-20 ${files.join(" ")}`),
+  ),
   rotating("install", "suite install --quick"),
   fixed("simulations", "suite raft --scripts=500"),
   fixed("simulations", "sim --from=1 --seeds=100 --no-shrink"),
