@@ -5,11 +5,13 @@ import { join } from "node:path";
 import { it } from "node:test";
 import { LabCluster, put, spawnMember } from "@quorate/harness";
 import { AlarmAction, AlarmType, KVService, MaintenanceService } from "@quorate/proto";
-import { findProgram, freePort, notInstalled, request, spawnLogged, tempFolder } from "@quorate/testkit";
+import { findProgram, freePort, notInstalled, request, runCommand, spawnLogged, tempFolder } from "@quorate/testkit";
 import { CONTRIB } from "./testing/containers.ts";
 
 const { panels, templating } = JSON.parse(readFileSync(join(CONTRIB, "grafana/dashboard.json"), "utf8"));
 const program = findProgram("prometheus");
+/** Grafana assumes a scrape every 15 s, whatever Prometheus does, and takes four of those in the default window. */
+const RATE_INTERVAL = "1m";
 
 /** Returns a function that calls the API. Its result is undefined until Prometheus is ready. */
 async function startPrometheus(t, folder, portsOfJobs) {
@@ -34,11 +36,11 @@ async function startPrometheus(t, folder, portsOfJobs) {
   };
 }
 
-it("contrib/grafana: every panel has data, and shows an alarm and a dead member", {
+it("contrib/grafana: every panel has data, and shows an alarm, a dead member and a lost leader", {
   skip: program === undefined && notInstalled("prometheus", "system"),
 }, async (t) => {
   const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3 });
-  const [first, , last] = cluster.members;
+  const [first, second, last] = cluster.members;
   const replica = await cluster.place();
   const tls = ["--auto-tls", `--listen-client-urls=${replica.clientUrl},https://127.0.0.1:${await freePort()}`];
   await replica.serveFor(t, [`--join=${first.clientUrl}`, "--replica", ...tls]);
@@ -50,7 +52,7 @@ it("contrib/grafana: every panel has data, and shows an alarm and a dead member"
   const api = await startPrometheus(t, folder, { members, saver: [backupPort] });
 
   // Grafana chooses "All" where a variable has it, and otherwise the first value.
-  const variables = { __rate_interval: "1m" };
+  const variables = { __rate_interval: RATE_INTERVAL };
   const filled = (text) => text.replace(/\$(\w+)/g, (_, name) => variables[name] ?? assert.fail(`no variable ${name}`));
   for (const { name, query, allValue } of templating.list.filter(({ type }) => type === "query")) {
     const [, series, label] = /^label_values\((.*), (\w+)\)$/.exec(filled(query));
@@ -82,4 +84,34 @@ it("contrib/grafana: every panel has data, and shows an alarm and a dead member"
   await first.client.ok(MaintenanceService.alarm, alarm);
   await last.kill();
   await Promise.all([shows("Alarms", "1"), shows("Members down", "1"), shows("Members with a leader", "3")]);
+
+  // This panel shows the name of its series, so it is blank without one.
+  const leader = panels.find(({ title }) => title === "Leader").targets[0];
+  await second.kill();
+  await shows("Leader", "0");
+  assert.equal((await seriesOf(leader))[0].metric.instance, "No leader");
+  variables.job = "unknown";
+  assert.equal((await seriesOf(leader))[0].metric.instance, "no data");
+});
+
+it("contrib/grafana: every rate has data if Prometheus scrapes once a minute, which is its default", {
+  skip: program === undefined && notInstalled("prometheus", "system"),
+}, async () => {
+  const queries = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr)).join();
+  const tests = [...queries.matchAll(/(\w+)\((\w+)\{[^}]*\}(\[.*?\])\)/g)].map(([, call, series, range]) => ({
+    interval: "1m",
+    input_series: [{ series, values: "0+1x10" }],
+    promql_expr_test: [
+      {
+        expr: `count(${call}(${series}${range.replace("$__rate_interval", RATE_INTERVAL)}))`,
+        eval_time: "9m30s",
+        exp_samples: [{ labels: "{}", value: 1 }],
+      },
+    ],
+  }));
+  assert.equal(tests.length, queries.split("[").length - 1);
+  const file = join(tempFolder(), "rates.yaml");
+  writeFileSync(file, JSON.stringify({ tests }));
+  const { exitCode, stdout, stderr } = await runCommand(findProgram("promtool"), ["test", "rules", file]);
+  assert.equal(exitCode, 0, stdout + stderr);
 });
