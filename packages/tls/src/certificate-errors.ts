@@ -41,6 +41,10 @@ export function refusalOf({ code = "", message }: VerifyError): Refusal {
   return { alert, why: `tls: failed to verify certificate: ${why}` };
 }
 
+export function isDateRefusal(why: string): boolean {
+  return why.endsWith(EXPIRED.why);
+}
+
 /** Why a connection failed, without OpenSSL's memory addresses and source locations. */
 export function tlsReason(error: VerifyError): string {
   // If all addresses of a host fail, Node reports an AggregateError with an empty message.

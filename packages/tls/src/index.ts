@@ -3,7 +3,7 @@
  * and name resolution. Start at node-acceptor.ts, node-context.ts and node-ca.ts.
  */
 
-export { tlsReason } from "./certificate-errors.ts";
+export { isDateRefusal, tlsReason } from "./certificate-errors.ts";
 export {
   type CertificateNames,
   canonicalAddress,
@@ -52,6 +52,7 @@ export { certificatesFault, type KeyPair, readKeyPair } from "./node-key-pair.ts
 export { RenewedFiles } from "./node-renewed-files.ts";
 export { selfSignedPair } from "./node-self-signed.ts";
 export { systemCas } from "./node-system-cas.ts";
+export { type TrialRole, trialHandshake } from "./node-trial-handshake.ts";
 export { parseCertificates, validityOf } from "./node-validity.ts";
 export { certificatesIn, pemOf } from "./pem.ts";
 export { bindAddress, lookup, newSrvLookup, systemResolver } from "./resolver/node-lookup.ts";

@@ -20,14 +20,16 @@ export function newCaCertificate(commonName: string, key: string, untilMs: numbe
 }
 
 /**
- * Returns a root CA's certificate with a longer validity. It keeps its constraints, and also its name, key identifier
- * and serial number, because the certificates that it has signed can refer to all three.
+ * Returns a root CA's certificate with a longer validity. It keeps its constraints, name and key identifier.
+ * @param keepsSerial must be true if a certificate that the CA has signed may refer to its serial number.
  */
-export function renewCaCertificate({ cert, key }: KeyPair, untilMs: number): string {
+export function renewCaCertificate({ cert, key }: KeyPair, untilMs: number, keepsSerial = true): string {
   const old = new X509Certificate(cert);
   if (!old.verify(old.publicKey)) throw new Error("this is an intermediate CA, which only its issuer can renew");
   const fromMs = Math.min(Date.parse(old.validFrom), Date.now() - BACKDATE_MS);
-  return redateCertificate(old.raw, fromMs, Math.max(Date.parse(old.validTo), untilMs), createPrivateKey(key));
+  const serial = keepsSerial ? undefined : newSerial();
+  const renewal = { serial, fromMs, untilMs: Math.max(Date.parse(old.validTo), untilMs) };
+  return redateCertificate(old.raw, renewal, createPrivateKey(key));
 }
 
 export class Ca {

@@ -100,12 +100,19 @@ export function signCertificate(terms: CertificateTerms, signingKey: KeyObject):
   return signedPem("CERTIFICATE", content, signingKey);
 }
 
-/** Signs a copy of a certificate with other dates, and returns it in PEM. All other fields stay the same. */
-export function redateCertificate(der: Uint8Array, fromMs: number, untilMs: number, signingKey: KeyObject): string {
+type Renewal = Pick<CertificateTerms, "fromMs" | "untilMs"> & { readonly serial: Uint8Array | undefined };
+
+/** Signs a copy of a certificate with other dates, and perhaps another serial number, and returns it in PEM. */
+export function redateCertificate(
+  der: Uint8Array,
+  { serial, fromMs, untilMs }: Renewal,
+  signingKey: KeyObject,
+): string {
   const [content] = elementsIn(contentOf(elementsIn(der)[0], Tag.Sequence));
   const fields = elementsIn(contentOf(content, Tag.Sequence));
-  const [, algorithm, , validity] = fields.filter(({ tag }) => tag !== VERSION);
+  const [oldSerial, algorithm, , validity] = fields.filter(({ tag }) => tag !== VERSION);
   const copied = fields.map((field) => {
+    if (field === oldSerial && serial !== undefined) return integer(serial);
     if (field === algorithm) return algorithmOf(signingKey);
     return field === validity ? sequence(time(fromMs), time(untilMs)) : element(field.tag, field.content);
   });

@@ -1,7 +1,8 @@
 /** Tells the operator where a machine's settings differ from its folder, or from what the cluster knows. */
 import { shellWord } from "@quorate/flags";
+import { variablesOf } from "./env-file.ts";
 import { CLUSTER_STATE } from "./join-only.ts";
-import { changedVariables, variablesOf } from "./merge.ts";
+import { changedVariables } from "./merge.ts";
 
 const PEER_URLS = "ETCD_INITIAL_ADVERTISE_PEER_URLS";
 

@@ -4,6 +4,7 @@
  * merge. It compares the new text with the text generated last time, and applies only the differences to the file. If
  * the operator has changed the same part, the operator's version wins.
  */
+import { statementsOf, variablesOf } from "./env-file.ts";
 
 export type Versions = {
   /** The text that was generated last time. It is undefined if the file was not generated. */
@@ -15,8 +16,6 @@ export type Versions = {
 /** The result of a merge. `conflicts` names the parts that both the operator and the generator have changed. */
 export type Merged = { readonly text: string; readonly conflicts: readonly string[] };
 export type Merge = (versions: Versions) => Merged;
-
-const ASSIGNMENT = /^\s*(?:export\s+)?(\w+)\s*=(.*)/;
 
 export function mergeWhole({ base, current, next }: Versions): Merged {
   if (current === base || current === next) return { text: next, conflicts: [] };
@@ -35,27 +34,13 @@ export function mergeVariables({ base = "", current, next }: Versions): Merged {
 }
 
 function copyVariable(name: string, from: string, to: string): string {
-  const assigns = (line: string): boolean => ASSIGNMENT.exec(line)?.[1] === name;
-  const replacement = from.split("\n").filter(assigns).slice(-1);
-  const lines = to.replace(/\n$/, "").split("\n");
-  const merged = lines.some(assigns)
-    ? lines.flatMap((line) => (assigns(line) ? replacement : line))
-    : [...lines, ...replacement];
-  return `${merged.join("\n")}\n`;
+  const replacement = statementsOf(from).findLast((one) => one.name === name)?.text ?? "";
+  const merged = statementsOf(to).map((one) => (one.name === name ? replacement : one.text));
+  return merged.join("") + (variablesOf(to).has(name) ? "" : replacement);
 }
 
 /** Returns the names of the variables that were added, removed or given another value. */
 export function changedVariables(before: string, after: string): string[] {
   const [old, now] = [variablesOf(before), variablesOf(after)];
   return [...new Set([...old.keys(), ...now.keys()])].filter((name) => old.get(name) !== now.get(name));
-}
-
-/** As in systemd, the last assignment wins, and quotes around a value are not part of it. */
-export function variablesOf(text: string): Map<string, string> {
-  const variables = new Map<string, string>();
-  for (const line of text.split("\n")) {
-    const [, name, value = ""] = ASSIGNMENT.exec(line) ?? [];
-    if (name !== undefined) variables.set(name, value.trim().replace(/^(["'])(.*)\1$/, "$2"));
-  }
-  return variables;
 }

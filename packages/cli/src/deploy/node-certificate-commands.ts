@@ -31,7 +31,7 @@ export const renew: Command = command({
       const plan = folder.plan();
       const chosen = names.length > 0 ? names.map((name) => folder.identity(plan, name)) : folder.identities(plan);
       if (flags.ca) {
-        await certificates.renewCa();
+        await certificates.renewCa(folder.identities(plan));
         out.note("The CA is renewed. Every machine and application needs the new ca.crt.");
       }
       for (const identity of chosen) {

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import {
   Ca,
   isNamed,
+  type KeyPair,
   newCaCertificate,
   newEcPair,
   parseCertificates,
@@ -44,6 +45,8 @@ export type IssueOptions = { readonly days?: number | undefined; readonly newKey
 export const CRL = "revoked.crl";
 const DAY_MS = 86_400_000;
 const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
+/** The subject that `createCa` gives a CA. */
+const CREATED_CA = /^CN=Quorate CA [\da-f]{12}$/;
 const CA_DAYS = 3_650;
 const DEFAULT_DAYS = 365;
 /** Each rank lengthens a certificate's lifetime by this fraction, which is a week for a one-year certificate. */
@@ -80,11 +83,14 @@ export class Certificates {
   }
 
   /** Extends the CA that belongs to ca.key. Everything else in ca.crt stays. */
-  async renewCa(): Promise<void> {
+  async renewCa(owners: readonly Owner[]): Promise<void> {
     const path = join(this.#dir, "ca.crt");
     const pair = requirePair(join(this.#dir, "ca"));
     const { raw } = new X509Certificate(pair.cert);
-    const renewed = renewCaCertificate(pair, Date.now() + CA_DAYS * DAY_MS).trim();
+    const renewed = renewedCa(
+      pair,
+      owners.flatMap((owner) => this.knownOf(owner)),
+    ).trim();
     const text = requireText(path).replace(PEM_CERTIFICATE, (pem) =>
       parseCertificates(pem)[0]?.raw.equals(raw) ? renewed : pem,
     );
@@ -207,6 +213,20 @@ export class Certificates {
   #path({ folder, name }: Owner, extension: "crt" | "key"): string {
     return join(this.#dir, folder, `${name}.${extension}`);
   }
+}
+
+/**
+ * NSS refuses two different certificates with the same issuer and serial number, so a renewed CA should get a new
+ * number. But a certificate that another tool has signed can name its CA by that number, and would become invalid.
+ */
+function renewedCa(pair: KeyPair, known: readonly X509Certificate[]): string {
+  const untilMs = Date.now() + CA_DAYS * DAY_MS;
+  const [old, renumbered] = [
+    new X509Certificate(pair.cert),
+    new X509Certificate(renewCaCertificate(pair, untilMs, false)),
+  ];
+  const isNumberNamed = known.some((one) => !hasExpired(one) && isIssuedBy(one, old) && !isIssuedBy(one, renumbered));
+  return CREATED_CA.test(old.subject) && !isNumberNamed ? renumbered.toString() : renewCaCertificate(pair, untilMs);
 }
 
 function coversAddresses({ subjectAltName }: X509Certificate, { addresses }: Identity): boolean {

@@ -7,11 +7,12 @@ import { usageError } from "../ctl/failure.ts";
 import type { Output } from "../ctl/output.ts";
 import { option } from "../ctl/values.ts";
 import { driftNotes, localEditWarning } from "./drift.ts";
+import { variablesOf } from "./env-file.ts";
 import { notEmpty } from "./flags.ts";
 import { CLUSTER_STATE, decideJoinOnly } from "./join-only.ts";
-import { changedVariables, type Merge, mergeVariables, mergeWhole, variablesOf } from "./merge.ts";
+import { changedVariables, type Merge, mergeVariables, mergeWhole } from "./merge.ts";
 import { CRL } from "./node-certificates.ts";
-import { namesIn, PRIVATE, PUBLIC, readText, requireText, update, write } from "./node-files.ts";
+import { PRIVATE, PUBLIC, readText, requireText, update, write } from "./node-files.ts";
 import {
   checkInstallable,
   hasOlderCertificate,
@@ -19,6 +20,7 @@ import {
   installedPaths,
   type MachineFolder,
   readMachineFolder,
+  unitText,
 } from "./node-machine-folder.ts";
 import {
   type Account,
@@ -49,7 +51,7 @@ export const install: Command = command({
     if (root === undefined) checkSystem();
     const folder = readMachineFolder(resolve(dir));
     const paths = installedPaths(root ?? "/", folder);
-    checkInstallable(folder, paths);
+    await checkInstallable(folder, paths);
     if (hasOlderCertificate(folder, paths))
       out.note(
         `Warning: ${folder.name}.crt is older than the certificate that it replaces. If ${dir} is an old copy, install the current folder.`,
@@ -159,19 +161,13 @@ function installBackupPaths({ unit, settings }: InstalledPaths): Promise<void> {
   return write(`${unit}.d/deploy-paths.conf`, backupPaths(new Map(variables)), PUBLIC);
 }
 
-/** Returns the path of a `file:` URL, and any other text unchanged. */
+/** Returns the normalized path of an absolute path or a `file:` URL, and any other text unchanged. */
 function asPath(value: string): string {
   try {
-    return fileURLToPath(value);
+    return resolve(value.startsWith("/") ? value : fileURLToPath(value));
   } catch {
     return value;
   }
-}
-
-/** Returns the text of the installed unit and its drop-ins. */
-function unitText({ unit }: InstalledPaths): string {
-  const dropIns = namesIn(`${unit}.d`).filter((file) => file.endsWith(".conf"));
-  return [unit, ...dropIns.map((file) => join(`${unit}.d`, file))].map(readText).join("\n");
 }
 
 /** Enables and starts the service, and returns a sentence about its state. */

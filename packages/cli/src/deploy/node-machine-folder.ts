@@ -5,13 +5,15 @@
  */
 import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { type KeyPair, parseCertificates, serialOf } from "@quorate/tls";
 import { usageError } from "../ctl/failure.ts";
-import { changedVariables, mergeWhole, variablesOf } from "./merge.ts";
+import { lostSetting, variablesOf } from "./env-file.ts";
+import { changedVariables, type Merge, mergeVariables, mergeWhole } from "./merge.ts";
 import { CRL } from "./node-certificates.ts";
 import { chainProblem } from "./node-chain.ts";
-import { readRevoked, readText, requirePair, requireText } from "./node-files.ts";
+import { namesIn, readRevoked, readText, requirePair, requireText } from "./node-files.ts";
+import { roleProblem } from "./node-roles.ts";
 import { parseName } from "./plan.ts";
 import { ETC, STARTED } from "./settings.ts";
 
@@ -60,13 +62,20 @@ export function readMachineFolder(dir: string): MachineFolder {
   };
 }
 
-export function checkInstallable(folder: MachineFolder, paths: InstalledPaths): void {
+/** Returns the text of the installed unit and its drop-ins. */
+export function unitText({ unit }: InstalledPaths): string {
+  const dropIns = namesIn(`${unit}.d`).filter((file) => file.endsWith(".conf"));
+  return [unit, ...dropIns.map((file) => join(`${unit}.d`, file))].map(readText).join("\n");
+}
+
+export async function checkInstallable(folder: MachineFolder, paths: InstalledPaths): Promise<void> {
   const problem =
     caProblem(folder, paths) ??
-    exportProblem(folder, paths) ??
+    syntaxProblem(folder, paths) ??
     settingsProblem(folder, paths) ??
     trustProblem(folder, paths) ??
-    revocationProblem(folder, paths);
+    revocationProblem(folder, paths) ??
+    (await handshakeProblem(folder, paths));
   if (problem !== undefined) throw usageError(`${problem}\nNothing was changed.`);
 }
 
@@ -95,10 +104,10 @@ function settingsProblem({ dir, service, name, settings }: MachineFolder, paths:
   return `${paths.settings} was written by hand, and differs in ${conflicts.join(", ")}: edit the folder's ${service}.env to match, or move that file away`;
 }
 
-function exportProblem({ dir, service }: MachineFolder, { settings }: InstalledPaths): string | undefined {
+function syntaxProblem({ dir, service }: MachineFolder, { settings }: InstalledPaths): string | undefined {
   for (const path of [join(dir, `${service}.env`), settings]) {
-    const [, name] = /^\s*export\s+(\w+)\s*=/m.exec(readText(path) ?? "") ?? [];
-    if (name !== undefined) return `systemd ignores "export ${name}" in ${path}: remove the word export`;
+    const problem = lostSetting(readText(path) ?? "");
+    if (problem !== undefined) return `${path}: ${problem}`;
   }
   return undefined;
 }
@@ -106,12 +115,26 @@ function exportProblem({ dir, service }: MachineFolder, { settings }: InstalledP
 /** Checks the certificate against the CAs that the machine will have, which are its own if they were edited there. */
 function trustProblem({ name, pair, ca }: MachineFolder, { etc, bases }: InstalledPaths): string | undefined {
   const path = join(etc, "ca.crt");
-  const { text } = mergeWhole({ base: readText(join(bases, "ca.crt")), current: readText(path) ?? ca, next: ca });
+  const text = afterInstall(path, bases, ca, mergeWhole);
   const problem = chainProblem(`${name}.crt`, pair.cert, text);
   if (problem === undefined) return undefined;
   const advice =
     text === ca ? "Then copy the folder again." : `You have edited ${path}: remove it to use the folder's.`;
   return `${problem}\n${advice}`;
+}
+
+function handshakeProblem(folder: MachineFolder, paths: InstalledPaths): Promise<string | undefined> {
+  return roleProblem({
+    ...folder,
+    ca: afterInstall(join(paths.etc, "ca.crt"), paths.bases, folder.ca, mergeWhole),
+    variables: variablesOf(afterInstall(paths.settings, paths.bases, folder.settings, mergeVariables)),
+    units: `${folder.unit}\n${unitText(paths)}`,
+  });
+}
+
+/** Returns the text that a file will have, with the edits that were made on this machine. */
+function afterInstall(path: string, bases: string, next: string, merge: Merge): string {
+  return merge({ base: readText(join(bases, basename(path))), current: readText(path) ?? next, next }).text;
 }
 
 /** An older certificate is not refused, because the operator may want to undo a renewal. */

@@ -88,8 +88,9 @@ export function backupPaths(variables: ReadonlyMap<string, string>): string {
   const uses = (place: RegExp): boolean => [...variables.values()].some((value) => place.test(value));
   const lines = [
     ...written.map((path) => `ReadWritePaths=${JSON.stringify(`-${path.replaceAll("%", "%%")}`)}`),
-    ...(uses(/^\/(home|root)\//) ? ["ProtectHome=read-only"] : []),
-    ...(uses(/^(\/var)?\/tmp\//) ? ["PrivateTmp=no"] : []),
+    ...(uses(/^\/(home|root|run\/user)(\/|$)/) ? ["ProtectHome=read-only"] : []),
+    // Unlike a private /tmp, the machine's is read-only in the sandbox. A snapshot waits there to be encrypted.
+    ...(uses(/^(\/var)?\/tmp(\/|$)/) ? ["PrivateTmp=no", "ReadWritePaths=/tmp"] : []),
   ];
   return `# "quorate deploy install" overwrites this file.\n[Service]\n${lines.join("\n")}\n`;
 }

@@ -19,9 +19,18 @@ import { request } from "node:https";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { describe, it } from "node:test";
-import { ETCD_RELEASES, freePort, skipWithoutLinux, spawnLogged, tempFolder, unpackReleased } from "@quorate/testkit";
+import {
+  ETCD_RELEASES,
+  findOnPath,
+  freePort,
+  notInstalled,
+  skipWithoutLinux,
+  spawnLogged,
+  tempFolder,
+  unpackReleased,
+} from "@quorate/testkit";
 import { Ca, newCaCertificate, selfSignedPair, signCertificate } from "@quorate/tls";
-import { variablesOf } from "../deploy/merge.ts";
+import { variablesOf } from "../deploy/env-file.ts";
 import { Ctl, INSTALLED } from "../testing/node-ctl.ts";
 
 const THREE = "init m1=10.0.0.1 m2=fd00::2 m3=db.example --admin 10.0.0.9";
@@ -80,6 +89,23 @@ function released() {
 const DAY_MS = 86_400_000;
 const stateIn = (path: string) => variablesOf(readFileSync(path, "utf8")).get("ETCD_INITIAL_CLUSTER_STATE");
 const VERIFY = "openssl verify -x509_strict -CAfile ca.crt -crl_check -CRLfile revoked.crl";
+const ADDRESS = "subjectAltName=IP:10.0.0.1";
+const signM1 = (commonName, ...extensions) => `printf '%s\\n' ${extensions.join(" ")} > extensions
+  openssl req -new -key machines/m1/m1.key -subj /CN=${commonName} |
+    openssl x509 -req -CA ca.crt -CAkey ca.key -set_serial 2 -extfile extensions -out machines/m1/m1.crt`;
+
+/** This program prints variables that it has read with systemd's parser for `EnvironmentFile=`. */
+const GENERATOR = "/usr/lib/systemd/user-environment-generators/30-systemd-environment-d-generator";
+const withoutSystemd = !existsSync(GENERATOR) && notInstalled("systemd", "system");
+const withoutNss = findOnPath("vfychain") === undefined && notInstalled("vfychain", "system");
+
+function readBySystemd(settings) {
+  const XDG_CONFIG_HOME = tempFolder();
+  mkdirSync(join(XDG_CONFIG_HOME, "environment.d"));
+  writeFileSync(join(XDG_CONFIG_HOME, "environment.d/quorate.conf"), settings);
+  const lines = execFileSync(GENERATOR, { env: { XDG_CONFIG_HOME }, encoding: "utf8" }).matchAll(/^(\w+)=(.*)/gm);
+  return new Map([...lines].map(([, name, value]) => [name, value.startsWith('"') ? JSON.parse(value) : value]));
+}
 
 describe("cli/process-deploy", { skip }, () => {
   it("writes private keys and strict certificates, and changes nothing the second time", async () => {
@@ -340,6 +366,103 @@ describe("cli/process-deploy", { skip }, () => {
     shell(`${VERIFY} -check_ss_sig issued/*/*.crt`);
     assert.ok(read("machines/m1/ca.crt").startsWith(other));
     await ok(install, m1);
+  });
+
+  it("renews its CA so that NSS and OpenSSL accept either copy beside the other", { skip: withoutNss }, async () => {
+    const { ok, shell } = adminMachine();
+    await ok(THREE);
+    shell("cp ca.crt old.crt; cp machines/m1/m1.crt old-m1.crt");
+    await ok("renew --ca");
+    for (const [trusted, sent, leaf] of [
+      ["old.crt", "ca.crt", "machines/m1/m1.crt"],
+      ["ca.crt", "old.crt", "old-m1.crt"],
+    ]) {
+      const db = `-d sql:${tempFolder()}`;
+      shell(`certutil -N ${db} --empty-password; certutil -A ${db} -n ca -t C,, -i ${trusted}
+        vfychain ${db} -pp -u 1 -a ${leaf} -a ${sent}
+        openssl verify -x509_strict -CAfile ${trusted} -untrusted ${sent} ${leaf}`);
+    }
+  });
+
+  it("keeps the serial number of an operator's CA, and of a CA that a certificate names by it", async () => {
+    const [own, named] = [released(), adminMachine()];
+    await named.ok(THREE);
+    own.shell("openssl req -x509 -key ca.key -subj /CN=Shop -out ca.crt");
+    named.shell(signM1("quorate-member", ADDRESS, "authorityKeyIdentifier=keyid,issuer:always"));
+    for (const { ok, read } of [own, named]) {
+      const { serialNumber } = new X509Certificate(read("ca.crt"));
+      await ok("renew --ca");
+      assert.equal(new X509Certificate(read("ca.crt")).serialNumber, serialNumber);
+    }
+  });
+
+  for (const [why, ...terms] of [
+    [/as a client: .*key usage/, "quorate-member", ADDRESS, "extendedKeyUsage=serverAuth"],
+    [/as a server: .*key usage/, "quorate-member", ADDRESS, "extendedKeyUsage=clientAuth"],
+    [/as a server: .*10\.0\.0\.1/, "quorate-member", "subjectAltName=IP:10.0.0.7"],
+    [/as a client: .*CN=m1/, "m1", ADDRESS],
+  ])
+    it(`refuses a certificate that members would refuse: ${terms.join(" ")}`, async () => {
+      const { refuses, shell, install, m1 } = released();
+      shell(signM1(...terms));
+      await refuses(why, install, m1);
+    });
+
+  it("accepts a certificate that fits the roles which the machine's settings give it", async () => {
+    for (const [setting, ...terms] of [
+      ["ETCD_PEER_CLIENT_CERT_FILE=/etc/own.crt", "quorate-member", ADDRESS, "extendedKeyUsage=serverAuth"],
+      ["ETCD_JOIN=\nETCD_INITIAL_CLUSTER=m1=https://10.0.0.1:2380", "m1", ADDRESS, "extendedKeyUsage=serverAuth"],
+      ["ETCD_PEER_CERT_ALLOWED_CN=m2,m1", "m1", ADDRESS],
+    ]) {
+      const { ok, shell, install, settings, m1 } = released();
+      shell(signM1(...terms));
+      appendFileSync(settings, `${setting}\n`);
+      await ok(install, m1);
+    }
+  });
+
+  it("refuses only the members that the CA's name constraints exclude", async () => {
+    const { ok, refuses, path, shell, install } = adminMachine();
+    mkdirSync(path("."), { recursive: true });
+    shell(`openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=CA -keyout ca.key -out ca.crt \
+      -addext 'nameConstraints=critical,permitted;DNS:shop.example'`);
+    await ok(THREE);
+    await refuses(/permitted subtree/, install, path("machines/m3"));
+    await ok(install, path("machines/m2"));
+  });
+
+  it("installs settings of several lines, so that systemd reads the same", { skip: withoutSystemd }, async () => {
+    const { ok, path, install, settings, m1 } = released();
+    for (const last of ["b", "c"]) {
+      const shared = `A=a,\\\n${last}\nB="1\nC=${last}\\"\\x" 'd\\'\nD = my\\ "dir"\\\\\nE=1 # 2 \n`;
+      writeFileSync(path("members.env"), shared);
+      await ok("init");
+      await ok(install, m1);
+      const [wanted, installed] = [shared, readFileSync(settings, "utf8")].map(readBySystemd);
+      assert.equal(wanted.get("A"), `a,${last}`);
+      for (const [name, value] of wanted) assert.equal(installed.get(name), value, name);
+      for (const [name, value] of variablesOf(shared)) assert.equal(value, wanted.get(name), name);
+      appendFileSync(settings, "OWN=1\n");
+    }
+  });
+
+  it("refuses a line that would swallow another setting", async () => {
+    const { refuses, read, install, m1 } = released();
+    const generated = read("machines/m1/quorate.env");
+    for (const lines of ["A=1\\", "A=1\\\nETCD_B=2\n", 'A="1\n', "# A\\\nB=2\n"]) {
+      writeFileSync(join(m1, "quorate.env"), generated + lines);
+      await refuses(new RegExp(`quorate.env: line ${generated.split("\n").length} `), install, m1);
+    }
+  });
+
+  it("leaves /tmp writable if the backup needs the machine's /var/tmp", async () => {
+    const { ok, path, root, install } = released();
+    for (const place of ["/var/tmp/backup", "/var/tmp", "/var//tmp/backup"]) {
+      appendFileSync(path("machines/admin/quorate-backup.env"), `QUORATE_BACKUP_TO=${place}\n`);
+      await ok(install, path("machines/admin"));
+      const dropIn = readFileSync(join(root, "etc/systemd/system/quorate-backup.service.d/deploy-paths.conf"), "utf8");
+      assert.match(dropIn, /^PrivateTmp=no\nReadWritePaths=\/tmp$/m);
+    }
   });
 
   it("remembers --days for each certificate", async () => {

@@ -1,0 +1,72 @@
+/**
+ * Reads a file of settings as systemd's `EnvironmentFile=` does. A value is any number of quoted parts and then an
+ * unquoted rest, in which quotes are ordinary characters. It continues on the next line inside quotes, or after a
+ * backslash. Unlike systemd, this accepts `export`, so that it can also read the administrator's env.sh.
+ */
+
+/** An assignment, a comment or a line that systemd ignores. */
+export type Statement = {
+  /** All of its lines, with the last line break. */
+  readonly text: string;
+  /** Only an assignment has a name. */
+  readonly name: string | undefined;
+  readonly value: string;
+  /** It has an unclosed quote, or a backslash at the end of the file, so it would swallow whatever is appended. */
+  readonly isOpen: boolean;
+};
+
+const QUOTED = /'[^']*'|"(?:[^"\\]|\\.)*"/gs;
+const ASSIGNMENT = String.raw`[ \t]*([^\s#;][^=\n]*)=((?:[ \t]*(?:${QUOTED.source}))*)[ \t]*((?:[^\\\n]|\\.)*)(\n?)`;
+const STATEMENT = new RegExp(String.raw`${ASSIGNMENT}|[^\n]*\n`, "gs");
+const SWALLOWED_SETTING = /\n[ \t]*((?:ETCD|ETCDCTL|QUORATE|AWS)_\w+)=/;
+/** Older versions of systemd continue such a comment on the next line, and newer ones do not. */
+const CONTINUED_COMMENT = /^[ \t]*[#;](?:[^\\]|\\.)*\\\n$/;
+
+export function statementsOf(file: string): Statement[] {
+  const matches = (file.endsWith("\n") ? file : `${file}\n`).matchAll(STATEMENT);
+  return [...matches].map(([text, key = "", quoted = "", rest = "", end]) => ({
+    text,
+    name: /^(?:export\s+)?(\w+)\s*$/.exec(key)?.[1],
+    value: (quoted.match(QUOTED) ?? []).map(unquote).join("") + unescapeRest(rest),
+    isOpen: end === "" || /^["']/.test(rest),
+  }));
+}
+
+/** The last assignment of a name wins. */
+export function variablesOf(file: string): Map<string, string> {
+  return new Map(statementsOf(file).flatMap(({ name, value }) => (name === undefined ? [] : [[name, value]])));
+}
+
+/** Returns the first line that would make systemd lose a setting. It quotes no value, since that can be a secret. */
+export function lostSetting(file: string): string | undefined {
+  const statements = statementsOf(file);
+  let line = 1;
+  for (const [i, statement] of statements.entries()) {
+    const problem = problemOf(statement, statements[i + 1]);
+    if (problem !== undefined) return `line ${line} ${problem}`;
+    line += statement.text.split("\n").length - 1;
+  }
+  return undefined;
+}
+
+function problemOf({ text, name, isOpen }: Statement, next: Statement | undefined): string | undefined {
+  const advice = "close its quote, or remove the backslash at its end";
+  const swallowed = SWALLOWED_SETTING.exec(text)?.[1];
+  if (swallowed !== undefined) return `continues over ${swallowed}, which would not be set: ${advice}`;
+  if (isOpen) return `continues to the end of the file: ${advice}`;
+  if (CONTINUED_COMMENT.test(text) && next?.name !== undefined)
+    return `ends in a backslash, so systemd may take ${next.name} for a part of that comment: remove the backslash`;
+  if (name !== undefined && /^\s*export\s+\w/.test(text))
+    return `has no effect, because systemd ignores "export ${name}": remove the word export`;
+  return undefined;
+}
+
+function unquote(part: string): string {
+  const inside = part.slice(1, -1);
+  return part.startsWith("'") ? inside : inside.replaceAll(/\\(?:\n|(["\\`$]))/g, "$1");
+}
+
+/** Spaces at the end are dropped, unless they are escaped. */
+function unescapeRest(rest: string): string {
+  return rest.replaceAll(/\\(?:\n|(.))|[ \t]+$/gs, "$1");
+}
