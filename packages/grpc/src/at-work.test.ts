@@ -133,7 +133,7 @@ describe("grpc/at-work", () => {
     assert.equal(client.calls.length, 1);
   });
 
-  it("does not cut a sliced response short at its deadline", () => {
+  it("stops a sliced response at its deadline, and resets it only after the client's timer", () => {
     const client = new RawClient();
     for (const id of [1, 3]) {
       client.open(id, UNARY.path, [new HeaderField("grpc-timeout", "1S")]);
@@ -142,10 +142,17 @@ describe("grpc/at-work", () => {
     const [begun, waiting] = client.calls;
     begun.respondSliced(10);
     begun.writeSlice(new Uint8Array(5));
+    client.frames();
+    client.tick(1_000);
+    client.deadlines.advance(1_000);
+    assert.deepEqual([begun.isCancelled, waiting.isCancelled], [true, true]);
+    client.deadlines.advance(1_900);
+    assert.deepEqual(
+      client.frames().map(({ id }) => id),
+      [3],
+    );
     client.deadlines.advance(2_000);
-    assert.deepEqual([begun.isFinished, waiting.isFinished], [false, true]);
-    client.send(frame(FrameType.RstStream, 0, 1, uint32(ErrorCode.Cancel)));
-    assert.equal(begun.isCancelled, true);
+    assert.deepEqual(resets(client.frames()), [`1:${ErrorCode.Cancel}`]);
   });
 
   it("stops counting a call that becomes cancellable after its handler has returned", () => {

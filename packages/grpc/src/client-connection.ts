@@ -196,6 +196,10 @@ export class ClientConnection implements Role<Call, ResponseHead> {
     this.#deps.onChange?.();
   }
 
+  onStreamClosed(): void {
+    this.onCapacity();
+  }
+
   /** Creates a call without starting it. Any connection to the same server can `open` it. */
   newCall<Req, Res>(
     descriptor: MethodDescriptor<Req, Res>,

@@ -5,9 +5,9 @@
  *     handler --respond/end/fail--> finished
  *     client RST, deadline, connection lost --> cancelled (onCancel) --> finished
  */
-import { assert, isBytes } from "@quorate/base";
+import { assert, concatBytes, isBytes } from "@quorate/base";
 import type { CallContext, Exchange } from "./call-context.ts";
-import { type Deadline, newDeadline } from "./deadlines.ts";
+import { CallDeadline } from "./call-deadline.ts";
 import { GZIP, GzipResponses } from "./gzip.ts";
 import type { HeaderField } from "./hpack/header-field.ts";
 import { ErrorCode, readUint32 } from "./http2/frame.ts";
@@ -46,7 +46,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   readonly #method: MethodOf<ServerCall>;
   readonly #stream: Stream<Exchange>;
   readonly #context: CallContext;
-  #deadline: Deadline | undefined = undefined;
+  readonly #deadline: CallDeadline | undefined = undefined;
   #inbox: Inbox | undefined = undefined;
   /** The one request of a client that does not stream. */
   #request: Uint8Array | undefined = undefined;
@@ -78,9 +78,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#method = method;
     this.#stream = stream;
     this.#context = context;
-    if (head.timeoutMs === Number.POSITIVE_INFINITY) return;
-    this.#deadline = newDeadline(context.now() + head.timeoutMs, () => this.#expire());
-    context.deadlines.add(this.#deadline);
+    if (Number.isFinite(head.timeoutMs)) this.#deadline = new CallDeadline(head.timeoutMs, this, stream, context);
   }
 
   get path(): string {
@@ -233,12 +231,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     if (this.#finished) return false;
     this.#sendHead();
     this.#method.observer?.sent(headBytes + body.length);
-    if (this.#gzipResponses !== undefined) {
-      const whole = new Uint8Array(headBytes + body.length);
-      whole.set(head.subarray(0, headBytes));
-      whole.set(body, headBytes);
-      return this.#put(whole);
-    }
+    if (this.#gzipResponses !== undefined) return this.#put(concatBytes([head.subarray(0, headBytes), body]));
     return this.#context.connection.sender.messageParts(this.#stream, head, headBytes, body);
   }
 
@@ -251,6 +244,8 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
 
   /** Ends the call with an error. */
   fail(code: StatusCode, message: string): void {
+    // A deferred read must not resume, because nothing would release its reservation.
+    this.#context.workload.forget(this);
     if (this.#mayFinish(code)) this.#sendStatus({ code, message });
   }
 
@@ -298,7 +293,13 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   }
 
   onReset(_code: ErrorCode, _isByPeer: boolean): void {
+    this.dropDeadline();
     if (!this.#finished) this.#cancel(StatusCode.Canceled);
+  }
+
+  /** @internal Called when the stream has closed. */
+  dropDeadline(): void {
+    if (this.#deadline !== undefined) this.#context.deadlines.remove(this.#deadline);
   }
 
   onDrained(): void {
@@ -330,10 +331,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   /** @internal Called when the client has sent all its messages. */
   takeEnd(): void {
     if (this.#finished || this.#isRunning) return;
-    if (this.#method.onRequest === undefined) {
-      this.onEnd?.();
-      return;
-    }
+    if (this.#method.onRequest === undefined) return this.onEnd?.();
     const { workload, connection } = this.#context;
     if (this.#request === undefined) this.refuse({ code: StatusCode.Internal, message: "EOF" });
     else if (!workload.isFull) this.run();
@@ -426,7 +424,6 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   #finish(code: StatusCode): void {
     this.#finished = true;
     if (this.#observed) this.#method.observer?.handled(code, this.#started);
-    if (this.#deadline !== undefined) this.#context.deadlines.remove(this.#deadline);
     this.#inbox?.close();
     if (this.#reservedBytes > 0) this.#reserve(0);
   }
@@ -445,9 +442,10 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#context.workload.end(this.#isCompressed);
   }
 
-  /** A response that has begun is left to the client's timer, as grpc-go reports a cut message as "unexpected EOF". */
-  #expire(): void {
+  /** @internal Ends the call at its deadline. No status may follow half a message. */
+  expire(): void {
     if (this.#sliceBytesLeft === 0) this.refuse(EXPIRED);
+    else if (!this.#finished) this.#cancel(EXPIRED.code);
   }
 
   #cancel(code: StatusCode): void {

@@ -163,6 +163,10 @@ export class ServerConnection implements Role<Exchange, Head> {
     stream.owner?.onReset(code, isByPeer);
   }
 
+  onStreamClosed({ owner }: Stream<Exchange>): void {
+    if (owner instanceof ServerCall) owner.dropDeadline();
+  }
+
   onDrained(stream: Stream<Exchange>): void {
     stream.owner?.onDrained();
   }

@@ -67,7 +67,9 @@ export class JsonWriter implements ResponseWriter {
     if (this.#end !== undefined) return;
     this.#end = { code, message };
     this.#report.handled(code);
-    this.#send();
+    // The rest of a failed response is useless, so do not hold it until the client reads again.
+    if (code !== StatusCode.OK && this.#isPartlySent && !this.#isClosed) this.#finish(this.#end);
+    else this.#send();
   };
 
   readonly queuedBytes = (): number =>

@@ -28,13 +28,15 @@ export interface Role<C, H> {
   onData(stream: Stream<C>, bytes: Uint8Array, start: number, end: number, isEnd: boolean): void;
   /** The stream was reset and is closed. Either the peer reset it, or we did because the peer broke a rule. */
   onReset(stream: Stream<C>, code: ErrorCode, isByPeer: boolean): void;
+  /** The stream has closed, for any reason except the end of the connection. */
+  onStreamClosed(stream: Stream<C>): void;
   /** Called when all data that was queued on the stream has been sent. */
   onDrained(stream: Stream<C>): void;
   /** Called at the end of an event loop turn, after queued data was sent as far as the windows allow. */
   onFlush(): void;
   /** The peer will not process streams with an ID above `lastStreamId`. */
   onGoaway(lastStreamId: number, code: ErrorCode, debug: string): void;
-  /** The peer's SETTINGS changed, or a stream closed: a new stream may be allowed. */
+  /** The peer's SETTINGS changed: a new stream may be allowed. */
   onCapacity(): void;
   /** The connection ended, and with it all its streams. */
   onClosed(): void;
@@ -485,7 +487,7 @@ export class Connection<C, H> implements FrameEvents {
     this.streams.delete(stream.id);
     this.intake.ended(stream);
     this.#closed.add(stream.id, isReset);
-    if (!this.#options.isServer) this.#deps.role.onCapacity();
+    this.#deps.role.onStreamClosed(stream);
   }
 }
 

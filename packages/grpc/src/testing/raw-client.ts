@@ -1,5 +1,6 @@
 /** A client that writes raw frames, without a socket and on simulated time, to test input that no library sends. */
 import { Deadlines } from "../deadlines.ts";
+import type { Gzip } from "../gzip.ts";
 import { HpackEncoder } from "../hpack/encoder.ts";
 import { HeaderField } from "../hpack/header-field.ts";
 import { Flag, FrameType, PREFACE, readUint24, readUint32, writeFrameHeader, writeUint32 } from "../http2/frame.ts";
@@ -11,6 +12,7 @@ import { NodeGzip } from "../node-gzip.ts";
 import { Router } from "../router.ts";
 import type { ServerCall } from "../server-call.ts";
 import { ServerConnection } from "../server-connection.ts";
+import type { MethodObserver } from "../server-method.ts";
 
 export type Frame = {
   readonly type: number;
@@ -44,6 +46,8 @@ export function uint32(value: number): Uint8Array {
   return out;
 }
 
+type RawDeps = { readonly gzip?: Gzip; readonly observer?: MethodObserver };
+
 export class RawClient {
   nowMs = 0;
   readonly calls: ServerCall<Uint8Array, Uint8Array>[] = [];
@@ -52,12 +56,17 @@ export class RawClient {
   readonly #encoder = new HpackEncoder();
 
   /** Pass the same `holdings` to several clients to test the limits that connections share. */
-  constructor(limits: Partial<Limits> = {}, greets = true, holdings: SharedUsage = newSharedUsage()) {
+  constructor(
+    limits: Partial<Limits> = {},
+    greets = true,
+    holdings: SharedUsage = newSharedUsage(),
+    { gzip = new NodeGzip(), observer }: RawDeps = {},
+  ) {
     const router = new Router()
-      .handle(UNARY, (_request, call) => void this.calls.push(call))
-      .handle(SERVER, (_request, call) => void this.calls.push(call))
-      .handleStream(CLIENT, (call) => void this.calls.push(call))
-      .handleStream(BIDI, (call) => void this.calls.push(call));
+      .handle(UNARY, (_request, call) => void this.calls.push(call), observer)
+      .handle(SERVER, (_request, call) => void this.calls.push(call), observer)
+      .handleStream(CLIENT, (call) => void this.calls.push(call), observer)
+      .handleStream(BIDI, (call) => void this.calls.push(call), observer);
     this.core = new ServerConnection(
       {
         router,
@@ -71,7 +80,7 @@ export class RawClient {
         now: () => this.nowMs,
         wake: () => {},
         deadlines: this.deadlines,
-        gzip: new NodeGzip(),
+        gzip,
         holdings,
         peer: undefined,
       },
