@@ -4,8 +4,10 @@ import { printableLines } from "@quorate/flags";
 import { exampleRecipe } from "./dev/node-recipes.ts";
 import { runCluster } from "./dev/node-supervisor.ts";
 import { runCommand } from "./node-command.ts";
+import { ignoreUserSignals } from "./node-user-signals.ts";
 
 const [, , dataDir = "data-raftexample"] = process.argv;
 const recipe = exampleRecipe(join(import.meta.dirname, "../../.."));
 const say = (text: string): void => void process.stdout.write(`${printableLines(text)}\n`);
+ignoreUserSignals();
 await runCommand(async () => void (await runCluster(recipe, dataDir, { say })));

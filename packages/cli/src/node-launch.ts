@@ -9,6 +9,7 @@ import { resetHeapFlags } from "./node-heap-flags.ts";
 import { nameProcess } from "./node-process-name.ts";
 import { relaunchWith } from "./node-relaunch.ts";
 import { exitOnUnhandledSignals } from "./node-termination.ts";
+import { ignoreUserSignals } from "./node-user-signals.ts";
 
 /** These commands never connect to a cluster, so a code cache saved after them would lack the client's code. */
 const LOCAL = /^(--help|-h|help|version|completion|dev)$/;
@@ -17,6 +18,7 @@ const EXIT_USAGE = 2;
 
 /** Starts the program. Unless it is a client command, the process may first be relaunched with `nodeFlags`. */
 export function launch(nodeFlags?: () => readonly string[]): void {
+  ignoreUserSignals();
   resetHeapFlags();
   const { program, words } = dispatch(process.argv.slice(2), {
     command: process.argv[1],

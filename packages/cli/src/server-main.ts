@@ -44,8 +44,6 @@ async function main(): Promise<void> {
   const host: ProcessHost = { log, exit: (code) => process.exit(code) };
   failOnUncaught(host);
   const signals = exitOnSignals(host);
-  // By default SIGUSR1 opens Node's inspector, for anyone who can signal this process. A listener prevents that.
-  process.on("SIGUSR1", () => {});
   const logNotice = ({ level, line, fields }: Notice): void => logger[level](line, fields);
   warnings.forEach(logNotice);
   logger.info("Running: ", { args: redactCommandLine(process.argv.slice(1)) });

@@ -22,6 +22,8 @@ async function main(args: readonly string[]): Promise<number> {
   const logger = createStderrLogger(`member ${options.id}`);
   let member: Member | undefined;
   stopOnSignals(() => member);
+  // By default SIGUSR1 opens Node's debugger, whose port has no login, and SIGUSR2 kills the process.
+  for (const signal of ["SIGUSR1", "SIGUSR2"]) process.on(signal, () => {});
   try {
     member = await startMember(options, { logger, trace: createTracePoints() });
   } catch (error) {
