@@ -341,7 +341,7 @@ function payloadOf(put: PlainPut | PutRequest): number {
   return put instanceof PlainPut ? put.payloadBytes : put.key.length + put.value.length;
 }
 
-/** Returns the keys of a permission. Unlike in a Range request, an empty range end means a single key. */
+/** Returns the keys of a permission. An empty range end means a single key. */
 function permitted({ key, rangeEnd }: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array }): KeyRange {
   return keyRange(key, rangeEnd.length === 0 ? undefined : rangeEnd);
 }

@@ -23,8 +23,8 @@ export const OPEN_END = "\u0100";
 
 /**
  * Returns the interval that a request's key and range end describe.
- * @param rangeEnd Undefined selects the single key. An empty array means no upper bound, as in etcd 3.5. A caller that
- * treats an empty range end as absent must pass undefined instead.
+ * @param rangeEnd Undefined selects the single key. An empty array means no upper bound, as in etcd's store. In a
+ * client's request an empty range end means a single key, so the API passes undefined for it.
  */
 export function keyRange(key: Uint8Array, rangeEnd?: Uint8Array): KeyRange {
   const from = latin1FromBytes(key);

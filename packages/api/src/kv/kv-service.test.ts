@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it, type TestContext } from "node:test";
-import { bytesFromLatin1, latin1FromBytes, StatusCode } from "@quorate/base";
+import { bytesFromLatin1, fromHex, latin1FromBytes, StatusCode } from "@quorate/base";
 import {
   AlarmAction,
   AlarmType,
@@ -68,6 +68,29 @@ describe("api/kv-service", () => {
     assert.equal((await lab.ok(Methods.range, get("a", { revision: 2 }))).header?.revision, 3, "the store's revision");
     const deleted = await lab.ok(Methods.deleteRange, newDeleteRangeRequest({ ...ALL, prevKv: true }));
     assert.deepEqual([deleted.deleted, deleted.prevKvs.length, deleted.header?.revision], [1, 1, 4]);
+  });
+
+  it("selects one key if the range end is present but empty", async (t) => {
+    const lab = new UsersLab(t);
+    await lab.addRole("a", [{ permType: PermissionType.READWRITE, key: "a" }]);
+    await lab.addUser("alice", "a");
+    for (const key of ["a", "b", "b"]) await lab.ok(Methods.put, put(key, "1"));
+    // Our encoder omits an empty field, so these requests are written by hand.
+    const send = async (method, hex: string, client = {}) => {
+      const { status, response } = await lab.call({ ...method, encodeRequest: fromHex }, hex, client);
+      return response ?? assert.fail(status.message);
+    };
+    const keyA = "0a01611200";
+    assert.equal((await send(Methods.range, keyA)).count, 1);
+    assert.equal((await send(Methods.rangeStream, keyA)).rangeResponse.kvs.length, 1);
+    const ifVersionIsOne = "0a081a01612001820400";
+    const { succeeded, responses } = await send(Methods.txn, `${ifVersionIsOne}12070a05${keyA}`);
+    assert.deepEqual([succeeded, responses[0]?.response.value.count], [true, 1]);
+    await lab.enable();
+    const alice = { credentials: await lab.logIn("alice") };
+    const elseNestedDelete = `1a0b220912071a05${keyA}`;
+    await send(Methods.txn, elseNestedDelete, alice);
+    assert.equal((await send(Methods.deleteRange, keyA, alice)).deleted, 1);
   });
 
   it("confirms before a linearizable read, and not before a serializable one", async (t) => {

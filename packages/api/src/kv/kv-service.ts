@@ -31,6 +31,8 @@ import {
   type CompactionRequest,
   type CompactionResponse,
   type DeleteRangeRequest,
+  decodeDeleteRangeRequest,
+  decodeRangeRequest,
   KVService,
   type PutRequest,
   type RangeRequest,
@@ -43,6 +45,7 @@ import { failCall } from "../call/statuses.ts";
 import type { EtcdServer, ReadPace, Settled } from "../etcd-server.ts";
 import type { MethodDefinition, MethodRegistry } from "../gates/method-registry.ts";
 import { METHODS } from "../methods.ts";
+import { dropEmptyEnd, dropEmptyEnds } from "./empty-range-end.ts";
 import { KvEncoder, sizeRead } from "./encoding.ts";
 import { ResponseRows, respondInParts } from "./long-response.ts";
 import { awaitPhysicalCompaction } from "./physical-compaction.ts";
@@ -72,17 +75,13 @@ export class KvService {
   register(registry: MethodRegistry): void {
     const encoder = this.#encoder;
     const streams = new RangeStreams(this.#server, encoder, this.#reads);
-    const range = withEncoder(KVService.range, (outcome: RangeOutcome) => encoder.range(outcome));
-    const put = {
-      ...withEncoder(KVService.put, (outcome: PutOutcome) => encoder.put(outcome)),
-      decodeRequest: decodePut,
-    };
-    const del = withEncoder(KVService.deleteRange, (outcome: DeleteRangeOutcome) => encoder.deleteRange(outcome));
-    const txn = {
-      ...withEncoder(KVService.txn, (outcome: TxnOutcome) => encoder.txn(outcome)),
-      decodeRequest: decodeTxn,
-    };
-    const stream = withEncoder(KVService.rangeStream, (bytes: Uint8Array) => bytes);
+    const range = withCodec(KVService.range, decodeRange, (outcome: RangeOutcome) => encoder.range(outcome));
+    const put = withCodec(KVService.put, decodePut, (outcome: PutOutcome) => encoder.put(outcome));
+    const del = withCodec(KVService.deleteRange, decodeDelete, (outcome: DeleteRangeOutcome) =>
+      encoder.deleteRange(outcome),
+    );
+    const txn = withCodec(KVService.txn, decodeAnyTxn, (outcome: TxnOutcome) => encoder.txn(outcome));
+    const stream = withCodec(KVService.rangeStream, decodeRange, (bytes: Uint8Array) => bytes);
     registry
       .unary(range, METHODS.kv.range, (request, call) => this.#range(request, call))
       .unary(stream, METHODS.kv.rangeStream, (request, call) => streams.serve(request, call))
@@ -242,9 +241,24 @@ export class KvService {
   }
 }
 
-/** Returns the method with a different response encoder, so that the service can respond with an `Outcome` directly. */
-function withEncoder<Req, Res, Outcome>(
-  { path, isClientStreaming, isServerStreaming, decodeRequest }: MethodDefinition<Req, Res>,
+function decodeRange(bytes: Uint8Array): RangeRequest {
+  return dropEmptyEnd(decodeRangeRequest(bytes));
+}
+
+function decodeDelete(bytes: Uint8Array): DeleteRangeRequest {
+  return dropEmptyEnd(decodeDeleteRangeRequest(bytes));
+}
+
+function decodeAnyTxn(bytes: Uint8Array): PlainTxn | TxnRequest {
+  const txn = decodeTxn(bytes);
+  if (!(txn instanceof PlainTxn)) dropEmptyEnds(txn);
+  return txn;
+}
+
+/** Returns the method with a different codec, so that the service can respond with an `Outcome` directly. */
+function withCodec<Req, Outcome>(
+  { path, isClientStreaming, isServerStreaming }: MethodDefinition<unknown, never>,
+  decodeRequest: (bytes: Uint8Array) => Req,
   encodeResponse: (outcome: Outcome) => Uint8Array,
 ): MethodDefinition<Req, Outcome> {
   return { path, isClientStreaming, isServerStreaming, decodeRequest, encodeResponse };

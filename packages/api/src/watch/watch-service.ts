@@ -233,7 +233,7 @@ function watchOf(request: WatchCreateRequest): WatchCreate {
   const { filters, rangeEnd } = request;
   return {
     key: request.key,
-    // Unlike in a Range request, an empty range end means a single key.
+    // An empty range end means a single key.
     rangeEnd: rangeEnd.length === 0 ? undefined : rangeEnd,
     startRevision: request.startRevision,
     watchId: request.watchId,

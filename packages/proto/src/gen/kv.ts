@@ -54,7 +54,7 @@ export function sortTargetName(value: number): string {
 /** Reads keys at one revision. */
 export type RangeRequest = {
   key: Uint8Array;
-  /** The exclusive end of the range. Omit it to read a single key. A field that is present but empty is a special case. If etcd 3.5 serves the request directly, the range covers all keys from `key` on. If the request goes through the raft log, re-encoding drops the empty field, so the range is a single key. */
+  /** The exclusive end of the range. Omit it, or leave it empty, to read a single key. */
   rangeEnd: Uint8Array | undefined;
   /** The maximum number of keys to return. 0 returns all keys in the range. */
   limit: number;
