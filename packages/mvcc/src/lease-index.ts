@@ -4,6 +4,7 @@
  */
 
 import { Slab } from "@quorate/base";
+import { OPEN_END } from "./key-range.ts";
 import type { LeaseAttachments } from "./lease-attachments.ts";
 import { KeyBuffer } from "./pages/key-buffer.ts";
 import type { Page } from "./pages/page.ts";
@@ -18,6 +19,12 @@ const BATCH_KEYS = 64;
 const SLAB_BYTES = 8 * 1024;
 const KEY = new KeyBuffer();
 const PAIR = new KeyBuffer();
+
+/** A set of keys that iterates in byte order. */
+export interface SortedKeys extends ReadonlySet<string> {
+  /** Returns the first key that is not below `from`, which may be `OPEN_END`. */
+  firstFrom(from: string): string | undefined;
+}
 
 export class LeaseIndex implements LeaseAttachments {
   /**
@@ -50,7 +57,7 @@ export class LeaseIndex implements LeaseAttachments {
   }
 
   /** A live view of the keys of a lease, in byte order. */
-  keysOf(lease: bigint): ReadonlySet<string> {
+  keysOf(lease: bigint): SortedKeys {
     return new AttachedKeys(this.#byLease, lease);
   }
 
@@ -111,7 +118,7 @@ export class LeaseIndex implements LeaseAttachments {
   }
 }
 
-class AttachedKeys implements ReadonlySet<string> {
+class AttachedKeys implements SortedKeys {
   readonly #pairs: PageTree;
   readonly #from: string;
   readonly #to: string | undefined;
@@ -128,6 +135,11 @@ class AttachedKeys implements ReadonlySet<string> {
 
   has(key: string): boolean {
     return this.#pairs.seekLatin1(this.#from + key);
+  }
+
+  firstFrom(from: string): string | undefined {
+    if (from === OPEN_END) return undefined;
+    return this.#pairs.walk(this.#from + from, this.#to, () => false)?.slice(ID_BYTES);
   }
 
   *keys(): SetIterator<string> {

@@ -2,7 +2,7 @@
  * The set of keys that a user may read or write. Ranges that overlap or touch are merged, so a permission check needs
  * only one binary search.
  */
-import type { KeyRange } from "@quorate/mvcc";
+import { type KeyRange, type SortedKeys, singleKeyRange } from "@quorate/mvcc";
 
 type Span = { readonly from: string; readonly to: string };
 
@@ -21,6 +21,20 @@ export class KeySpans {
   covers({ from, to, single }: KeyRange): boolean {
     const span = this.#lastFrom(from);
     return span !== undefined && from < span.to && (single || (span.from < to && to <= span.to));
+  }
+
+  /**
+   * Returns true if the set contains all of `keys`. One key proves that for all others in its span, so the search skips
+   * them. Its cost follows the number of spans that the keys are in, which is usually one.
+   */
+  coversAll(keys: ReadonlySet<string> | SortedKeys): boolean {
+    if (!("firstFrom" in keys)) return [...keys].every((key) => this.covers(singleKeyRange(key)));
+    for (let key = keys.firstFrom(""); key !== undefined; ) {
+      const span = this.#lastFrom(key);
+      if (span === undefined || key >= span.to) return false;
+      key = keys.firstFrom(span.to);
+    }
+    return true;
   }
 
   /** Returns the last span that starts at or before `key`. */

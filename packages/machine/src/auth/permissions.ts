@@ -76,15 +76,19 @@ export function checkMayWrite({ auth }: Pick<Judging, "auth">, requester: Reques
 
 /** Using a lease requires write access to all of its keys, because revoking the lease deletes them. */
 export function checkMayUseLease(judging: Judging, requester: Requester, id: bigint): void {
-  const { auth, leases } = judging;
-  if (!auth.isEnabled || !leases.has(id) || hasRootRole(auth, requester)) return;
-  for (const key of leases.attachedTo(id)) checkMayWrite(judging, requester, oneKey(key));
+  checkLeaseKeys(judging, requester, id, "writes");
 }
 
 /** Listing a lease's keys needs read access to all of them. */
 export function checkMaySeeLease(judging: Judging, requester: Requester, id: bigint): void {
-  const { auth, leases } = judging;
-  if (leases.has(id)) checkMaySeeLeaseKeys({ auth }, requester, leases.attachedTo(id));
+  checkLeaseKeys(judging, requester, id, "reads");
+}
+
+function checkLeaseKeys({ auth, leases }: Judging, requester: Requester, id: bigint, need: "reads" | "writes"): void {
+  if (!auth.isEnabled || !leases.has(id) || hasRootRole(auth, requester)) return;
+  const keys = leases.attachedTo(id);
+  // As in etcd, a lease without keys does not even need a current login.
+  if (keys.size > 0 && !accessOf(auth, requester)[need].coversAll(keys)) throw new MachineError("PermissionDenied");
 }
 
 /**

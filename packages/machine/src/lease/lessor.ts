@@ -9,7 +9,7 @@
  * remaining TTL from the last checkpoint, plus one election timeout.
  */
 import { assert, type Backend, compareIds } from "@quorate/base";
-import { type LeaseAttachments, LeaseIndex } from "@quorate/mvcc";
+import { type LeaseAttachments, LeaseIndex, type SortedKeys } from "@quorate/mvcc";
 import { decodeLease, encodeLease, type LeaseCheckpoint } from "@quorate/proto";
 import { MachineError } from "../errors.ts";
 import { leaseKey } from "../schema.ts";
@@ -159,7 +159,7 @@ export class Lessor implements LeaseAttachments {
    * A live view of the keys of a lease, as latin1 strings in byte order.
    * @throws MachineError `LeaseNotFound`.
    */
-  attachedTo(id: bigint): ReadonlySet<string> {
+  attachedTo(id: bigint): SortedKeys {
     return this.attachments.keysOf(this.#find(id).id);
   }
 
