@@ -8,6 +8,7 @@ export { accelerateCrc32c, type Crc32c, crc32c, crc32cOfView, mixHash } from "./
 export { readDirectly } from "./direct-read.ts";
 export { CodedError, hasCode, messageOf } from "./errors.ts";
 export { formatBytes } from "./format-bytes.ts";
+export { KeyMap, KeySet } from "./key-map.ts";
 export { bytesFromLatin1, flatLatin1, latin1FromBytes, writeLatin1 } from "./latin1.ts";
 export { PROBLEM_KINDS, type ProblemKind, type SettingName } from "./member-problems.ts";
 export { isIpv4, isIpv6, type MemberUrl, parseMemberUrl } from "./member-url.ts";

@@ -4,6 +4,7 @@
  * if their clients are slow.
  */
 import type { Slab } from "@quorate/base";
+import { KeyMap } from "@quorate/base";
 import type { Change } from "./change.ts";
 import { type EventBatch, type PreviousRows, WatchEvent } from "./event.ts";
 import type { KeyRange } from "./key-range.ts";
@@ -85,7 +86,7 @@ export class HistoryPage {
   /**
    * The cached responses for each watched key range. The value is undefined if the range has no events in this page.
    */
-  readonly #responses = new Map<string, SharedResponses | undefined>();
+  readonly #responses = new KeyMap<SharedResponses | undefined>();
   #keptEvents = 0;
 
   constructor(first: number, last: number, events: readonly WatchEvent[]) {

@@ -9,6 +9,7 @@ import {
   newKeyValue,
   newWatchResponse,
 } from "@quorate/proto";
+import { checkLongKey } from "@quorate/testkit";
 import { deleteKeys, newWatchable, takeAll, watchOn } from "./testing/stores.ts";
 import { DEFAULT_CATCH_UP_LIMITS } from "./watch-catch-up.ts";
 import type { WatchCreate, WatchStream } from "./watch-stream.ts";
@@ -59,6 +60,23 @@ describe("mvcc/watch-stream", () => {
       "4 at 1: created",
     ]);
   });
+
+  it("keeps very long keys out of hash tables", () =>
+    checkLongKey((key) => {
+      const watchable = newWatchable();
+      const stream = watchable.openStream();
+      put(watchable, key);
+      stream.create({ ...watchOn(key), startRevision: 1 });
+      watchable.syncUnsynced(DEFAULT_CATCH_UP_LIMITS);
+      put(watchable, key, `${key.slice(1)}x`);
+      assert.deepEqual(
+        lines(stream)
+          .join()
+          .replaceAll(key, "K")
+          .match(/\S+@\d/g),
+        ["K@2", "K@3"],
+      );
+    }));
 
   it("refuses with etcd's reasons and goes on", () => {
     const stream = newWatchable().openStream();

@@ -1,11 +1,13 @@
 /**
  * A set of watchers, indexed to find the watchers of a key. Single keys are in a map, and ranges in an interval tree.
  */
+
+import { KeyMap } from "@quorate/base";
 import { IntervalTree } from "./interval-tree.ts";
 import type { Watcher } from "./watcher.ts";
 
 export class WatcherGroup {
-  readonly #byKey: Map<string, Set<Watcher>> = new Map<string, Set<Watcher>>();
+  readonly #byKey = new KeyMap<Set<Watcher>>();
   readonly #ranges: IntervalTree<Set<Watcher>> = new IntervalTree<Set<Watcher>>();
   #size = 0;
 

@@ -6,6 +6,7 @@ export { parseDataDriven, rewriteDataDriven, runDataDriven } from "./datadriven.
 export { forwardConfChange } from "./forward-conf-change.ts";
 export { Interaction } from "./interaction.ts";
 export { handleInteraction } from "./interaction-commands.ts";
+export { checkLongKey } from "./long-keys.ts";
 export { type DiskOperation, MemoryDisk, PowerLoss } from "./memory-disk.ts";
 export { type PowerLossOptions, SECTOR_BYTES } from "./memory-file.ts";
 export { repeated } from "./mutations.ts";

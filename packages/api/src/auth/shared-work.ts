@@ -1,11 +1,12 @@
 /** Runs slow work once for all concurrent callers, and cancels it when the last of them has cancelled. */
 import type { Cancel } from "@quorate/base";
+import { KeyMap } from "@quorate/base";
 
 type Done<T> = (result: T) => void;
 type Job<T> = { readonly waiters: Set<{ readonly done: Done<T> }>; cancel: Cancel };
 
 export class SharedWork<T> {
-  readonly #jobs = new Map<string, Job<T>>();
+  readonly #jobs = new KeyMap<Job<T>>();
 
   /** Waits for the job of `key`, and starts it unless it is running. Returns a function that cancels the wait. */
   join(key: string, start: (done: Done<T>) => Cancel, done: Done<T>): Cancel {

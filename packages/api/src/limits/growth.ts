@@ -2,6 +2,8 @@
  * Estimates how much a write would add to a key range of the current store. Which branch of a transaction runs is
  * decided only when it is applied, so the larger branch counts.
  */
+
+import { KeyMap, KeySet } from "@quorate/base";
 import { type Budget, contains, type KeyIndex, type RangeUsage, type Store, storedBytes } from "@quorate/mvcc";
 import { type KeyOp, leavesOf, type PutOp, rangeOfPut } from "../account/action.ts";
 import { overlaps } from "./rules.ts";
@@ -25,7 +27,7 @@ type Scope = {
  */
 export function growthOf(op: KeyOp, store: Store, usage: Scope["usage"], creditsDeletions: boolean): Growth {
   const scope = { store, usage, budget: { left: creditsDeletions ? DELETION_UNITS : 0 } };
-  return op.op === "put" ? ofPut(op, scope) : ofOp(op, scope, new Set());
+  return op.op === "put" ? ofPut(op, scope) : ofOp(op, scope, new KeySet());
 }
 
 /** Whether any branch puts or deletes a key of the range. */
@@ -45,7 +47,7 @@ export function hasDeletion(op: KeyOp): boolean {
  */
 export class JointGrowth {
   readonly #scope: Scope;
-  readonly #byKey = new Map<string, Growth>();
+  readonly #byKey = new KeyMap<Growth>();
   #total = NONE;
 
   constructor(store: Store, usage: Scope["usage"]) {
@@ -61,10 +63,10 @@ export class JointGrowth {
    * @param growth an upper bound on the growth of `op` alone.
    */
   with(op: KeyOp, growth: Growth): Growth {
-    return leastOf(this.#merge(op, new Map()), sumOf(this.#total, growth));
+    return leastOf(this.#merge(op, new KeyMap()), sumOf(this.#total, growth));
   }
 
-  #merge(op: KeyOp, changed: Map<string, Growth>): Growth {
+  #merge(op: KeyOp, changed: KeyMap<Growth>): Growth {
     let total = this.#total;
     for (const leaf of leavesOf(op)) {
       if (leaf.op !== "put") continue;
@@ -88,7 +90,7 @@ export function leastOf(a: Growth, b: Growth): Growth {
 }
 
 /** @param credited the keys whose present size has been subtracted already. */
-function ofOp(op: KeyOp, scope: Scope, credited: Set<string>): Growth {
+function ofOp(op: KeyOp, scope: Scope, credited: KeySet): Growth {
   switch (op.op) {
     case "get":
     case "watch":
@@ -98,16 +100,17 @@ function ofOp(op: KeyOp, scope: Scope, credited: Set<string>): Growth {
     case "delete":
       return overlaps(op.range, scope.usage.range) ? ofDeletion(op.range, scope, credited) : NONE;
     case "txn": {
-      const inFailure = new Set(op.failure.length === 0 ? [] : credited);
+      const inFailure = new KeySet();
+      if (op.failure.length > 0) for (const key of credited.keys()) inFailure.add(key);
       const success = ofAll(op.success, scope, credited);
       const failure = ofAll(op.failure, scope, inFailure);
-      for (const key of inFailure) credited.add(key);
+      for (const key of inFailure.keys()) credited.add(key);
       return { keys: Math.max(success.keys, failure.keys), bytes: Math.max(success.bytes, failure.bytes) };
     }
   }
 }
 
-function ofAll(ops: readonly KeyOp[], scope: Scope, credited: Set<string>): Growth {
+function ofAll(ops: readonly KeyOp[], scope: Scope, credited: KeySet): Growth {
   const sum = { keys: 0, bytes: 0 };
   for (const op of ops) {
     const { keys, bytes } = ofOp(op, scope, credited);
@@ -121,7 +124,7 @@ function ofAll(ops: readonly KeyOp[], scope: Scope, credited: Set<string>): Grow
  * Returns the keys and bytes that a put adds. In a transaction, `credited` has the keys whose current size was already
  * subtracted, so that it is not subtracted twice.
  */
-function ofPut(put: PutOp, scope: Scope, credited?: Set<string>): Growth {
+function ofPut(put: PutOp, scope: Scope, credited?: KeySet): Growth {
   const key = rangeOfPut(put).from;
   if (put.valueBytes === undefined || !contains(scope.usage.range, key)) return NONE;
   const bytes = scope.usage.countsBytes ? key.length + put.valueBytes : 0;
@@ -132,7 +135,7 @@ function ofPut(put: PutOp, scope: Scope, credited?: Set<string>): Growth {
 }
 
 /** Returns the negative growth of a deletion. `range` must overlap the quota's range. */
-function ofDeletion(range: RangeUsage["range"], scope: Scope, credited: Set<string>): Growth {
+function ofDeletion(range: RangeUsage["range"], scope: Scope, credited: KeySet): Growth {
   const { store, usage, budget } = scope;
   const sum = { keys: 0, bytes: 0 };
   const from = contains(usage.range, range.from) ? range.from : usage.range.from;

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1, MemoryBackend } from "@quorate/base";
 import { encodeRevision, keyRange, openStore } from "@quorate/mvcc";
-import { newRangeRequest } from "@quorate/proto";
-import { withSeed } from "@quorate/testkit";
+import { encodeKeyValue, newKeyValue, newRangeRequest } from "@quorate/proto";
+import { checkLongKey, withSeed } from "@quorate/testkit";
 import { historyOf } from "./history.ts";
 
 function rowsOf(backend) {
@@ -39,6 +39,12 @@ describe("cli/export/history", () => {
       }
     });
   });
+
+  it("keeps very long keys out of hash tables", () =>
+    checkLongKey((key) => {
+      const value = encodeKeyValue(newKeyValue({ key: bytesFromLatin1(key) }));
+      assert.equal(historyOf([{ key: encodeRevision({ main: 2, sub: 0 }, false), value }], 2).keys, 1);
+    }));
 
   it("handles the initial revision and a bumped one", () => {
     assert.deepEqual(historyOf([], 0), { revision: 1, keys: 0 });

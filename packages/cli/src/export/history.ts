@@ -1,5 +1,5 @@
 /** Computes the current revision and the number of live keys from the rows of the key bucket. */
-import { latin1FromBytes } from "@quorate/base";
+import { KeySet, latin1FromBytes } from "@quorate/base";
 import { decodeRevision, isTombstone } from "@quorate/mvcc";
 import { decodeKeyValue } from "@quorate/proto";
 import type { Pair } from "@quorate/storage";
@@ -17,7 +17,7 @@ export function historyOf(rows: Iterable<Pair>, compactedAt: number): History {
   // An empty store is at revision 1.
   let revision = Math.max(1, compactedAt);
   let keys = 0;
-  const changed = new Set<string>();
+  const changed = new KeySet();
   for (const { key, value } of rows) {
     const { main } = decodeRevision(key);
     revision = Math.max(revision, main);

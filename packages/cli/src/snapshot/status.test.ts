@@ -4,7 +4,7 @@ import { bytesFromLatin1, concatBytes } from "@quorate/base";
 import { encodeRevision } from "@quorate/mvcc";
 import { encodeKeyValue, encodeUtf8, newKeyValue } from "@quorate/proto";
 import { BboltImage, bytesSource, encodeImage, type Pair, planImage } from "@quorate/storage";
-import { readFixture } from "@quorate/testkit";
+import { checkLongKey, readFixture } from "@quorate/testkit";
 import { formatStatus, type SnapshotStatus, statusOf } from "./status.ts";
 
 function imageOf(buckets: Readonly<Record<string, readonly Pair[]>>): BboltImage {
@@ -30,6 +30,12 @@ describe("cli/snapshot/status", () => {
     assert.equal(formatStatus(status, "json"), '{"hash":247654576,"revision":39,"totalKey":54,"totalSize":24576}\n');
     assert.equal(formatStatus(status, "fields"), '"Hash" : 247654576\n"Revision" : 39\n"Keys" : 54\n"Size" : 24576\n');
   });
+
+  it("keeps very long keys out of hash tables", () =>
+    checkLongKey((key) => {
+      const meta = [{ key: encodeUtf8("storageVersion"), value: encodeUtf8("3.6.0") }];
+      assert.equal(statusOf(imageOf({ key: [change(2, key), change(3, key)], meta })).totalKeys, 1);
+    }));
 
   it("counts live keys if the file has a storage version, and rows otherwise", () => {
     const key = [change(2, "a"), change(3, "b"), change(4, "a"), change(7, "b", true)];

@@ -2,7 +2,7 @@
  * Computes and formats the output of `snapshot status`. The figures match those of `etcdutl` from the etcd release that
  * wrote the file. All rows are read, so damaged pages are detected too.
  */
-import { bytesFromLatin1, crc32c, formatBytes, latin1FromBytes, unreachable } from "@quorate/base";
+import { bytesFromLatin1, crc32c, formatBytes, KeySet, latin1FromBytes, unreachable } from "@quorate/base";
 import { printable } from "@quorate/flags";
 import { decodeRevision, isTombstone } from "@quorate/mvcc";
 import { decodeKeyValue } from "@quorate/proto";
@@ -28,7 +28,7 @@ export type SnapshotStatus = {
  */
 export function statusOf(image: BboltImage): SnapshotStatus {
   const version = versionOf(image);
-  const keys = version === undefined ? undefined : new Set<string>();
+  const keys = version === undefined ? undefined : new KeySet();
   let hash = 0;
   let rows = 0;
   let revision = 0;

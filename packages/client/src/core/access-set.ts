@@ -2,7 +2,7 @@
  * Records the reads and buffers the writes of an optimistic transaction. Each attempt of the transaction has its own
  * `AccessSet`, which also builds the request that commits the attempt.
  */
-import { latin1FromBytes } from "@quorate/base";
+import { KeyMap, latin1FromBytes } from "@quorate/base";
 import {
   type Compare,
   CompareResult,
@@ -33,8 +33,8 @@ type Access = { readonly key: Uint8Array; readonly row: KeyValue | undefined };
 export class AccessSet {
   readonly #isolation: Isolation;
   readonly #guards: readonly Compare[];
-  readonly #reads = new Map<string, Access>();
-  readonly #writes = new Map<string, Access & { readonly op: RequestOp }>();
+  readonly #reads = new KeyMap<Access>();
+  readonly #writes = new KeyMap<Access & { readonly op: RequestOp }>();
   readonly #jobOps: RequestOp[] = [];
   /** The revision of the first read, which all later reads use. It stays 0 unless the isolation is serializable. */
   #revision = 0;

@@ -3,6 +3,7 @@
  * calls that arrive meanwhile are combined, in order, into the next request. A lone call is not delayed.
  */
 import type { Cancel } from "@quorate/base";
+import { KeyMap } from "@quorate/base";
 import { MAX_PENDING_CALLS, overloaded } from "./call-window.ts";
 import { type ClientError, outcomeUnknown } from "./errors.ts";
 import type { Host } from "./ports.ts";
@@ -34,7 +35,7 @@ const GRACE_MS = 50;
 export class Batches<In, Out> {
   readonly #host: Host;
   /** The pending calls for each key or queue. A name has an entry only while its batches are being processed. */
-  readonly #waiting = new Map<string, Set<Pending<In, Out>>>();
+  readonly #waiting = new KeyMap<Set<Pending<In, Out>>>();
 
   constructor(host: Host) {
     this.#host = host;

@@ -3,7 +3,7 @@
  * watch falls behind a compaction, or the cluster is restored, the range is listed again and the differences are
  * reported as events.
  */
-import { type Cancel, equalBytes, latin1FromBytes } from "@quorate/base";
+import { type Cancel, equalBytes, KeyMap, latin1FromBytes } from "@quorate/base";
 import {
   type Event,
   EventType,
@@ -54,7 +54,7 @@ export class Mirror {
   readonly #rpc: Rpc;
   readonly #range: Interval;
   /** The copy of the range, indexed by each key as a latin1 string. */
-  #rows = new Map<string, KeyValue>();
+  #rows = new KeyMap<KeyValue>();
   #revision = 0;
   #history: History | undefined;
   #isCurrent = true;
@@ -99,7 +99,9 @@ export class Mirror {
   *load(timeoutMs?: number): Task<Event[]> {
     const { rows, revision, history } = yield* listAll(this.#rpc, this.#range, timeoutMs);
     this.#history = history;
-    return this.#replace(new Map(rows.map((row) => [latin1FromBytes(row.key), row])), revision);
+    const byKey = new KeyMap<KeyValue>();
+    for (const row of rows) byKey.set(latin1FromBytes(row.key), row);
+    return this.#replace(byKey, revision);
   }
 
   /**
@@ -248,7 +250,7 @@ export class Mirror {
     return event;
   }
 
-  #replace(rows: Map<string, KeyValue>, revision: number): Event[] {
+  #replace(rows: KeyMap<KeyValue>, revision: number): Event[] {
     const events: Event[] = [];
     for (const [key, kv] of rows) {
       const prevKv = this.#rows.get(key);

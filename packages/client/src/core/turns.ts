@@ -6,6 +6,7 @@
  * turn lasts too long, all waiting updates are allowed to run.
  */
 import type { Cancel } from "@quorate/base";
+import { KeyMap } from "@quorate/base";
 import { MAX_PENDING_CALLS, overloaded } from "./call-window.ts";
 import type { Host } from "./ports.ts";
 import { ignore, type Operation, type Result } from "./task.ts";
@@ -17,7 +18,7 @@ const MAX_TURN_MS = 1_000;
 export class Turns {
   readonly #host: Host;
   /** The updates that are waiting for each key. A key has an entry only while an update of it is running. */
-  readonly #waiting = new Map<string, Set<Waiter>>();
+  readonly #waiting = new KeyMap<Set<Waiter>>();
 
   constructor(host: Host) {
     this.#host = host;

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { it } from "node:test";
+import { checkLongKey } from "@quorate/testkit";
 import { compare, type Entry, type Keyspace, type ListOptions, op } from "../api.ts";
 import { collect, failsWith, forEachTarget, pairs, sharedServer, times } from "../testing/node-suite.ts";
 
@@ -33,6 +34,17 @@ forEachTarget("client/keys", (target) => {
     await db.put("empty", "");
     assert.equal((await db.get("empty"))?.text(), "");
   });
+
+  it("keeps very long keys out of hash tables", (t) =>
+    checkLongKey(async (key) => {
+      const db = await server.empty(t);
+      await db.increment(key);
+      await db.update(key, (entry) => `${numberOf(entry) + 1}`);
+      await db.transact(async (tx) => tx.put(key, `${numberOf(await tx.get(key)) + 1}`));
+      const view = await db.view({ prefix: "k" });
+      assert.equal(numberOf(view.get(key)), 3);
+      view.close();
+    }));
 
   it("keeps binary keys apart, also under a prefix of 0xff", async (t) => {
     const db = await server.empty(t);
