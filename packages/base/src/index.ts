@@ -58,4 +58,5 @@ export {
   UINT64_MAX,
 } from "./uint64.ts";
 export { warnOfUnknownOptions } from "./unknown-options.ts";
+export { canonicalHost, comparableUrl } from "./url-spelling.ts";
 export { VERSION } from "./version.ts";

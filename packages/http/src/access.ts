@@ -4,6 +4,8 @@
  * sends plain POSTs and WebSocket handshakes without a preflight. Such requests are therefore refused if their origin
  * is not allowed.
  */
+
+import { canonicalHost } from "@quorate/base";
 import { type HandlerResponse, type Header, type RequestHead, textLine } from "./handler.ts";
 
 export type AccessRules = {
@@ -41,12 +43,12 @@ const VARY: Header = ["Vary", "Origin"];
 
 export function accessCheck({ hostWhitelist, corsOrigins }: AccessRules, more?: CorsHeaders): AccessCheck {
   const anyHost = allowsAny(hostWhitelist);
-  const hosts = new Set(hostWhitelist.map((host) => host.toLowerCase()));
+  const hosts = new Set(hostWhitelist.map(canonicalHost));
   const anyOrigin = allowsAny(corsOrigins);
   const origins = new Set(corsOrigins.map(canonicalOrigin));
   return (request) => {
     const host = hostName(request.host);
-    if (!request.isSecure && !anyHost && !hosts.has(host.toLowerCase())) {
+    if (!request.isSecure && !anyHost && !hosts.has(canonicalHost(host))) {
       return { kind: "handled", response: textLine(421, unknownHostText(host)) };
     }
     const origin = request.header("origin");
@@ -95,9 +97,10 @@ function isOwnOrigin(origin: string, { header, host, isSecure }: RequestHead): b
   return schemes.some((scheme) => canonicalOrigin(`${scheme}://${host}`) === canonicalOrigin(origin));
 }
 
-/** Normalizes an origin to the form that browsers send: lower case, without the scheme's default port. */
+/** Normalizes an origin: lower case, with a canonical address, and without the scheme's default port. */
 function canonicalOrigin(origin: string): string {
-  return origin.toLowerCase().replace(/^(http:.*):80$|^(https:.*):443$/, "$1$2");
+  const short = origin.replace(/\[([\da-f:.]+)\]/i, (_, address: string) => `[${canonicalHost(address)}]`);
+  return short.toLowerCase().replace(/^(http:.*):80$|^(https:.*):443$/, "$1$2");
 }
 
 function corsHeaders(origin: string, request: RequestHead, more: CorsHeaders | undefined): readonly Header[] {

@@ -1,4 +1,5 @@
 /** Reads the names of a certificate, and matches host names against them. */
+import { canonicalHost, isIpv6 } from "@quorate/base";
 
 /** The DNS names and IP addresses of a SubjectAltName. */
 export type CertificateNames = { readonly addresses: readonly string[]; readonly hosts: readonly string[] };
@@ -25,17 +26,7 @@ export function parseSubjectAltName(text: string | undefined): CertificateNames 
 /** The canonical spelling of an address: IPv4-mapped addresses as IPv4, IPv6 as in URLs. */
 export function canonicalAddress(text: string): string {
   const bare = text.replace(/%.*$/, "");
-  if (!bare.includes(":")) return bare;
-  let short: string;
-  try {
-    short = new URL(`http://[${bare}]`).hostname.slice(1, -1);
-  } catch {
-    return bare;
-  }
-  const mapped = /^::ffff:([\da-f]{1,4}):([\da-f]{1,4})$/.exec(short);
-  if (mapped === null) return short;
-  const [high, low] = [Number.parseInt(mapped[1]!, 16), Number.parseInt(mapped[2]!, 16)];
-  return [high >> 8, high & 0xff, low >> 8, low & 0xff].join(".");
+  return isIpv6(bare) ? canonicalHost(bare) : bare;
 }
 
 /** Matches a host or address as Go does: a wildcard covers the first label only, and the common name is ignored. */

@@ -65,6 +65,17 @@ describe("api/cluster-service", () => {
     assert.equal((await probe()).isStale, true);
   });
 
+  it("refuses another spelling of a peer URL that is taken, and stores a URL as it is written", async (t) => {
+    const { lab, server } = start(t);
+    const [long, short] = ["http://[0:0:0:0:0:0:0:0001]:7", "http://[::1]:7"];
+    const { member } = await lab.ok(Methods.memberAdd, addLearner(long));
+    assert.deepEqual(member.peerURLs, [long]);
+    const update = (ID: bigint) => newMemberUpdateRequest({ ID, peerURLs: [short] });
+    assert.match(await lab.failure(Methods.memberUpdate, update(server.memberId)), /Peer URLs already exists/);
+    assert.match(await lab.failure(Methods.memberAdd, add(short)), /Peer URLs already exists/);
+    await lab.ok(Methods.memberUpdate, update(member.ID));
+  });
+
   it("adds a member under the id that etcd would give it, and lists it without a name", async (t) => {
     const { lab, server } = start(t);
     const response = await lab.ok(Methods.memberAdd, add(" http://b:1 ", "http://a:1"));

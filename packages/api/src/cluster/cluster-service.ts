@@ -1,5 +1,6 @@
 /** etcd's Cluster service, which manages membership. Its response headers have no revision. */
 
+import { comparableUrl } from "@quorate/base";
 import { addedMemberId, type ClusterMember, checkPeerUrls, failureCode, newMember, type Sha1 } from "@quorate/machine";
 import type { FailureCode } from "@quorate/member";
 import {
@@ -56,7 +57,9 @@ export class ClusterService {
       })
       .unary(ClusterMethods.memberUpdate, METHODS.cluster.memberUpdate, ({ ID, peerURLs }, call) => {
         const member = newMember({ id: ID, peerUrls: peerURLs });
-        updateMember(server, member, (failure) => this.#respond(call, failure));
+        this.#checkSpelling(member, call, () =>
+          updateMember(server, member, (failure) => this.#respond(call, failure)),
+        );
       })
       .unary(ClusterMethods.memberPromote, METHODS.cluster.memberPromote, (request, call) =>
         this.#promote(request, call),
@@ -70,9 +73,28 @@ export class ClusterService {
     const id = addedMemberId(peerUrls, this.#deps.unixSeconds(), this.#deps.sha1);
     const isReplica = request.replica !== undefined;
     const member = newMember({ id, peerUrls, isLearner: request.isLearner || isReplica, isReplica });
-    addMember(this.#server, member, (refusal) => {
-      if (refusal !== undefined) call.fail(refusal.code, refusal.message);
-      else call.respond({ ...this.#members(), member: toWire(member) });
+    this.#checkSpelling(member, call, () =>
+      addMember(this.#server, member, (refusal) => {
+        if (refusal !== undefined) call.fail(refusal.code, refusal.message);
+        else call.respond({ ...this.#members(), member: toWire(member) });
+      }),
+    );
+  }
+
+  /**
+   * Refuses a peer URL that another member has in a different spelling. Applying the change finds only equal texts,
+   * and that must stay so, because etcd and older releases apply the same entry.
+   */
+  #checkSpelling<Req, Res>({ id, peerUrls }: ClusterMember, call: Call<Req, Res>, propose: () => void): void {
+    const spellings = new Map(peerUrls.map((url) => [comparableUrl(url), url]));
+    const isRespelled = (known: string): boolean => (spellings.get(comparableUrl(known)) ?? known) !== known;
+    const isTaken = (): boolean =>
+      this.#server.machine.parts.cluster.list().some((other) => other.id !== id && other.peerUrls.some(isRespelled));
+    if (!isTaken()) return propose();
+    // The other member may have been removed by an entry that is not applied here yet.
+    this.#server.confirmRead((failure) => {
+      if (failure !== undefined || isTaken()) failCall(call, failure ?? "PeerURLExist");
+      else propose();
     });
   }
 

@@ -43,6 +43,10 @@ describe("control/join/next-step", () => {
     assert.equal(step([A], { replaces: false }), "add");
   });
 
+  it("recognises its own peer URL in another spelling", () => {
+    assert.equal(step([A, B, { ...UNSTARTED, peerUrls: ["http://C:02380"] }]), "remove 3");
+  });
+
   it("removes a dead member of the same name only with --replace", () => {
     assert.equal(step([A, B, C]), "remove 3");
     assert.match(step([A, B, C], { replaces: false }), /^refuse: member 3 \(c at http:\/\/c:2380\) .* add --replace/);

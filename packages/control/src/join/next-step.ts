@@ -5,7 +5,7 @@
  * The member that is being replaced (the predecessor) is removed last, when nothing is known to block the addition. An
  * id that is already listed is never reused: a process that had it may have voted or acknowledged entries.
  */
-import { idToHex } from "@quorate/base";
+import { comparableUrl, idToHex } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
 
 /**
@@ -116,7 +116,7 @@ function objectionToRemoving(
 }
 
 function sharesUrl({ peerUrls }: Joiner, member: ClusterMember): boolean {
-  return member.peerUrls.some((url) => peerUrls.includes(url));
+  return member.peerUrls.some((url) => peerUrls.map(comparableUrl).includes(comparableUrl(url)));
 }
 
 function describe({ id, name, peerUrls }: ClusterMember): string {

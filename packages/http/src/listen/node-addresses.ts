@@ -1,7 +1,7 @@
 /** Resolves hosts to addresses as Go does: IPv4 is preferred if a name has both families. */
 import { setTimeout as after } from "node:timers/promises";
 import { domainToASCII } from "node:url";
-import { parseMemberUrl } from "@quorate/base";
+import { canonicalHost, parseMemberUrl } from "@quorate/base";
 import { systemResolver } from "@quorate/tls";
 
 /** A cluster may start before its DNS records exist, so failed lookups are retried for this long, as in etcd. */
@@ -19,7 +19,7 @@ export async function addressOf(host: string): Promise<string> {
 /** Called once for each host whose first lookup fails. */
 export type OnUnknownHost = (host: string, error: Error) => void;
 
-/** Maps each URL to the same URL with its host resolved. A host that cannot be resolved is left unchanged. */
+/** Maps each URL to a form for comparisons, with the canonical address of its host, or its name if it has none. */
 export async function withAddresses(
   urls: readonly string[],
   onUnknownHost: OnUnknownHost,
@@ -31,7 +31,7 @@ export async function withAddresses(
     if ("problem" in parsed || parsed.value.host === "") return [text, text];
     const { secure, host, port } = parsed.value;
     const address = await addressWithRetries(domainToASCII(host) || host, untilMs, onUnknownHost);
-    return [text, `${secure ? "https" : "http"}://${address}:${port}`];
+    return [text, `${secure ? "https" : "http"}://${canonicalHost(address)}:${port}`];
   };
   return new Map(await Promise.all([...new Set(urls)].map(resolve)));
 }

@@ -1,6 +1,6 @@
 /** Finds an endpoint that is the proxy itself, which would make connections loop forever. */
 import { networkInterfaces } from "node:os";
-import { hasCode } from "@quorate/base";
+import { canonicalHost, hasCode } from "@quorate/base";
 import type { MemberUrl } from "@quorate/flags";
 import { systemResolver } from "@quorate/tls";
 import type { Endpoint } from "./endpoint-list.ts";
@@ -19,9 +19,12 @@ export async function findOwnAddress<E extends Pick<Endpoint, "host" | "port">>(
   endpoints: readonly E[],
   listen: MemberUrl,
 ): Promise<E | undefined> {
-  const own = new Set(ANY.test(listen.host) ? addressesOfMachine() : await systemResolver.addressesOf(listen.host));
+  const bound = ANY.test(listen.host) ? addressesOfMachine() : await systemResolver.addressesOf(listen.host);
+  const own = new Set(bound.map(canonicalHost));
   const addresses = await Promise.all(endpoints.map(({ host }) => addressesWithTimeout(host)));
-  return endpoints.find(({ port }, i) => port === listen.port && addresses[i]?.some((address) => own.has(address)));
+  return endpoints.find(
+    ({ port }, i) => port === listen.port && addresses[i]?.some((address) => own.has(canonicalHost(address))),
+  );
 }
 
 /** Returns no addresses if the lookup times out. */

@@ -2,6 +2,7 @@
 import type { AuditRule } from "@quorate/api";
 import type { FlagValues, Parsed } from "@quorate/flags";
 import type { LogRotation } from "@quorate/telemetry";
+import { logTargetOf } from "../config/log-output.ts";
 import { parseRotation } from "../config/logging.ts";
 import type { RuleSource } from "../rules/rule-set.ts";
 
@@ -22,7 +23,8 @@ export function auditOf(values: FlagValues): Parsed<{ readonly audit?: AuditConf
     );
     return stray === undefined ? { value: {} } : { problem: `--${stray} requires --audit-log` };
   }
-  if (values.texts("log-outputs").includes(path)) return { problem: "--audit-log must not be one of --log-outputs" };
+  if (values.texts("log-outputs").map(logTargetOf).includes(path))
+    return { problem: "--audit-log must not be one of --log-outputs" };
   const rotation = parseRotation(values.text("audit-rotation-config-json"));
   if ("problem" in rotation) return { problem: `--audit-rotation-config-json: ${rotation.problem}` };
   const file = values.text("audit-policy");

@@ -167,7 +167,7 @@ export const AUTH: readonly FlagRow[] = [
 
 export const LOGGING: readonly FlagRow[] = [
   ["logger", "word", "zap", "Log line style; only zap is supported."],
-  ["log-outputs", "strings", "default", "stderr, stdout or paths of files; default is stderr."],
+  ["log-outputs", "strings", "default", "stderr, stdout, paths of files or file:// URLs; default is stderr."],
   ["log-level", "word", "info", "debug, info, warn, error, panic or fatal."],
   ["log-format", "word", "json", "json or console."],
   ["enable-log-rotation", "bool", "false", "Rotate the log file named in --log-outputs."],

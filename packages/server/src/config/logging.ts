@@ -2,6 +2,7 @@
 
 import { type FlagValues, type Parsed, quote } from "@quorate/flags";
 import { LOG_LEVELS, type LogLevel, type LogOptions, type LogRotation } from "@quorate/telemetry";
+import { logTargetOf } from "./log-output.ts";
 
 /** An error with the exit code that etcd has for it. */
 export type Refusal = { readonly problem: string; readonly exitCode: 1 | 2 };
@@ -9,7 +10,13 @@ export type Refusal = { readonly problem: string; readonly exitCode: 1 | 2 };
 export function logOptions(values: FlagValues): Parsed<LogOptions> | Refusal {
   const logger = values.text("logger");
   if (logger !== "zap") return { problem: `unknown logger option ${quote(logger)}` };
-  const outputs = values.texts("log-outputs");
+  const outputs: string[] = [];
+  for (const output of values.texts("log-outputs")) {
+    const target = logTargetOf(output);
+    if (target === undefined)
+      return { problem: `--log-outputs: ${quote(output)} is not a URL of a local file, such as file:///var/log/q.log` };
+    outputs.push(target);
+  }
   if (outputs.length === 0 || outputs.includes("")) return { problem: "--log-outputs names no output" };
   if (outputs.length > 1 && outputs.includes("default")) {
     return { problem: 'multi logoutput for "default" is not supported yet' };

@@ -2,7 +2,7 @@
  * Compares a member's configured peer URLs with those in the membership. A member with data ignores the flag, so after
  * a change of address the others keep dialling the old one. As at the first start, a host name equals its address.
  */
-import { parseMemberUrl } from "@quorate/base";
+import { canonicalHost, parseMemberUrl } from "@quorate/base";
 import type { StructuredLogger } from "@quorate/telemetry";
 
 export type PeerUrlDeps = {
@@ -66,6 +66,6 @@ export class PeerUrlCheck {
     if ("problem" in url || url.value.host === "") return [text];
     const { secure, host, port } = url.value;
     const addresses = await this.#deps.addressesOf(host).catch(() => []);
-    return [host, ...addresses].map((address) => `${secure} ${address} ${port}`);
+    return [host, ...addresses].map((address) => `${secure} ${canonicalHost(address)} ${port}`);
   }
 }
