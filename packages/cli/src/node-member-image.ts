@@ -1,5 +1,6 @@
 /** Reads a member's database as a bbolt file, without replaying its WAL. It never writes to the member's directory. */
-import { createReadStream, existsSync } from "node:fs";
+import { createReadStream } from "node:fs";
+import { pathExists } from "@quorate/files";
 import { writeEtcdBackend } from "@quorate/server";
 import {
   type DataDir,
@@ -27,7 +28,7 @@ export async function openMemberImage(dir: DataDir, logStart: number): Promise<M
   const file = findBackend(dir);
   const backend = file === undefined ? undefined : await imageOfBackend(file);
   const received = imageFile(dir, { index: logStart });
-  if ((backend !== undefined && backend.index >= logStart) || !existsSync(received)) return backend;
+  if ((backend !== undefined && backend.index >= logStart) || !pathExists(received)) return backend;
   await backend?.close();
   return received === findNativeImage(dir, logStart) ? imageOfBackend(received) : imageOfBbolt(received, logStart);
 }

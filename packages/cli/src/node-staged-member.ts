@@ -2,8 +2,9 @@
  * Creates a member's data directory under a temporary name, and renames it to `member` once everything is on disk. An
  * interrupted run is therefore never mistaken for a member, and the next run starts over.
  */
-import { existsSync, readdirSync, rmdirSync, statSync } from "node:fs";
+import { readdirSync, rmdirSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { pathExists } from "@quorate/files";
 import { createNodeDisk, type DataDir, dataDir, LOCK_NAME, lockDataDir } from "@quorate/storage";
 import { removeTree } from "./node-temp-file.ts";
 import { withCleanUpOnExit } from "./node-termination.ts";
@@ -18,7 +19,7 @@ export type MemberDirs = {
 
 /** True if the directory is missing, or has only a lock file, lost+found or the remains of an earlier attempt. */
 export function isUnusedDir(root: string, unfinished: string): boolean {
-  if (!existsSync(root)) return true;
+  if (!pathExists(root)) return true;
   const nothing = [LOCK_NAME, "lost+found", unfinished];
   return statSync(root).isDirectory() && readdirSync(root).every((name) => nothing.includes(name));
 }
@@ -61,11 +62,11 @@ export async function createMemberDir<T>(
 /** Call before creating a directory. Returns a function that removes it, and the parents created for it. */
 function prepareUndo(path: string): () => void {
   const missing: string[] = [];
-  for (let at = resolve(path); !existsSync(at) && at !== dirname(at); at = dirname(at)) missing.push(at);
+  for (let at = resolve(path); !pathExists(at) && at !== dirname(at); at = dirname(at)) missing.push(at);
   return () => {
     const [own, ...parents] = missing;
     if (own !== undefined) removeTree(own);
     // Remove a parent only if it is empty, because another process may have put files there meanwhile.
-    for (const parent of parents) if (existsSync(parent) && readdirSync(parent).length === 0) rmdirSync(parent);
+    for (const parent of parents) if (pathExists(parent) && readdirSync(parent).length === 0) rmdirSync(parent);
   };
 }

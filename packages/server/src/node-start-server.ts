@@ -28,14 +28,14 @@ type Exit = "stop" | "abandon" | "kill";
  */
 export async function startServer(config: Config, deps: ServerDeps): Promise<RunningServer> {
   const audit = config.audit && (await openAudit(config.audit, config.name, deps.logger));
-  const server = new RepairingServer(config, deps, audit);
   try {
+    const server = new RepairingServer(config, deps, audit);
     await server.open();
+    return server;
   } catch (error) {
     await audit?.close();
     throw error;
   }
-  return server;
 }
 
 class RepairingServer implements RunningServer {

@@ -4,7 +4,8 @@
  */
 import * as fs from "node:fs";
 import type { Disk, DiskFile, OpenMode } from "@quorate/base";
-import { syncPathNow } from "@quorate/files";
+import { messageOf } from "@quorate/base";
+import { isDenied, pathExists, syncPathNow } from "@quorate/files";
 import { StorageError, type StorageErrorCode } from "./errors.ts";
 import { lockByAddon } from "./node-file-lock.ts";
 
@@ -23,8 +24,8 @@ const CODES: Readonly<Record<string, StorageErrorCode>> = { ENOENT: "NotFound", 
 export type WaitForSpace = () => boolean;
 
 /**
- * The file system. Failures are StorageErrors: `NotFound`, `Exists`, otherwise `IoFailed`. A write that failed on a
- * full disk may be retried; a failed sync must never be.
+ * The file system. Failures are StorageErrors: `NotFound`, `Exists`, `BadDataDir` if `exists` is denied, otherwise
+ * `IoFailed`. A write that failed on a full disk may be retried; a failed sync must never be.
  */
 export function createNodeDisk(waitForSpace: WaitForSpace = () => false): Disk {
   return {
@@ -34,7 +35,7 @@ export function createNodeDisk(waitForSpace: WaitForSpace = () => false): Disk {
       fs.closeSync(fd);
       throw new StorageError("Locked", `${path} is in use by another process`, { path });
     },
-    exists: (path) => fs.existsSync(path),
+    exists,
     list: (dir) => attempt(dir, () => fs.readdirSync(dir).sort()),
     makeDir: (dir) => attempt(dir, () => void fs.mkdirSync(dir, { recursive: true, mode: DIRECTORY_MODE })),
     rename: (from, to) => attempt(from, () => retryIfFull(waitForSpace, () => fs.renameSync(from, to))),
@@ -109,5 +110,14 @@ function attempt<T>(path: string, operation: () => T): T {
       { path },
       cause,
     );
+  }
+}
+
+function exists(path: string): boolean {
+  try {
+    return pathExists(path);
+  } catch (cause) {
+    const code = isDenied(cause) ? "BadDataDir" : "IoFailed";
+    throw new StorageError(code, `cannot read ${path}: ${messageOf(cause)}`, { path }, cause);
   }
 }

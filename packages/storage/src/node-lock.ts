@@ -9,7 +9,6 @@ import {
   accessSync,
   closeSync,
   constants,
-  existsSync,
   fstatSync,
   mkdirSync,
   openSync,
@@ -21,7 +20,7 @@ import {
 import { createServer, type Server } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import { hasCode, messageOf, platformOf } from "@quorate/base";
-import { nearestExisting, syncPathNow } from "@quorate/files";
+import { nearestExisting, pathExists, syncPathNow } from "@quorate/files";
 import { LOCK_NAME } from "./data-dir.ts";
 import { StorageError } from "./errors.ts";
 import { type FileLock, lockByAddon, lockByCommand, shareByAddon } from "./node-file-lock.ts";
@@ -82,7 +81,7 @@ export async function lockDataDirForReading(root: string): Promise<DataDirLock> 
     if (!hasCode(error, "BadDataDir")) throw error;
   }
   const path = join(root, LOCK_NAME);
-  if (!existsSync(path)) return { release: async () => {} };
+  if (!pathExists(path)) return { release: async () => {} };
   const fd = openForLock(root, path, constants.O_RDONLY);
   if (shareByAddon(fd) ?? !isInProcLocks(fd)) return { release: async () => closeSync(fd) };
   closeSync(fd);
@@ -125,7 +124,7 @@ function firstOf(ways: readonly FileLock[], fd: number): boolean | undefined {
 
 /** False if the previous holder has removed the file since it was opened. */
 function isSameFile(path: string, fd: number): boolean {
-  return existsSync(path) && statSync(path).ino === fstatSync(fd).ino;
+  return pathExists(path) && statSync(path).ino === fstatSync(fd).ino;
 }
 
 /**

@@ -2,10 +2,10 @@
  * Chooses the ports of a local cluster, and saves them in the cluster's directory. Every later start must use the same
  * ports, because the peer URLs are part of the replicated state.
  */
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { replaceFile } from "@quorate/files";
+import { pathExists, replaceFile } from "@quorate/files";
 
 export type Ports = {
   readonly client: readonly number[];
@@ -38,7 +38,7 @@ export function memberName(ports: Ports, i: number): string {
 export async function portsFor(dataDir: string, layout: Layout, preferred: Ports): Promise<Ports> {
   const file = join(dataDir, "cluster.json");
   const { members = DEFAULT_MEMBERS, replicas = 0, basePort } = layout;
-  if (existsSync(file)) {
+  if (pathExists(file)) {
     const ports = readPorts(file);
     checkLayout(ports, layout, dataDir);
     await requireFree(ports, `the cluster in ${dataDir} needs it. Is that cluster running already?`);

@@ -2,10 +2,11 @@
  * `etcdutl defrag`: replaces a stopped member's database with a copy that has no free pages. The file keeps its format
  * and its owner, and the replacement is one rename, so an interrupted run loses nothing.
  */
-import { existsSync, lchownSync, readdirSync, rmSync, statSync } from "node:fs";
+import { lchownSync, readdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { formatBytes } from "@quorate/base";
+import { pathExists } from "@quorate/files";
 import { findEtcdBackend, writeEtcdBackend } from "@quorate/server";
 import {
   BboltImage,
@@ -35,7 +36,7 @@ const UNFINISHED = /\.tmp-defragment|^tmp\d+-\d+-db$/;
 export async function defragmentDirectory(root: string): Promise<string> {
   const dir = dataDir(root);
   // Check this first, because taking the lock would create the directory if its name is mistyped.
-  if (!existsSync(dir.snap)) throw new Error(`${root} is not a member's data directory`);
+  if (!pathExists(dir.snap)) throw new Error(`${root} is not a member's data directory`);
   const lock = await lockDataDir(root);
   try {
     const [ours, etcds] = [findBackend(dir), findEtcdBackend(dir)?.path];

@@ -7,9 +7,9 @@
  *     DIR/export.tmp/member/snap/db           the backend
  *     DIR/member                              renamed when everything is on disk
  */
-import { existsSync } from "node:fs";
 import { relative, sep } from "node:path";
 import { assert, bytesFromLatin1, hasCode, latin1FromBytes, messageOf, StartError } from "@quorate/base";
+import { pathExists } from "@quorate/files";
 import { quote } from "@quorate/flags";
 import type { ClusterMember } from "@quorate/machine";
 import { decodeRevision } from "@quorate/mvcc";
@@ -81,7 +81,7 @@ export async function exportMember(request: ExportRequest, progress: Progress): 
 }
 
 function checkDirs(source: DataDir, to: string): void {
-  if (!existsSync(source.root)) throw badData(`data-dir ${quote(source.root)} does not exist`);
+  if (!pathExists(source.root)) throw badData(`data-dir ${quote(source.root)} does not exist`);
   if (!hasWal(createNodeDisk(), source)) {
     const advice = "if it is elsewhere, set --wal-dir";
     throw badData(`data-dir ${quote(source.root)} has no member: there is no WAL in ${source.wal}; ${advice}`);

@@ -3,10 +3,11 @@
  * from that file. In a Quorate data directory, the file is only a copy, which may be outdated, damaged or missing. So
  * this code reads the member's backend and WAL instead.
  */
-import { existsSync, mkdirSync, realpathSync, statSync } from "node:fs";
+import { mkdirSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { assert, hasCode, messageOf } from "@quorate/base";
+import { isDenied, pathExists } from "@quorate/files";
 import { findEtcdBackend } from "@quorate/server";
 import {
   type DataDir,
@@ -47,7 +48,7 @@ export function findMemberSource(file: string): MemberSource | undefined {
   const path = realPathOf(file);
   const snap = dirname(path);
   if (basename(path) !== "db" || basename(snap) !== "snap") return undefined;
-  if (existsSync(path) && hasDigest(statSync(path).size)) return undefined;
+  if (pathExists(path) && hasDigest(statSync(path).size)) return undefined;
   const dir = { root: dirname(dirname(snap)), snap, wal: join(dirname(snap), "wal") };
   const backend = findBackend(dir);
   if (backend === undefined) return undefined;
@@ -85,7 +86,8 @@ function appliedIndexOf(backend: string): number {
     const pages = new PinnedPages(backend, undefined);
     void pages.close();
     return pages.applied.index;
-  } catch {
+  } catch (error) {
+    if (isDenied(error)) throw error;
     return -1;
   }
 }
@@ -107,7 +109,7 @@ export async function readMember(member: MemberSource, staging: DataDir, progres
       return await readOnce(dir, staging, progress);
     } catch (error) {
       if (running && attempt < RUNNING_ATTEMPTS) continue;
-      const alone = existsSync(file) ? `; to restore from ${file} alone, copy it to another directory` : "";
+      const alone = pathExists(file) ? `; to restore from ${file} alone, copy it to another directory` : "";
       const text = running ? `${member.backend} could not be read in one state, and ${stopIt}` : messageOf(error);
       throw new BadFileError(`${text}${alone}`, { cause: error });
     }

@@ -6,7 +6,7 @@
  *     DIR/restore.tmp/member/wal,snap  a log that starts with a snapshot of those members
  *     DIR/member                       renamed when everything is on disk
  */
-import { existsSync, rmSync, statSync } from "node:fs";
+import { rmSync, statSync } from "node:fs";
 import {
   assert,
   type BucketName,
@@ -16,6 +16,7 @@ import {
   StartError,
   silentLogger,
 } from "@quorate/base";
+import { pathExists } from "@quorate/files";
 import { quote } from "@quorate/flags";
 import { Alarms, Cluster, encodeMember } from "@quorate/machine";
 import { v2Document } from "@quorate/member";
@@ -100,7 +101,7 @@ export function checkDirs({ dataDir: root, walDir }: RestoreRequest): void {
   if (!isUnusedDir(root, UNFINISHED_RESTORE)) {
     throw new StartError("BadData", `data-dir ${quote(root)} not empty or could not be read`);
   }
-  if (walDir !== undefined && existsSync(walDir)) throw new StartError("BadData", `wal-dir ${quote(walDir)} exists`);
+  if (walDir !== undefined && pathExists(walDir)) throw new StartError("BadData", `wal-dir ${quote(walDir)} exists`);
 }
 
 type Work = { readonly request: RestoreRequest; readonly progress: Reporter };

@@ -1,5 +1,6 @@
 /** Computes the figures of `snapshot status`. For a member's snap/db, it reads the backend and the WAL instead. */
-import { existsSync } from "node:fs";
+
+import { pathExists } from "@quorate/files";
 import { BboltImage, type DataDir, dataDir } from "@quorate/storage";
 import { saveImage } from "../node-member-image.ts";
 import { inTempFolder } from "../node-temp-file.ts";
@@ -21,7 +22,7 @@ export async function readStatus(file: string, progress: Reporter): Promise<Snap
 async function statusOfMember(member: MemberSource, progress: Reporter): Promise<SnapshotStatus> {
   const { file, backend } = member;
   const data = `the member's data is in ${backend} and its WAL, which these figures and a restore from this path use`;
-  const hasCopy = existsSync(file);
+  const hasCopy = pathExists(file);
   progress.say(hasCopy ? `Warning: ${data}` : `Warning: ${file} does not exist: ${data}`);
   if (hasCopy) withFile(file, (source) => checkCopy(file, source, progress));
   return inTempFolder(member.dir.root, async (folder) => {

@@ -2,9 +2,9 @@
  * Checks a data directory before anything is written to it. The contents of the WAL and the backend are checked when
  * they are opened.
  */
-import { existsSync, readdirSync, statSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { platformOf, REPLACE_MEMBER, StartError } from "@quorate/base";
-import { nearestExisting } from "@quorate/files";
+import { nearestExisting, pathExists } from "@quorate/files";
 import { OWN_CERTIFICATES } from "@quorate/flags";
 import {
   createNodeDisk,
@@ -74,19 +74,19 @@ export function permissionProblem({ root }: DataDir): string | undefined {
 
 /** Returns true if the directory has raft snapshot files, in which case the WAL may not start at the first entry. */
 export function hasSnapshots({ snap }: DataDir): boolean {
-  return existsSync(snap) && readdirSync(snap).some((name) => name.endsWith(".snap"));
+  return pathExists(snap) && readdirSync(snap).some((name) => name.endsWith(".snap"));
 }
 
 function checkUsable({ root }: DataDir): void {
-  if (existsSync(`${root}/proxy`)) {
+  if (pathExists(`${root}/proxy`)) {
     throw new StartError("BadData", `${root} holds the data of an old etcd proxy; use another directory`);
   }
-  if (existsSync(`${root}/member`)) return;
+  if (pathExists(`${root}/member`)) return;
   for (const [unfinished, what, command] of [
     [UNFINISHED_RESTORE, "a restore", "quorate snapshot restore"],
     [UNFINISHED_EXPORT, "an export", "quorate export"],
   ] as const) {
-    if (existsSync(`${root}/${unfinished}`)) {
+    if (pathExists(`${root}/${unfinished}`)) {
       const text = `${root} holds ${what} that was not finished: run \`${command}\` again`;
       throw new StartError("BadData", `${text}, or move the directory aside to start with nothing`);
     }

@@ -4,7 +4,6 @@
  * This module also maintains the marker file `member/forced-index`, which exists only if the latest start had the flag.
  * The marker lets the next start notice that an operator forgot to remove the flag.
  */
-import { readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { messageOf, StartError, silentLogger } from "@quorate/base";
 import {
@@ -28,6 +27,7 @@ import { findEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
 import { type JoiningDeps, servingPeers } from "../join/node-joining.ts";
 import type { FirstStart } from "../member/node-open-member.ts";
 import { readHistoryRecord } from "./node-history-file.ts";
+import { readRecordFile } from "./node-record-file.ts";
 
 type Log = ReturnType<typeof readStoredLog>;
 
@@ -127,8 +127,8 @@ export async function recordStart(
   forcedIndex: number | undefined,
   logger: StructuredLogger,
 ): Promise<void> {
-  if (forcedIndex === readForcedIndex(dir)) return;
   try {
+    if (forcedIndex === readForcedIndex(dir)) return;
     if (forcedIndex !== undefined) return await replaceFile(pathOf(dir), `${forcedIndex}\n`, 0o600);
     await rm(pathOf(dir));
     await syncPath(`${dir.root}/member`);
@@ -152,12 +152,8 @@ function readLog(options: Config, dir: DataDir): Log | undefined {
 }
 
 function readForcedIndex(dir: DataDir): number | undefined {
-  try {
-    const index = Number.parseInt(readFileSync(pathOf(dir), "latin1"), 10);
-    return Number.isNaN(index) ? undefined : index;
-  } catch {
-    return undefined;
-  }
+  const index = Number.parseInt(readRecordFile(pathOf(dir)) ?? "", 10);
+  return Number.isNaN(index) ? undefined : index;
 }
 
 function pathOf({ root }: DataDir): string {

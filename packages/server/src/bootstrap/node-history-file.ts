@@ -9,7 +9,7 @@ import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode, type Logger, StartError, silentLogger } from "@quorate/base";
+import { type Logger, StartError, silentLogger } from "@quorate/base";
 import {
   describeHistory,
   formatHistoryFile,
@@ -20,6 +20,7 @@ import {
 } from "@quorate/control";
 import { replaceFile } from "@quorate/files";
 import { type DataDir, dataDir } from "@quorate/storage";
+import { textAfterFailure } from "./node-record-file.ts";
 
 const NAME = "history.json";
 
@@ -72,7 +73,7 @@ function pathsOf({ root, wal }: DataDir): string[] {
 }
 
 async function readRecord(path: string, logger: Pick<Logger, "warn">): Promise<HistoryRecord> {
-  const text = await readFile(path, "utf8").catch((error: unknown) => (hasCode(error, "ENOENT") ? undefined : ""));
+  const text = await readFile(path, "utf8").catch((error: unknown) => textAfterFailure(path, error));
   if (text === undefined) return UNMARKED;
   const record = parseHistoryFile(text);
   if (record === undefined) logger.warn(`${path} is damaged: taking the history ID from the other members`);

@@ -4,9 +4,10 @@
  * planning has succeeded.
  */
 
-import { existsSync, mkdirSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { StartError } from "@quorate/base";
 import { type Admission, type ClusterVersion, claimVersion, LEARNING } from "@quorate/control";
+import { pathExists } from "@quorate/files";
 import { textsOf } from "@quorate/flags";
 import type { OnUnknownHost } from "@quorate/http";
 import { type ClusterMember, encodeMember } from "@quorate/machine";
@@ -80,7 +81,7 @@ export async function planStart(
   if (options.restore !== undefined && deps.backups === undefined) throw new StartError("BadCluster", NO_BACKUP_PORT);
   try {
     for (const path of paths) {
-      if (locksFirst || existsSync(path === dir.wal ? path : `${path}/member`)) await locks.take(path);
+      if (locksFirst || pathExists(path === dir.wal ? path : `${path}/member`)) await locks.take(path);
     }
     if (options.restore !== undefined) await new Staging(dir).finishInstall();
     let plan = await planFor(options, dir, deps);

@@ -5,7 +5,7 @@
  * that of its data. The claim is then saved in `member/restored-version`, so that later starts may repeat it. The file
  * is removed once a start no longer skips a version.
  */
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import {
   type ClusterVersion,
   claimVersion,
@@ -14,7 +14,7 @@ import {
   QUICK_REQUEST,
   skipsVersion,
 } from "@quorate/control";
-import { replaceFile } from "@quorate/files";
+import { pathExists, replaceFile } from "@quorate/files";
 import { type DataDir, readStoredLog } from "@quorate/storage";
 import type { PeerClient } from "../peers/node-peer-client.ts";
 import { askVersion } from "./node-join.ts";
@@ -35,7 +35,7 @@ export async function claimInDirectory(
     rmSync(path, { force: true });
     return claim;
   }
-  const earlierClaim = (existsSync(path) && readFileSync(path, "latin1").trim()) || undefined;
+  const earlierClaim = (pathExists(path) && readFileSync(path, "latin1").trim()) || undefined;
   const log = readStoredLog(dir);
   const isFreshRestore = log.snapshot?.metadata.term === 1 && log.entries.length === 0;
   const { timeoutMs, connectMs } = QUICK_REQUEST;

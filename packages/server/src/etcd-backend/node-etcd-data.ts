@@ -4,7 +4,7 @@
  * ran.
  */
 
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import {
@@ -17,7 +17,7 @@ import {
   StartError,
 } from "@quorate/base";
 import { votersInLog } from "@quorate/control";
-import { replaceFile } from "@quorate/files";
+import { pathExists, replaceFile } from "@quorate/files";
 import { Cluster, type ClusterMember, formatConfState, memberRow } from "@quorate/machine";
 import { type ConfState, newConfState, newSnapshotMetadata, type SnapshotMetadata } from "@quorate/proto";
 import {
@@ -68,7 +68,7 @@ export function findEtcdBackend(dir: DataDir, onIgnored: (error: unknown) => voi
   if (ours === undefined) return readChecked(dir);
   const path = etcdBackendPath(dir);
   try {
-    if (!existsSync(path) || !isModifiedByEtcd(path, ours)) return undefined;
+    if (!pathExists(path) || !isModifiedByEtcd(path, ours)) return undefined;
     const etcd = readEtcdBackend(dir);
     if (etcd === undefined) return undefined;
     if (!hasWal(createNodeDisk(), dir)) return etcd;
@@ -92,7 +92,7 @@ export function findEtcdBackend(dir: DataDir, onIgnored: (error: unknown) => voi
 function isModifiedByEtcd(path: string, ours: string): boolean {
   const { isModified, txid } = withImage(path, (image) => image);
   const note = importNoteOf(ours);
-  return isModified && !(existsSync(note) && readFileSync(note, "latin1") === `${txid}`);
+  return isModified && !(pathExists(note) && readFileSync(note, "latin1") === `${txid}`);
 }
 
 function importNoteOf(backend: string): string {
@@ -116,7 +116,7 @@ function readChecked(dir: DataDir): EtcdBackend | undefined {
  */
 export function readEtcdBackend(dir: DataDir): EtcdBackend | undefined {
   const path = etcdBackendPath(dir);
-  if (!existsSync(path) || statSync(path).size === 0) return undefined;
+  if (!pathExists(path) || statSync(path).size === 0) return undefined;
   return withImage(path, (image) => {
     const rows = new MemoryBackend();
     for (const name of METADATA_BUCKETS)
@@ -267,7 +267,7 @@ export async function writeEtcdBackend(
 }
 
 export async function removeEtcdBackend(dir: DataDir): Promise<void> {
-  if (!existsSync(etcdBackendPath(dir))) return;
+  if (!pathExists(etcdBackendPath(dir))) return;
   await rm(etcdBackendPath(dir));
   createNodeDisk().syncDir(dir.snap);
 }

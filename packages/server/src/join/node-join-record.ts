@@ -5,8 +5,8 @@
  * The file tells a restarted learner that it came from --join, and was not added by an operator. The file also lists
  * the peers, because the backend may not have a member list yet.
  */
-import { existsSync, readFileSync, rmSync } from "node:fs";
-import { replaceFile } from "@quorate/files";
+import { readFileSync, rmSync } from "node:fs";
+import { pathExists, replaceFile } from "@quorate/files";
 import { type ClusterMember, formatMember, parseMembers } from "@quorate/machine";
 import type { DataDir } from "@quorate/storage";
 
@@ -16,7 +16,7 @@ export function writeJoinRecord(dir: DataDir, members: readonly ClusterMember[])
 
 /** Returns the members at the time of the join, or undefined if there is no unfinished join. */
 export function readJoinRecord(dir: DataDir): readonly ClusterMember[] | undefined {
-  return existsSync(pathOf(dir)) ? (parseMembers(readFileSync(pathOf(dir), "utf8")) ?? []) : undefined;
+  return pathExists(pathOf(dir)) ? (parseMembers(readFileSync(pathOf(dir), "utf8")) ?? []) : undefined;
 }
 
 export function removeJoinRecord(dir: DataDir): void {

@@ -2,9 +2,9 @@
  * Opens or creates a member's WAL, backend and key index, and checks that they match. The backend's applied index must
  * not be after the WAL's last entry, or before the snapshot at which the WAL starts.
  */
-import { existsSync } from "node:fs";
 import { messageOf, REPLACE_MEMBER, StartError } from "@quorate/base";
 import { forcedHistory, forceNewCluster, type HistoryRecord } from "@quorate/control";
+import { pathExists } from "@quorate/files";
 import type { Machine, MachineOptions } from "@quorate/machine";
 import { confStateOf, type FoundLog, hardStateOf, lastIndexOf, type MemberStart, memberStart } from "@quorate/member";
 import { decodeWalMetadata, encodeWalMetadata, newWalMetadata } from "@quorate/proto";
@@ -224,7 +224,7 @@ async function makeBackend(options: OpenOptions, restored: Restored): Promise<st
   const { dir, quotaBytes } = options;
   const snapshot = restored.snapshot?.metadata;
   // Prefer a snapshot file received from a peer, because etcd's backend file is older and may be damaged.
-  if (snapshot !== undefined && existsSync(imageFile(dir, snapshot)))
+  if (snapshot !== undefined && pathExists(imageFile(dir, snapshot)))
     return importSnapshot(dir, positionOf(snapshot), quotaBytes);
   const etcd = readEtcdBackend(dir);
   if (etcd !== undefined && etcd.applied.index >= (snapshot?.index ?? 0))

@@ -2,10 +2,10 @@
  * Keeps a damaged backend for later diagnosis. A repair moves the backend and its index checkpoint to
  * `member/damaged-TIME`. At most one damaged backend is kept, and it is deleted if the member needs the space.
  */
-import { existsSync } from "node:fs";
 import { readdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { hasCode } from "@quorate/base";
+import { pathExists } from "@quorate/files";
 import {
   createNodeDisk,
   type DataDir,
@@ -29,7 +29,7 @@ export async function setAside(dir: DataDir, path: string): Promise<void> {
   await removeEtcdBackend(dir);
   for (let file = findBackend(dir); file !== undefined; file = findBackend(dir)) {
     // If `path` exists, an interrupted repair has already moved the damaged backend, and `file` is its replacement.
-    if (!existsSync(path)) await moveUnlessOnOtherDisk(dirname(file), path);
+    if (!pathExists(path)) await moveUnlessOnOtherDisk(dirname(file), path);
     await discardBackend(file);
     for (const parent of [dirname(path), dirname(dirname(file))]) createNodeDisk().syncDir(parent);
   }

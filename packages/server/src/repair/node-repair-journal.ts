@@ -1,5 +1,4 @@
 /** Keeps a member's record of its repairs in `member/repair.json`. The file exists only after a repair has begun. */
-import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import {
   NO_REPAIRS,
@@ -14,6 +13,7 @@ import {
 } from "@quorate/control";
 import { replaceFile } from "@quorate/files";
 import type { DataDir } from "@quorate/storage";
+import { readRecordFile } from "../bootstrap/node-record-file.ts";
 
 export class RepairJournal {
   readonly #path: string;
@@ -22,11 +22,8 @@ export class RepairJournal {
 
   constructor(dir: DataDir) {
     this.#path = join(dirname(dir.snap), "repair.json");
-    try {
-      this.#record = parseRepairRecord(readFileSync(this.#path, "utf8"));
-    } catch {
-      this.#record = NO_REPAIRS;
-    }
+    const text = readRecordFile(this.#path);
+    this.#record = text === undefined ? NO_REPAIRS : parseRepairRecord(text);
   }
 
   get record(): RepairRecord {

@@ -6,12 +6,12 @@
  *     DIR/restore-from.tmp/staged-PLAN-MEMBER-CLUSTER  a complete `member` directory
  *     DIR/member                                       the same, once the members have agreed
  */
-import { existsSync, readdirSync, realpathSync } from "node:fs";
+import { readdirSync, realpathSync } from "node:fs";
 import { copyFile, mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { assert, idToHex } from "@quorate/base";
 import type { Staged } from "@quorate/control";
-import { renameDurably } from "@quorate/files";
+import { pathExists, renameDurably } from "@quorate/files";
 import { createNodeDisk, type DataDir, dataDir, hasWal } from "@quorate/storage";
 import { removeHistoryRecord } from "../bootstrap/node-history-file.ts";
 import { removeJoinRecord } from "../join/node-join-record.ts";
@@ -83,7 +83,7 @@ export class Staging {
    * --restore-from calls this too, in case a crash interrupted those steps.
    */
   async finishInstall(): Promise<void> {
-    if (!existsSync(this.#folder)) return;
+    if (!pathExists(this.#folder)) return;
     const disk = createNodeDisk();
     const inside = dataDir(this.#dir.root);
     if (hasWal(disk, inside)) await this.#moveWal(inside.wal);
@@ -101,7 +101,7 @@ export class Staging {
     await mkdir(wal, { recursive: true, mode: 0o700 });
     if (realpathSync(from) === realpathSync(wal)) return;
     const temp = join(wal, FOLDER);
-    for (const name of readdirSync(from).filter((one) => one.endsWith(".wal") && !existsSync(join(wal, one)))) {
+    for (const name of readdirSync(from).filter((one) => one.endsWith(".wal") && !pathExists(join(wal, one)))) {
       await copyFile(join(from, name), temp);
       await renameDurably(temp, join(wal, name), wal);
     }
@@ -116,13 +116,13 @@ export class Staging {
   async #clear(member: string): Promise<void> {
     removeHistoryRecord(this.#dir);
     removeJoinRecord(this.#dir);
-    if (!existsSync(member)) return;
+    if (!pathExists(member)) return;
     const hasFiles = readdirSync(member, { recursive: true, withFileTypes: true }).some((one) => !one.isDirectory());
     await (hasFiles ? rename(member, `${member}.before-restore-${Date.now()}`) : rm(member, REMOVAL));
   }
 
   get #names(): string[] {
-    return existsSync(this.#folder) ? readdirSync(this.#folder) : [];
+    return pathExists(this.#folder) ? readdirSync(this.#folder) : [];
   }
 
   get #stagedName(): string | undefined {

@@ -6,11 +6,11 @@
  *     member/backend/0000000000000000/db.lmdb     began empty
  *     member/backend/00000000000186a0/db.lmdb     began with a snapshot at 100,000
  */
-import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from "node:fs";
+import { mkdirSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { copyFile, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { hasCode } from "@quorate/base";
-import { renameDurably, syncPath } from "@quorate/files";
+import { pathExists, renameDurably, syncPath } from "@quorate/files";
 import { encodeUtf8 } from "@quorate/proto";
 import type { DataDir } from "../data-dir.ts";
 import { createNodeDisk } from "../node-disk.ts";
@@ -35,11 +35,11 @@ export function mapBytes(quotaBytes: number): number {
 /** Returns the path of the newest complete backend, or undefined if there is none. */
 export function findBackend(dir: DataDir): string | undefined {
   const root = rootOf(dir);
-  if (!existsSync(root)) return undefined;
-  const whole = readdirSync(root)
-    .filter((name) => /^[0-9a-f]{16}$/.test(name) && existsSync(join(root, name, FILE_NAME)))
-    .sort();
-  const newest = whole[whole.length - 1];
+  if (!pathExists(root)) return undefined;
+  const newest = readdirSync(root)
+    .filter((name) => /^[0-9a-f]{16}$/.test(name))
+    .sort()
+    .findLast((name) => pathExists(join(root, name, FILE_NAME)));
   return newest === undefined ? undefined : join(root, newest, FILE_NAME);
 }
 
@@ -85,7 +85,7 @@ export function imageFile(dir: DataDir, { index }: Pick<ImagePosition, "index">)
  */
 export function findNativeImage(dir: DataDir, index: number): string | undefined {
   const image = join(dir.snap, nativeImageName(index));
-  return existsSync(image) ? image : undefined;
+  return pathExists(image) ? image : undefined;
 }
 
 /** Creates a backend from the database file that was received with a snapshot. Returns the backend's path. */

@@ -6,7 +6,6 @@
  *     put, delete -> open buffer --startCommit--> sealed buffer --writer: one transaction--> file
  *     get, range  <- open buffer, then            sealed buffer, then                        file
  */
-import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import {
   type AppliedPosition,
@@ -18,6 +17,7 @@ import {
   type HostBackend,
   platformOf,
 } from "@quorate/base";
+import { pathExists } from "@quorate/files";
 import { LOCK_NAME } from "../data-dir.ts";
 import { StorageError } from "../errors.ts";
 import { type DataDirLock, lockDataDir } from "../node-lock.ts";
@@ -61,7 +61,7 @@ const REST_FACTOR = { afterStop: 9, afterCrash: 1 } as const;
 export async function openLmdbBackend(options: LmdbBackendOptions): Promise<LmdbBackend> {
   checkAddressSpace(options.file, minMapBytes(fileBytesOf(options.file)));
   // A clean close removes the lock file, so a leftover lock file means a crash.
-  const hasCrashed = existsSync(join(dirname(options.file), LOCK_NAME));
+  const hasCrashed = pathExists(join(dirname(options.file), LOCK_NAME));
   const lock = await lockDataDir(dirname(options.file));
   removeUnfinishedCopy(options.file);
   const backend = new LmdbBackend(options, lock, hasCrashed);

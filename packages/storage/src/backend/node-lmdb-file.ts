@@ -3,10 +3,10 @@
  * is built under a temporary name, and renamed when it is complete. So an incomplete file with the final name always
  * means damage, and never an interrupted creation.
  */
-import { chmodSync, closeSync, existsSync, openSync, readSync, renameSync, rmSync, statSync } from "node:fs";
+import { chmodSync, closeSync, openSync, readSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { BUCKETS, type BucketName, hasCode, messageOf } from "@quorate/base";
-import { syncPathNow } from "@quorate/files";
+import { pathExists, syncPathNow } from "@quorate/files";
 import { openFileSource } from "../bbolt/node-file-source.ts";
 import { REMEDY, StorageError } from "../errors.ts";
 import { Digest, digestKey, encodeDigest } from "./bucket-digest.ts";
@@ -101,7 +101,7 @@ export function removeLmdbFile(file: string): void {
  * @throws StorageError if LMDB must not open the file.
  */
 export function inspectLmdbFile(file: string): boolean {
-  if (!existsSync(file)) return false;
+  if (!pathExists(file)) return false;
   const { size } = statSync(file);
   const header = readHeader(file);
   if (size < header.usedBytes) throw unusable(file, `it is truncated: ${size} of ${header.usedBytes} bytes are left`);

@@ -5,8 +5,9 @@
  * One read transaction for the whole scan would keep LMDB from reusing free pages. So each step reads the newest
  * commit. The writer reports its changes to the scan, which corrects its digest for rows that it has already passed.
  */
-import { existsSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { rmSync, statSync, writeFileSync } from "node:fs";
 import { BUCKETS, type BucketName, compareBytes, EMPTY_BYTES } from "@quorate/base";
+import { pathExists } from "@quorate/files";
 import { type FileSource, openFileSource } from "../bbolt/node-file-source.ts";
 import { Digest } from "./bucket-digest.ts";
 import { successor } from "./image-content.ts";
@@ -58,7 +59,7 @@ export function verifyAtOpen(file: string): Verified {
     const digests = BUCKETS.map((bucket) => (bucket === "key" ? pages.digest(bucket) : verifyBucket(pages, bucket)));
     const keys = pages.tree("key").shape;
     if (HEADER_PAGES + claims.claimed + keys.pages > filePages) throw pages.damaged("it counts more pages than it has");
-    if (keys.pages * header.pageBytes <= VERIFY_AT_OPEN_BYTES || existsSync(suspectMarker(file))) {
+    if (keys.pages * header.pageBytes <= VERIFY_AT_OPEN_BYTES || pathExists(suspectMarker(file))) {
       digests[BUCKETS.indexOf("key")] = verifyBucket(pages, "key");
       rmSync(suspectMarker(file), { force: true });
       return { digests, rest: undefined };
