@@ -20,3 +20,7 @@ test("the values of an enum are inlined, and its object still serves other uses"
   const inlined = withInlinedNumbers('const Kind = { A: 0, B: 1 };\nf(Kind.B, "Kind.B", Kind[x]);');
   assert.equal(inlined, 'const Kind$ = { A: 0, B: 1 };\nf(1, "Kind.B", Kind$[x]);\n');
 });
+
+test("products and infinities are inlined too", () => {
+  assert.equal(withInlinedNumbers("const MAX = 2 * 1024;\nf(MAX, Number.NEGATIVE_INFINITY);"), "f(2048, -Infinity);\n");
+});

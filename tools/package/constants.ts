@@ -19,11 +19,19 @@ export function withConstants(bundle: string, sources: readonly string[]): strin
 
 /** Replaces named numbers with their values. Minifiers keep most of the names, which compress badly. */
 export function withInlinedNumbers(bundle: string, options: Pick<TransformOptions, "sourcemap"> = {}): string {
-  const define: Record<string, string> = { "Number.POSITIVE_INFINITY": "Infinity" };
-  const rest = bundle.replaceAll(/^const (\w+) = (\d[\d.e]*);\n/gm, (_, name: string, value: string) => {
-    define[name] = value;
-    return "\n";
-  });
+  const define: Record<string, string> = {
+    "Number.POSITIVE_INFINITY": "Infinity",
+    // esbuild takes only a name or JSON here, and this number overflows to -Infinity.
+    "Number.NEGATIVE_INFINITY": "-1e999",
+    "Number.NaN": "NaN",
+  };
+  const rest = bundle.replaceAll(
+    /^const (\w+) = (\d[\d.e]*(?: \* \d[\d.e]*)*);\n/gm,
+    (_, name: string, value: string) => {
+      define[name] = String(value.split(" * ").reduce((product, factor) => product * Number(factor), 1));
+      return "\n";
+    },
+  );
   // esbuild replaces only undeclared names, so the enum's object gets another name. Bundlers drop it if it is unused.
   const renamed = rest.replaceAll(ENUM, (_, name: string, body: string) => {
     for (const [, key, value = ""] of body.matchAll(/(\w+): (\d+)/g)) define[`${name}.${key}`] = value;

@@ -35,11 +35,14 @@ export const METHOD_MESSAGES: MethodMessages = /* @__PURE__ */ byPath({
 ${[...new Set(rpcs.map(({ path }) => serviceOf(path)))].map((service) => tableOf(service, rpcs)).join("\n")}
 });
 
-/** The table is by service, with \`*\` for the method's name, which makes a bundle for browsers smaller. */
-function byPath(services: Readonly<Record<string, MethodMessages>>): MethodMessages {
+/**
+ * The table is by service, has \`*\` for the method's name, and leaves out the usual pair of names. That makes a bundle
+ * for browsers smaller.
+ */
+function byPath(services: Readonly<Record<string, Record<string, string[]>>>): MethodMessages {
   const table: Record<string, readonly [string, string]> = {};
   for (const [service, methods] of Object.entries(services)) {
-    for (const [name, [request, response]] of Object.entries(methods))
+    for (const [name, [request = "*Request", response = "*Response"]] of Object.entries(methods))
       table[service + name] = [request.replace("*", name), response.replace("*", name)];
   }
   return table;
@@ -109,6 +112,7 @@ function tableOf(service: string, rpcs: readonly Readonly<Record<"path" | "reque
     .filter(({ path }) => serviceOf(path) === service)
     .map(({ path, request, response }) => {
       const name = path.slice(service.length);
+      if (request === `${name}Request` && response === `${name}Response`) return `    ${name}: [],`;
       return `    ${name}: ["${request.replace(name, "*")}", "${response.replace(name, "*")}"],`;
     });
   return `  "${service}": {\n${rows.join("\n")}\n  },`;

@@ -8,10 +8,10 @@ type MethodMessages = Readonly<Record<string, readonly [request: string, respons
 /** The request and the response of each method. */
 export const METHOD_MESSAGES: MethodMessages = /* @__PURE__ */ byPath({
   "/etcdserverpb.Auth/": {
-    AuthEnable: ["*Request", "*Response"],
-    AuthDisable: ["*Request", "*Response"],
-    AuthStatus: ["*Request", "*Response"],
-    Authenticate: ["*Request", "*Response"],
+    AuthEnable: [],
+    AuthDisable: [],
+    AuthStatus: [],
+    Authenticate: [],
     UserAdd: ["Auth*Request", "Auth*Response"],
     UserGet: ["Auth*Request", "Auth*Response"],
     UserList: ["Auth*Request", "Auth*Response"],
@@ -27,11 +27,11 @@ export const METHOD_MESSAGES: MethodMessages = /* @__PURE__ */ byPath({
     RoleRevokePermission: ["Auth*Request", "Auth*Response"],
   },
   "/etcdserverpb.Cluster/": {
-    MemberAdd: ["*Request", "*Response"],
-    MemberRemove: ["*Request", "*Response"],
-    MemberUpdate: ["*Request", "*Response"],
-    MemberList: ["*Request", "*Response"],
-    MemberPromote: ["*Request", "*Response"],
+    MemberAdd: [],
+    MemberRemove: [],
+    MemberUpdate: [],
+    MemberList: [],
+    MemberPromote: [],
   },
   "/quoratepb.Dashboard/": {
     Report: ["*Request", "Cluster*"],
@@ -41,54 +41,57 @@ export const METHOD_MESSAGES: MethodMessages = /* @__PURE__ */ byPath({
     Defragment: ["*MemberRequest", "PassedOnResponse"],
   },
   "/v3electionpb.Election/": {
-    Campaign: ["*Request", "*Response"],
-    Proclaim: ["*Request", "*Response"],
-    Leader: ["*Request", "*Response"],
+    Campaign: [],
+    Proclaim: [],
+    Leader: [],
     Observe: ["LeaderRequest", "LeaderResponse"],
-    Resign: ["*Request", "*Response"],
+    Resign: [],
   },
   "/etcdserverpb.KV/": {
-    Range: ["*Request", "*Response"],
+    Range: [],
     RangeStream: ["RangeRequest", "*Response"],
-    Put: ["*Request", "*Response"],
-    DeleteRange: ["*Request", "*Response"],
-    Txn: ["*Request", "*Response"],
+    Put: [],
+    DeleteRange: [],
+    Txn: [],
     Compact: ["*ionRequest", "*ionResponse"],
   },
   "/etcdserverpb.Lease/": {
-    LeaseGrant: ["*Request", "*Response"],
-    LeaseRevoke: ["*Request", "*Response"],
-    LeaseKeepAlive: ["*Request", "*Response"],
-    LeaseTimeToLive: ["*Request", "*Response"],
-    LeaseLeases: ["*Request", "*Response"],
+    LeaseGrant: [],
+    LeaseRevoke: [],
+    LeaseKeepAlive: [],
+    LeaseTimeToLive: [],
+    LeaseLeases: [],
   },
   "/quoratepb.Load/": {
     Report: ["LoadRequest", "LoadResponse"],
   },
   "/v3lockpb.Lock/": {
-    Lock: ["*Request", "*Response"],
-    Unlock: ["*Request", "*Response"],
+    Lock: [],
+    Unlock: [],
   },
   "/etcdserverpb.Maintenance/": {
-    Alarm: ["*Request", "*Response"],
-    Status: ["*Request", "*Response"],
-    Defragment: ["*Request", "*Response"],
-    Hash: ["*Request", "*Response"],
-    HashKV: ["*Request", "*Response"],
-    Snapshot: ["*Request", "*Response"],
-    MoveLeader: ["*Request", "*Response"],
-    Downgrade: ["*Request", "*Response"],
+    Alarm: [],
+    Status: [],
+    Defragment: [],
+    Hash: [],
+    HashKV: [],
+    Snapshot: [],
+    MoveLeader: [],
+    Downgrade: [],
   },
   "/etcdserverpb.Watch/": {
-    Watch: ["*Request", "*Response"],
+    Watch: [],
   },
 });
 
-/** The table is by service, with `*` for the method's name, which makes a bundle for browsers smaller. */
-function byPath(services: Readonly<Record<string, MethodMessages>>): MethodMessages {
+/**
+ * The table is by service, has `*` for the method's name, and leaves out the usual pair of names. That makes a bundle
+ * for browsers smaller.
+ */
+function byPath(services: Readonly<Record<string, Record<string, string[]>>>): MethodMessages {
   const table: Record<string, readonly [string, string]> = {};
   for (const [service, methods] of Object.entries(services)) {
-    for (const [name, [request, response]] of Object.entries(methods))
+    for (const [name, [request = "*Request", response = "*Response"]] of Object.entries(methods))
       table[service + name] = [request.replace("*", name), response.replace("*", name)];
   }
   return table;
