@@ -93,7 +93,8 @@ export function parseRequestHead<H, M>(
     timeoutMs: (draft.timeout === undefined ? undefined : parseTimeout(draft.timeout)) ?? Number.POSITIVE_INFINITY,
     encoding: draft.encoding,
     contentLength: CONTENT_LENGTH.test(contentLength) ? Number(contentLength) : -1,
-    metadata: new Metadata(list.fields),
+    // Calls with different timeouts may share their metadata. A plain HTTP request keeps all of its fields.
+    metadata: new Metadata(isGrpc ? list.fields.filter(({ kind }) => kind !== Kind.GrpcTimeout) : list.fields),
   };
 }
 

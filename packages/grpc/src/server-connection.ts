@@ -15,6 +15,7 @@ import type { Limits, SharedUsage } from "./http2/limits.ts";
 import type { BufferPool } from "./http2/output.ts";
 import type { KeepaliveOptions } from "./http2/ping-policy.ts";
 import type { Stream } from "./http2/stream.ts";
+import { RecentHeads } from "./recent-heads.ts";
 import { parseRequestHead, type RequestHead } from "./request-head.ts";
 import { trailersOnly } from "./response-fields.ts";
 import type { Router, ServerMethod } from "./router.ts";
@@ -56,6 +57,7 @@ export class ServerConnection implements Role<Exchange, Head> {
   readonly connection: Connection<Exchange, Head>;
   readonly #options: ServerConnectionOptions;
   readonly #context: CallContext;
+  readonly #recentHeads = new RecentHeads<ServerMethod>();
   /** Set by `dismiss`: the methods whose calls are refused, so that clients retry them on another connection. */
   #movedPaths: readonly string[] | undefined = undefined;
 
@@ -127,7 +129,7 @@ export class ServerConnection implements Role<Exchange, Head> {
     let head = list.parsed;
     if (head === undefined) {
       this.#options.onFields?.(list.fields);
-      head = parseRequestHead(list, (path) => this.#options.router.find(path));
+      head = this.#recentHeads.find(list) ?? this.#parse(list);
       list.parsed = head;
     }
     if (head.isMalformed) return this.connection.fault(stream, ErrorCode.ProtocolError);
@@ -181,6 +183,12 @@ export class ServerConnection implements Role<Exchange, Head> {
 
   onClosed(): void {
     this.#context.workload.close();
+  }
+
+  #parse(list: HeaderList<Head>): Head {
+    const head = parseRequestHead(list, (path) => this.#options.router.find(path));
+    this.#recentHeads.add(list, head);
+    return head;
   }
 
   #endRemote(stream: Stream<Exchange>): boolean {

@@ -1,13 +1,22 @@
 /** The grpc-timeout field: at most eight digits and a unit. */
 
 const UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 };
-const TIMEOUT = /^(\d{1,8})([HMSmun])$/;
+const MAX_DIGITS = 8;
+const ZERO = 0x30;
 const MAX_DIGITS_VALUE = 99_999_999;
 
 /** Returns the timeout in milliseconds, which may be fractional, or undefined if `text` is malformed. */
 export function parseTimeout(text: string): number | undefined {
-  const [, digits, unit] = TIMEOUT.exec(text) ?? [];
-  return digits === undefined || unit === undefined ? undefined : Number(digits) * UNIT_MS[unit]!;
+  const digits = text.length - 1;
+  if (digits < 1 || digits > MAX_DIGITS) return undefined;
+  let count = 0;
+  for (let i = 0; i < digits; i++) {
+    const digit = text.charCodeAt(i) - ZERO;
+    if (digit < 0 || digit > 9) return undefined;
+    count = count * 10 + digit;
+  }
+  const unitMs = UNIT_MS[text[digits]!];
+  return unitMs === undefined ? undefined : count * unitMs;
 }
 
 /** Formats a timeout. It is rounded up, because the server must not give up before the client does. */

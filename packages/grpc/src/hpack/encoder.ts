@@ -27,6 +27,12 @@ export class HpackEncoder {
   #wanted = MAX_TABLE_BYTES;
   #out = new Uint8Array(INITIAL_BYTES);
   #length = 0;
+  readonly #indexes: (kind: Kind) => boolean;
+
+  /** @param indexes chooses the kinds of fields that enter the table. */
+  constructor(indexes: (kind: Kind) => boolean = isRepeated) {
+    this.#indexes = indexes;
+  }
 
   /** Applies the peer's SETTINGS_HEADER_TABLE_SIZE. */
   setTableLimit(limit: number): void {
@@ -75,7 +81,7 @@ export class HpackEncoder {
       if (entry.value === field.value) return this.#integer(0x80, 7, i + STATIC_COUNT + 1);
       if (nameIndex === 0) nameIndex = i + STATIC_COUNT + 1;
     }
-    const isIndexing = !field.isSecret && field.size <= table.maxSize / LARGE_FRACTION && isRepeated(field.kind);
+    const isIndexing = !field.isSecret && field.size <= table.maxSize / LARGE_FRACTION && this.#indexes(field.kind);
     if (isIndexing) this.#integer(0x40, 6, nameIndex);
     else this.#integer(field.isSecret ? 0x10 : 0, 4, nameIndex);
     if (nameIndex === 0) this.#string(field.name);

@@ -1,5 +1,10 @@
 /** HPACK's Huffman coding of strings. Only strings that a correct encoder could have written are decoded. */
+
+import { latin1FromBytes } from "@quorate/base";
 import { CODE_LENGTHS, CODES, DEAD, HAS_SYMBOL, MAY_END, stepAt } from "./huffman-table.ts";
+
+/** Holds the bytes of a short string while it is decoded. */
+const SCRATCH = new Uint8Array(2_048);
 
 /** Returns the encoded size of `text` (latin1), in bytes. */
 export function huffmanLength(text: string): number {
@@ -35,17 +40,20 @@ export function huffmanEncode(text: string, out: Uint8Array, at: number): number
 
 /** Decodes bytes [start, end) to latin1. Returns undefined if they contain the EOS symbol or invalid padding. */
 export function huffmanDecode(bytes: Uint8Array, start: number, end: number): string | undefined {
-  let text = "";
+  // A byte completes at most two symbols.
+  const maxLength = 2 * (end - start);
+  const out = maxLength <= SCRATCH.length ? SCRATCH : new Uint8Array(maxLength);
+  let length = 0;
   let node = 0;
   for (let i = start; i < end; i++) {
     const byte = bytes[i]!;
     const first = stepAt((node << 4) | (byte >>> 4));
     if ((first & DEAD) === DEAD) return undefined;
-    if ((first & HAS_SYMBOL) !== 0) text += String.fromCharCode((first >>> 16) & 0xff);
+    if ((first & HAS_SYMBOL) !== 0) out[length++] = first >>> 16;
     const second = stepAt(((first & DEAD) << 4) | (byte & 15));
     if ((second & DEAD) === DEAD) return undefined;
-    if ((second & HAS_SYMBOL) !== 0) text += String.fromCharCode((second >>> 16) & 0xff);
+    if ((second & HAS_SYMBOL) !== 0) out[length++] = second >>> 16;
     node = second & DEAD;
   }
-  return MAY_END[node] === 1 ? text : undefined;
+  return MAY_END[node] === 1 ? latin1FromBytes(out, 0, length) : undefined;
 }
