@@ -12,7 +12,7 @@ import { longValues } from "./long-values.ts";
 import { neighbours } from "./neighbours.ts";
 import { atRest } from "./rest.ts";
 import { type RowName, rowsNamed } from "./rows.ts";
-import { loop, memory, one, three } from "./scenarios.ts";
+import { loop, memory, one, three, timeouts } from "./scenarios.ts";
 import { secured } from "./secured.ts";
 import type { Turn } from "./turn.ts";
 
@@ -40,6 +40,7 @@ export const SCENARIOS: readonly Scenario[] = [
     kind: "each round",
     run: three,
   },
+  { name: "changing timeouts", rows: rowsNamed("timeouts"), kind: "each round", run: timeouts },
   { name: "Kubernetes writes", rows: ["kube", "kubecpu"], kind: "each round", run: kubernetes },
   { name: "one member", rows: ["put1", "watch", "range", "range1k"], kind: "each round", run: one },
   { name: "users and TLS", rows: ["tput", "uput", "uget"], kind: "each round", run: secured },

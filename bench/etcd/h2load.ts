@@ -80,7 +80,7 @@ function invoke(job: H2loadJob, timing: readonly string[]): Promise<string> {
 }
 
 /** gRPC's prefix: not compressed, and the length. */
-function framed(message: Uint8Array): Uint8Array {
+export function framed(message: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(PREFIX_BYTES + message.length);
   new DataView(bytes.buffer).setUint32(1, message.length);
   bytes.set(message, PREFIX_BYTES);

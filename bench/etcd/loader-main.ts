@@ -8,8 +8,10 @@ import { compactAtFullSpeed, kubernetesWrites, steadyState } from "./kubernetes-
 import { fill, oneAtATime, put, putAtRate, scan, watch } from "./loads.ts";
 import { fillObjects } from "./objects.ts";
 import { watchAndList, writeSteadily } from "./replica-loads.ts";
+import { changingTimeouts } from "./timeout-load.ts";
 
 export type Loads = {
+  readonly changingTimeouts: typeof changingTimeouts;
   readonly compactAgain: typeof compactAgain;
   readonly compactAtFullSpeed: typeof compactAtFullSpeed;
   readonly compactBusy: typeof compactBusy;
@@ -39,6 +41,7 @@ export type Loads = {
 };
 
 const loads: Loads = {
+  changingTimeouts,
   compactAgain,
   compactAtFullSpeed,
   compactBusy,

@@ -44,6 +44,7 @@ export type RowName =
   | "lone3"
   | "lat3"
   | "get3"
+  | `${"put" | "get"}3-go${"" | "-gen"}`
   | "join"
   | `steady-${"rate" | "p99" | "dbsize" | "anon"}`
   | ScaleRowName
@@ -229,6 +230,13 @@ const COLD: readonly Row[] = [
   { name: "silent", work: "leader silent, until a write is acknowledged", ...MILLIS },
 ];
 
+const TIMEOUTS: readonly Row[] = [
+  { name: "put3-go", work: "put with changing timeouts, 1,000 at a time", ...RATE },
+  { name: "put3-go-gen", work: "the same: CPU of the generator, of one core", ...CORE_SHARE },
+  { name: "get3-go", work: "linearizable get with changing timeouts, 1,000 at a time", ...RATE },
+  { name: "get3-go-gen", work: "the same: CPU of the generator, of one core", ...CORE_SHARE },
+];
+
 const REST: readonly Row[] = [
   { name: "rest-first", work: "CPU in the first # s after the start", size: "restSeconds", ...CPU_RATE },
   { name: "rest-settled", work: "CPU after # idle seconds", size: "settleSeconds", ...CPU_RATE },
@@ -282,6 +290,7 @@ export const GROUPS: readonly Group[] = [
   { name: "compaction", title: "A repeated compaction, while clients write 100 keys a second", rows: COMPACTION },
   { name: "store", title: "One member with a large store", rows: STORE },
   { name: "cluster", title: "Three warm members", rows: CLUSTER },
+  { name: "timeouts", title: "Three warm members, and calls with deadlines", rows: TIMEOUTS },
   { name: "steady", title: "Steady state", rows: STEADY },
   { name: "many", title: "Scale: many keys", rows: scaleRows("many", "# keys", "scaleKeys"), isOptional: true },
   { name: "big", title: "Scale: many bytes", rows: scaleRows("big", "# GB", "scaleGb"), isOptional: true },
@@ -302,7 +311,7 @@ const RELEASE: readonly RowName[] = [
   ...(["rest-first", "rest-settled"] as const),
   ...(["recompact", "recompact-p99", "anon", "restart", "put3", "kube", "lone3", "get3"] as const),
   ...(["slow-load-p99", "join", "steady-rate", "fair-list", "list-rate"] as const),
-  ...[...SMALL_STORE, ...LARGE_STORE].map(({ name }) => name),
+  ...[...TIMEOUTS, ...SMALL_STORE, ...LARGE_STORE].map(({ name }) => name),
   ...(["many-fill", "many-anon", "many-restart", "big-fill", "big-restart"] as const),
   ...(["first", "idle", "failover", "silent", "far", "watch"] as const),
 ];

@@ -54,6 +54,21 @@ export function three(turn: Turn): Promise<void> {
   });
 }
 
+/** The puts always run, because they warm the members up and write the key that the gets read. */
+export function timeouts(turn: Turn): Promise<void> {
+  const { scale } = turn;
+  return withCluster(turn, { members: 3 }, async ({ leaderPort: port }) => {
+    const measure = async (call: "put" | "get", warmUpSeconds: number): Promise<void> => {
+      const job = { call, port, connections: CONNECTIONS, streams: STREAMS, warmUpSeconds, seconds: scale.seconds };
+      const { perSecond, cpuPercent } = await runLoad(turn, "changingTimeouts", job);
+      turn.record(`${call}3-go`, perSecond);
+      turn.record(`${call}3-go-gen`, cpuPercent);
+    };
+    await measure("put", scale.warmUpSeconds);
+    if (turn.wants("get3-go", "get3-go-gen")) await measure("get", leadInSeconds(scale));
+  });
+}
+
 async function tailLatency(turn: Turn, cluster: Cluster): Promise<void> {
   const [peak] = turn.figures.values("etcd-3.7", "put3");
   if (peak === undefined) return;
