@@ -5,7 +5,7 @@ import { emitFields } from "../protogen/emit-fields.ts";
 import { parseProto } from "../protogen/parse.ts";
 
 /** The client builds its locks and elections from keys and leases. */
-const UNUSED = ["dashboard.proto", "load.proto", "lockpb.proto", "electionpb.proto"];
+const UNUSED = ["dashboard.proto", "load.proto", "warnings.proto", "lockpb.proto", "electionpb.proto"];
 
 /** Returns TypeScript that stands in for proto's gen/fields.ts. */
 export function clientFields(packages: string): string {

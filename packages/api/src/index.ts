@@ -11,6 +11,7 @@ export { AUDIT_OUTCOMES } from "./audit/outcome.ts";
 export { type AuditRule, methodsMatching } from "./audit/policy.ts";
 export { type AuditKey, type AuditRecord, MAX_KEY_BYTES } from "./audit/record.ts";
 export { type AuthDeps, AuthService } from "./auth/auth-service.ts";
+export type { OnLoginFailed } from "./auth/failed-login.ts";
 export type { Passwords, SignedTokens } from "./auth/ports.ts";
 export { SharedWork } from "./auth/shared-work.ts";
 export { type Call, type Client, type Credentials, NO_CREDENTIALS } from "./call/call.ts";
@@ -80,5 +81,6 @@ export {
 export { MaintenanceService } from "./maintenance/maintenance-service.ts";
 export type { Digest } from "./maintenance/snapshot.ts";
 export { Services, type ServicesDeps } from "./services.ts";
+export type { AskWarnings } from "./warnings-service.ts";
 export { WatchPump } from "./watch/pump.ts";
 export { WatchService } from "./watch/watch-service.ts";

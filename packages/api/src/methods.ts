@@ -29,6 +29,7 @@ import {
   permissionTypeName,
   type ServerReflectionService,
   type TxnRequest,
+  type WarningsService,
   type WatchRequest,
   type WatchService,
 } from "@quorate/proto";
@@ -148,6 +149,7 @@ export const METHODS: {
   readonly election: NeedsOf<typeof ElectionService>;
   readonly dashboard: NeedsOf<typeof DashboardService>;
   readonly load: NeedsOf<typeof LoadService>;
+  readonly warnings: NeedsOf<typeof WarningsService>;
 } = {
   kv: {
     range: {
@@ -327,6 +329,9 @@ export const METHODS: {
     defragment: { permission: "root", describe: ({ memberID }) => onMember({ ID: memberID }), onLearner: always },
   },
   load: {
+    report: { permission: "root", describe: healthCheck, onLearner: always, withoutData: "always" },
+  },
+  warnings: {
     report: { permission: "root", describe: healthCheck, onLearner: always, withoutData: "always" },
   },
 };

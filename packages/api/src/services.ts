@@ -1,4 +1,5 @@
 /** Registers all services of a member, and drives them. This is the one list of what is served. */
+
 import type { Sha1 } from "@quorate/machine";
 import { type AuthDeps, AuthService } from "./auth/auth-service.ts";
 import { ClusterService } from "./cluster/cluster-service.ts";
@@ -17,10 +18,12 @@ import { LockService } from "./lock/lock-service.ts";
 import { MaintenanceService } from "./maintenance/maintenance-service.ts";
 import type { Digest } from "./maintenance/snapshot.ts";
 import { registerReflection } from "./reflection-service.ts";
+import { registerWarnings, type WarningsDeps } from "./warnings-service.ts";
 import { WatchPump } from "./watch/pump.ts";
 import { WatchService } from "./watch/watch-service.ts";
 
 export type ServicesDeps = AuthDeps &
+  WarningsDeps &
   LoadDeps & {
     /** Undefined if the dashboard is turned off. */
     readonly inspector?: Inspector | undefined;
@@ -63,6 +66,7 @@ export class Services {
     new ElectionService(queue).register(registry);
     new DashboardService(server, deps).register(registry);
     new LoadService(server, this.pump, deps).register(registry);
+    registerWarnings(registry, server, deps);
     registerReflection(registry);
   }
 

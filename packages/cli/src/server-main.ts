@@ -59,7 +59,7 @@ async function main(): Promise<void> {
   };
   tuneMemory();
   try {
-    const deps = { logger: log.logger, claimed, onWaiting, backups: backupPort };
+    const deps = { logger: log.logger, notices: warnings, claimed, onWaiting, backups: backupPort };
     const starting = startServer(config, deps).then((running) => {
       // Flush the log, so that its "ready" line is written before systemd is notified.
       void running.ready.then(log.flush);

@@ -63,6 +63,7 @@ export {
 } from "./diagnosis/observations.ts";
 export type { Problem } from "./diagnosis/problem.ts";
 export { stallOf } from "./diagnosis/progress.ts";
+export { briefWarnings, describeUnseenWarnings } from "./diagnosis/warnings.ts";
 export { type DumpRow, dumpRecordsOf, dumpRowsOf } from "./dump/format.ts";
 export { type Line, linesOf } from "./dump/lines.ts";
 export { connect as connectWithFetch } from "./fetch-library.ts";

@@ -116,6 +116,6 @@ export class InspectedPeers {
   }
 }
 
-function unreachable(error: string): NoResult {
+export function unreachable(error: string): NoResult {
   return { contact: Contact.UNREACHABLE, version: "", error };
 }

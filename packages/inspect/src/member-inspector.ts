@@ -4,6 +4,7 @@
  */
 import {
   type AskLoad,
+  type AskWarnings,
   type Inspector,
   isLearner,
   isReplica,
@@ -29,6 +30,7 @@ import {
   type ReportedMember,
   type WriteTrace,
 } from "@quorate/proto";
+import { loadAsker, warningsAsker } from "./forwarded-reports.ts";
 import { InspectedPeers, type PeerResult, type PeersDeps } from "./inspected-peers.ts";
 import { MemberReporter, type ReporterDeps } from "./member-reporter.ts";
 import {
@@ -40,7 +42,6 @@ import {
   STATUS_HEADER,
   WITH_HISTORY,
 } from "./peer-endpoints.ts";
-import { loadAsker } from "./peer-load.ts";
 import { anyPeerAcceptsWrites } from "./peer-writes.ts";
 import type { InspectedMember } from "./ports.ts";
 import { TraceRecorder } from "./trace-recorder.ts";
@@ -65,6 +66,7 @@ export class MemberInspector implements Inspector {
   readonly recorder: TraceRecorder;
   readonly peerHandler: Handler;
   readonly askLoad: AskLoad;
+  readonly askWarnings: AskWarnings;
   readonly #server: InspectedMember;
   readonly #deps: InspectorDeps;
   readonly #peers: InspectedPeers;
@@ -89,6 +91,7 @@ export class MemberInspector implements Inspector {
     this.reporter = new MemberReporter(server, deps);
     this.recorder = new TraceRecorder({ nowUs, timers: server.timers, raft: () => server.raft, connectedPeers });
     this.askLoad = loadAsker(server, deps);
+    this.askWarnings = warningsAsker(server, deps);
     this.peerHandler = peerEndpoints({
       clusterId: server.clusterId,
       reporter: this.reporter,

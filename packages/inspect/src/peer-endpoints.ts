@@ -10,7 +10,13 @@ import { idToHex, latin1FromBytes, StatusCode } from "@quorate/base";
 import { INSPECT_PATH, originOf, protobuf } from "@quorate/fronts";
 import { NOBODY } from "@quorate/host";
 import { type Handler, type HandlerResponse, methodNotAllowed, notFound, textLine } from "@quorate/http";
-import { encodeMemberReport, encodeTraceRecording, LoadService, MaintenanceService } from "@quorate/proto";
+import {
+  encodeMemberReport,
+  encodeTraceRecording,
+  LoadService,
+  MaintenanceService,
+  WarningsService,
+} from "@quorate/proto";
 import type { MemberReporter } from "./member-reporter.ts";
 import type { Recording, TraceRecorder } from "./trace-recorder.ts";
 
@@ -28,12 +34,17 @@ export const STATUS_HEADER = "grpc-status";
 /** Only keys with this prefix can be traced. Tracing arbitrary keys would reveal which keys other clients write. */
 export const TRACE_KEY_PREFIX = "/quorate/trace/";
 const TRACE_KEY = new RegExp(`^${TRACE_KEY_PREFIX}[0-9a-f]{1,16}$`);
+/** The reports that a less protected peer port refuses, each with what it would reveal. */
+const CONFIDENTIAL: ReadonlyMap<string, string> = new Map([
+  [LoadService.report.path, "keys"],
+  [WarningsService.report.path, "warnings"],
+]);
 const FORWARDED_PATHS = [
   MaintenanceService.moveLeader.path,
   MaintenanceService.defragment.path,
-  LoadService.report.path,
+  ...CONFIDENTIAL.keys(),
 ];
-const LOAD_REFUSED = "it requires certificates of clients but not of peers, so its peer port does not report keys";
+const LESS_PROTECTED = "it requires certificates of clients but not of peers, so its peer port does not report";
 
 export type FindMethod = (path: string) => ServedMethod | undefined;
 
@@ -44,8 +55,8 @@ export type PeerEndpointsDeps = {
   readonly nowUs: () => number;
   readonly find: FindMethod;
   /**
-   * True if clients need a certificate but peers do not. The peer port then refuses requests for load reports, because
-   * a report would reveal key names to a caller without a certificate.
+   * True if clients need a certificate but peers do not. The peer port then refuses requests for load reports and
+   * warnings, because they would reveal keys, users and paths to a caller without a certificate.
    */
   readonly isLessProtected: boolean;
 };
@@ -73,7 +84,8 @@ export function peerEndpoints(deps: PeerEndpointsDeps): Handler {
     }
     const called = FORWARDED_PATHS.find((known) => path === INSPECT_PATH + known);
     if (called === undefined) return respond(notFound());
-    if (called === LoadService.report.path && deps.isLessProtected) return respond(textLine(403, LOAD_REFUSED));
+    if (CONFIDENTIAL.has(called) && deps.isLessProtected)
+      return respond(textLine(403, `${LESS_PROTECTED} ${CONFIDENTIAL.get(called)}`));
     const credentials: Credentials = { token: header("authorization"), commonName: undefined };
     callLocally(
       find,

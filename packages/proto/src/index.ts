@@ -23,6 +23,7 @@ export * from "./gen/reflection.ts";
 export * from "./gen/snappb.ts";
 export * from "./gen/v2.ts";
 export * from "./gen/walpb.ts";
+export * from "./gen/warnings.ts";
 export * from "./gen/watch.ts";
 export { kindOf, type MethodTraits, type RequestKind, traitsOf } from "./method-traits.ts";
 export { REFLECTION_METHODS, reflect } from "./reflection.ts";

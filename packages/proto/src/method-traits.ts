@@ -3,6 +3,7 @@
  * fails. If it lacks a whole service, a test fails. The server's requirements for each method are in
  * api/src/methods.ts.
  */
+
 import type { AuthService } from "./gen/auth.ts";
 import type { ClusterService } from "./gen/cluster.ts";
 import type { DashboardService } from "./gen/dashboard.ts";
@@ -13,6 +14,7 @@ import type { LeaseService } from "./gen/lease.ts";
 import type { LoadService } from "./gen/load.ts";
 import type { LockService } from "./gen/lockpb.ts";
 import { AlarmAction, DowngradeAction, type MaintenanceService } from "./gen/maintenance.ts";
+import type { WarningsService } from "./gen/warnings.ts";
 import type { WatchService } from "./gen/watch.ts";
 import type { Method } from "./wire/method.ts";
 
@@ -121,6 +123,7 @@ const SERVICES = {
     defragment: DEFRAGMENT,
   } satisfies TraitsOf<typeof DashboardService>,
   "quoratepb.Load": { report: LOCAL } satisfies TraitsOf<typeof LoadService>,
+  "quoratepb.Warnings": { report: LOCAL } satisfies TraitsOf<typeof WarningsService>,
 };
 
 /** The traits of each method by gRPC path. It is built lazily, so that bundlers can drop the table if it is unused. */

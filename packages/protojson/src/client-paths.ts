@@ -60,6 +60,7 @@ export const CLIENT_PATHS: ReadonlyMap<string, JsonMethod> = new Map<string, Jso
   ["/v3/dashboard/move-leader", byPath("/quoratepb.Dashboard/MoveLeader")],
   ["/v3/dashboard/defragment", byPath("/quoratepb.Dashboard/Defragment")],
   ["/v3/load/report", byPath("/quoratepb.Load/Report")],
+  ["/v3/warnings/report", byPath("/quoratepb.Warnings/Report")],
 ]);
 
 /** Describes a unary method without importing its service, which would add unused codecs to the client's bundle. */

@@ -5,6 +5,13 @@ import { LogDeduplicator, tlsReason } from "@quorate/tls";
 /** Called with a peer's URL and the reason why the peer does not respond. */
 export type OnUnreachable = (url: string, why: string) => void;
 
+export type DialObserver = {
+  /** Called instead of `OnUnreachable` if the reason has been reported already. */
+  readonly onRepeat?: OnUnreachable;
+  /** Called at the first response of a peer that was reported as unreachable. */
+  readonly onReached?: (() => void) | undefined;
+};
+
 /**
  * These error codes do not say why the peer closed the connection. Either the peer sent no reason, or the connection
  * closed before we could read the reason.
@@ -17,11 +24,13 @@ const OURS: ReadonlySet<string> = new Set(["ECONNRESET", "ABORT_ERR"]);
 
 export class DialCauses {
   readonly #onUnreachable: OnUnreachable;
+  readonly #observer: DialObserver;
   readonly #memory = new LogDeduplicator();
   /** The number of consecutive connection resets and broken pipes, by peer URL. */
   readonly #unclear = new Map<string, number>();
 
-  constructor(onUnreachable: OnUnreachable) {
+  constructor(onUnreachable: OnUnreachable, observer: DialObserver) {
+    this.#observer = observer;
     this.#onUnreachable = onUnreachable;
   }
 
@@ -32,7 +41,7 @@ export class DialCauses {
     let isAnswered = false;
     request.once("response", () => {
       isAnswered = true;
-      this.#memory.forget(peer);
+      if (this.#memory.forget(peer)) this.#observer.onReached?.();
       this.#unclear.delete(peer);
     });
     request.once("error", (error: NodeJS.ErrnoException) => {
@@ -48,8 +57,10 @@ export class DialCauses {
     if (UNCLEAR.has(code)) {
       const count = (this.#unclear.get(peer) ?? 0) + 1;
       this.#unclear.set(peer, count);
-      if (count < MAX_UNCLEAR || this.#memory.knows(peer, nowMs)) return;
+      if (count < MAX_UNCLEAR) return;
+      if (this.#memory.knows(peer, nowMs)) return this.#observer.onRepeat?.(peer, message);
     }
     if (this.#memory.isNews(peer, message, nowMs)) this.#onUnreachable(peer, message);
+    else this.#observer.onRepeat?.(peer, message);
   }
 }

@@ -22,7 +22,8 @@ export type ProberDeps = {
   readonly stats: PeerStats;
   readonly timers: Pick<Timers, "every">;
   readonly onRoundTrip: (seconds: number) => void;
-  readonly logger: Logger;
+  /** `countRepeat` receives the warnings that are left out of the log. */
+  readonly logger: Logger & { countRepeat?(line: string): void };
 };
 
 export class Prober {
@@ -61,9 +62,10 @@ export class Prober {
     const { logger, peerName, stats } = this.#deps;
     stats.hasClockDrift = false;
     const nowMs = performance.now();
-    if (nowMs - this.#lastLoggedMs < LOG_INTERVAL_MS) return;
+    const line = `prober detected unhealthy status of peer ${peerName}: ${messageOf(error)}`;
+    if (nowMs - this.#lastLoggedMs < LOG_INTERVAL_MS) return logger.countRepeat?.(line);
     this.#lastLoggedMs = nowMs;
-    logger.warn(`prober detected unhealthy status of peer ${peerName}: ${messageOf(error)}`);
+    logger.warn(line);
   }
 
   #take(body: string, roundTripMs: number): void {

@@ -6,7 +6,7 @@ import { domainToASCII, urlToHttpOptions } from "node:url";
 import { isBytes, parseMemberUrl } from "@quorate/base";
 import { type Credentials, certificatesIn, clientOptions, lookup } from "@quorate/tls";
 import { RafthttpError } from "./errors.ts";
-import { DialCauses, type OnUnreachable } from "./node-dial-causes.ts";
+import { DialCauses, type DialObserver, type OnUnreachable } from "./node-dial-causes.ts";
 import type { TlsOptions } from "./tls-options.ts";
 
 /** Once this many bytes of an error body are collected, the rest is discarded. */
@@ -52,9 +52,10 @@ export function createDialer(
   tls: TlsOptions | undefined,
   dialTimeoutMs: number,
   onUnreachable: OnUnreachable = () => {},
+  observer: DialObserver = {},
 ): Dialer {
   const httpAgent = new http.Agent({ keepAlive: true, noDelay: true });
-  const causes = new DialCauses(onUnreachable);
+  const causes = new DialCauses(onUnreachable, observer);
   let secure: SecureDials | undefined;
   return {
     open: (url, options, own) => {

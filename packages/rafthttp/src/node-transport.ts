@@ -195,6 +195,7 @@ export class Transport {
       onActive: (active) => {
         for (const resolve of this.#activeWaiters.get(active) ?? []) resolve();
         this.#activeWaiters.delete(active);
+        this.#deps.onActive?.();
       },
     };
     return new Peer(id, urls, deps, withStreams);

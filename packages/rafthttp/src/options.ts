@@ -106,6 +106,8 @@ export type TransportDeps = {
   readonly observer?: PeerObserver;
   /** Runs the probes and the heartbeats of the streams. By default each has a timer of its own. */
   readonly timers?: Pick<Timers, "every">;
+  /** Called whenever a peer becomes connected. */
+  readonly onActive?: (() => void) | undefined;
   /** Called when a peer reports that this member was removed from the cluster. The application decides how to stop. */
   readonly onRemoved: (error: RafthttpError) => void;
 };

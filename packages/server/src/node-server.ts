@@ -13,7 +13,7 @@ import { checkPortsFree } from "@quorate/http";
 import { SimpleTokens } from "@quorate/machine";
 import { isDamage } from "@quorate/member";
 import type { DataDir, DataDirLock } from "@quorate/storage";
-import { Metrics, RecentLogs, SlowLog, type StructuredLogger } from "@quorate/telemetry";
+import { Metrics, RecentLogs, type RecentWarnings, SlowLog, type StructuredLogger } from "@quorate/telemetry";
 import type { Denial } from "@quorate/tls";
 import { NodePasswords } from "./auth/node-passwords.ts";
 import { lostDiskDeps, undoFirstStart } from "./bootstrap/node-lost-disk.ts";
@@ -52,13 +52,17 @@ const MEGABYTE = 1024 * 1024;
  */
 export async function openServer(
   options: Config,
-  deps: ServerDeps & Pick<OpenDeps, "journal" | "audit" | "onLeader" | "beforeServing">,
+  deps: ServerDeps & Pick<OpenDeps, "journal" | "warnings" | "audit" | "onLeader" | "beforeServing">,
 ): Promise<RunningServer> {
   const recentLines = options.log.level === "debug" ? new RecentLogs(deps.logger, Date.now) : undefined;
   const { logger } = recentLines ?? deps;
   const peerTls = peerTlsOf(options, logger);
   const { electionTimeoutMs } = options;
-  const peerClient = new PeerClient(peerTls, logger, { electionTimeoutMs, wrapDialer: deps.wrapDialer });
+  const peerClient = new PeerClient(peerTls, logger, {
+    electionTimeoutMs,
+    wrapDialer: deps.wrapDialer,
+    onReached: deps.warnings.recovered,
+  });
   const dir = dataDirOf(options);
   let lock: DataDirLock | undefined;
   try {
@@ -88,6 +92,7 @@ type OpenDeps = {
   readonly logger: StructuredLogger;
   /** The recent log lines that /debug/events shows. They are kept only at log level debug. */
   readonly recentLines: RecentLogs | undefined;
+  readonly warnings: RecentWarnings;
   readonly peerClient: PeerClient;
   readonly lock: DataDirLock;
   readonly peerTls: ReturnType<typeof peerTlsOf>;
@@ -171,6 +176,7 @@ class QuorateServer implements RunningServer {
       member.start(inspector.recorder);
       this.#readyTimer = announceStart(member, this.#options, this.#deps.logger, () => {
         this.#ports.announce();
+        this.#deps.warnings.started();
         this.#resolveReady();
       });
     } catch (error) {
@@ -253,11 +259,13 @@ class QuorateServer implements RunningServer {
       suspendClients: (done) => void this.#ports.suspend("disk", DRAIN_MS).then(done),
       resumeClients: () => this.#ports.resume("disk"),
       onServingChanged: (state) => {
+        if (state === "serving") this.#deps.warnings.recovered();
         if (state === "behind") void this.#ports.suspend("behind", served.limits.requestTimeoutMs);
         else this.#ports.resume("behind");
       },
       repairs: () => this.#deps.journal.status,
       onRepair: (request, error) => this.#endForRepair(request, error),
+      onPeerSettled: this.#deps.warnings.recovered,
       onRemoved: () => this.#end({ kind: "removed" }),
       onFatal: (error) => this.#end({ kind: "failed", error }),
     };

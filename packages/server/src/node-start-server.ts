@@ -5,9 +5,11 @@
  *
  *     open -> serve -> damage -> hand over, close -> repair -> open -> ...
  */
+
 import type { AuditLog } from "@quorate/api";
 import { assert } from "@quorate/base";
 import { createNodeDisk, hasWal } from "@quorate/storage";
+import { RecentWarnings } from "@quorate/telemetry";
 import { type OpenedAudit, openAudit } from "./audit/node-audit.ts";
 import { recordStart } from "./bootstrap/node-forced-start.ts";
 import type { Config } from "./config/config.ts";
@@ -21,12 +23,17 @@ import { RepairNeeded, repairRequestOf } from "./repair/repair-needed.ts";
 import type { RunningServer, ServerDeps, ServerEnd } from "./running-server.ts";
 
 type Exit = "stop" | "abandon" | "kill";
+/** The warnings outlive a repair, whose cause is among them. */
+type StartDeps = ServerDeps & { readonly warnings: RecentWarnings };
 
 /**
  * Resolves once the ports are listening, after a repair if the start needs one.
  * @throws StartError or StorageError, with nothing left running.
  */
-export async function startServer(config: Config, deps: ServerDeps): Promise<RunningServer> {
+export async function startServer(config: Config, given: ServerDeps): Promise<RunningServer> {
+  const warnings = new RecentWarnings(() => performance.now());
+  for (const { level, line, fields } of given.notices ?? []) if (level === "warn") warnings.add(level, line, fields);
+  const deps = { ...given, warnings, logger: warnings.tap(given.logger) };
   const audit = config.audit && (await openAudit(config.audit, config.name, deps.logger));
   try {
     const server = new RepairingServer(config, deps, audit);
@@ -41,7 +48,7 @@ export async function startServer(config: Config, deps: ServerDeps): Promise<Run
 class RepairingServer implements RunningServer {
   readonly ready: Promise<void>;
   readonly ended: Promise<ServerEnd>;
-  readonly #deps: ServerDeps & { readonly journal: RepairJournal; readonly audit: AuditLog | undefined };
+  readonly #deps: StartDeps & { readonly journal: RepairJournal; readonly audit: AuditLog | undefined };
   readonly #exiting = new AbortController();
   readonly #rejoin: Rejoin | undefined;
   #config: Config;
@@ -51,7 +58,7 @@ class RepairingServer implements RunningServer {
   #resolveReady: () => void = () => {};
   #resolveEnded: (end: ServerEnd) => void = () => {};
 
-  constructor(config: Config, deps: ServerDeps, audit: OpenedAudit | undefined) {
+  constructor(config: Config, deps: StartDeps, audit: OpenedAudit | undefined) {
     this.#config = config;
     this.#deps = { ...deps, journal: new RepairJournal(dataDirOf(config)), audit: audit?.log };
     if (config.join?.rejoinToken !== undefined) this.#rejoin = new Rejoin(dataDirOf(config), config.join, deps.logger);

@@ -1,6 +1,8 @@
 /** A started server, as its owner sees it. */
+
 import type { Dialer } from "@quorate/rafthttp";
 import type { StructuredLogger } from "@quorate/telemetry";
+import type { Notice } from "./config/notice.ts";
 import type { MemberServer } from "./member/node-member-server.ts";
 import type { BackupPort } from "./restore/backup-port.ts";
 
@@ -30,6 +32,8 @@ export type ServerDeps = {
   /** Set if the user cannot choose the advertised peer URL, so that another one in the membership is no mistake. */
   readonly acceptsOtherPeerUrls?: boolean | undefined;
   readonly logger: StructuredLogger;
+  /** What the caller has logged about the configuration. The member lists it among its recent warnings. */
+  readonly notices?: readonly Notice[];
   /** Called once the etcd version that this member advertises is known. */
   readonly claimed?: (version: string) => void;
   /** Called with a description of what the start is waiting for. Each call replaces the one before. */

@@ -9,8 +9,9 @@ export {
 } from "./log/logger.ts";
 export { type NodeLog, openLog } from "./log/node-log.ts";
 export { RotatingFile } from "./log/node-rotating-file.ts";
-export { RateLimiter } from "./log/rate-limiter.ts";
+export { RateLimiter, warnOrCount } from "./log/rate-limiter.ts";
 export { RecentLogs } from "./log/recent-logs.ts";
+export { RecentWarnings } from "./log/recent-warnings.ts";
 export type { LogRotation } from "./log/rotation.ts";
 export { SlowLog } from "./log/slow-log.ts";
 export type { CertificateSample } from "./metrics/certificate-families.ts";

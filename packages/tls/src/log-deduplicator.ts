@@ -25,8 +25,10 @@ export class LogDeduplicator {
     return [...this.#seen.values()].some((seen) => seen.who === who && nowMs - seen.atMs <= FORGET_MS);
   }
 
-  /** Resets log suppression for this peer. */
-  forget(who: string): void {
+  /** Resets log suppression for this peer. Returns true if any cause was recorded for it. */
+  forget(who: string): boolean {
+    const before = this.#seen.size;
     for (const [key, seen] of this.#seen) if (seen.who === who) this.#seen.delete(key);
+    return this.#seen.size < before;
   }
 }

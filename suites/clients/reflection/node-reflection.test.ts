@@ -19,6 +19,7 @@ const SERVICES = [
   "grpc.reflection.v1alpha.ServerReflection",
   "quoratepb.Dashboard",
   "quoratepb.Load",
+  "quoratepb.Warnings",
   "v3electionpb.Election",
   "v3lockpb.Lock",
 ];

@@ -2,6 +2,7 @@
  * etcd's Auth service: users, roles and login. Changes go through the log, and every member validates them when it
  * applies them (machine, auth-changes.ts). Reads are linearizable. A password never enters the log: only its hash does.
  */
+
 import { base64Encode, EMPTY_BYTES, equalBytes, fail } from "@quorate/base";
 import { checkRoot, isNameTooLong, memberBehavior, nameOf } from "@quorate/machine";
 import {
@@ -33,6 +34,7 @@ import { failCall } from "../call/statuses.ts";
 import type { EtcdServer, Settled } from "../etcd-server.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
 import { authStatusNeeds, METHODS } from "../methods.ts";
+import { loginRefuser, type OnLoginFailed, type RefuseLogin } from "./failed-login.ts";
 import { grantPermission } from "./grant.ts";
 import { PasswordQueue } from "./password-queue.ts";
 import type { Passwords } from "./ports.ts";
@@ -44,6 +46,7 @@ export type AuthDeps = {
   readonly passwords: Passwords;
   /** Returns an unguessable string, the first part of a simple token. */
   readonly newSecret: () => string;
+  readonly onLoginFailed?: OnLoginFailed | undefined;
 };
 
 /** A response that has only a header. */
@@ -58,11 +61,13 @@ export class AuthService {
   readonly #server: EtcdServer;
   readonly #deps: AuthDeps;
   readonly #passwords: PasswordQueue;
+  readonly #refuseLogin: RefuseLogin;
 
   constructor(server: EtcdServer, deps: AuthDeps) {
     this.#server = server;
     this.#deps = deps;
     this.#passwords = new PasswordQueue(deps.passwords);
+    this.#refuseLogin = loginRefuser(server, deps.onLoginFailed);
   }
 
   register(registry: MethodRegistry): void {
@@ -175,12 +180,12 @@ export class AuthService {
       if (!auth.isEnabled) return failCall(call, "AuthNotEnabled");
       const { name, password } = request;
       const user = auth.user(name);
-      if (user?.options?.noPassword === true) return failCall(call, "NoPasswordUser");
+      if (user?.options?.noPassword === true) return this.#refuseLogin(call, name, "NoPasswordUser");
       // Copy the hash, because the stored bytes are only valid until the backend changes.
       const hash = user === undefined ? undefined : Uint8Array.from(user.password);
       this.#passwords.verify({ name, password, hash }, call, (isRight) => {
         if (isRight && hash !== undefined) this.#logIn(request, call, hash);
-        else failCall(call, "AuthFailed");
+        else this.#refuseLogin(call, name, "AuthFailed");
       });
     });
   }

@@ -159,6 +159,7 @@ describe("api/auth/permissions", () => {
       [METHODS.auth, proto.AuthService],
       [METHODS.dashboard, proto.DashboardService],
       [METHODS.load, proto.LoadService],
+      [METHODS.warnings, proto.WarningsService],
     ];
     let cases = 0;
     for (const [rows, service] of services) {

@@ -1,4 +1,5 @@
 /** The Dashboard service, which only Quorate has. It decides who may do what; the `Inspector` does the work. */
+
 import { StatusCode } from "@quorate/base";
 import { checkRoot } from "@quorate/machine";
 import {
@@ -9,6 +10,7 @@ import {
   type PassedOnResponse,
   type ReportByPasswordRequest,
 } from "@quorate/proto";
+import { loginRefuser, type OnLoginFailed, type RefuseLogin } from "../auth/failed-login.ts";
 import { PasswordQueue } from "../auth/password-queue.ts";
 import type { Passwords } from "../auth/ports.ts";
 import type { Call } from "../call/call.ts";
@@ -21,6 +23,7 @@ import type { Inspector, Outcome } from "./inspector.ts";
 
 type DashboardDeps = {
   readonly passwords: Passwords;
+  readonly onLoginFailed?: OnLoginFailed | undefined;
   /** Undefined if the dashboard is turned off. */
   readonly inspector?: Inspector | undefined;
 };
@@ -31,11 +34,13 @@ export class DashboardService {
   readonly #server: EtcdServer;
   readonly #inspector: Inspector | undefined;
   readonly #passwords: PasswordQueue;
+  readonly #refuseLogin: RefuseLogin;
 
-  constructor(server: EtcdServer, { inspector, passwords }: DashboardDeps) {
+  constructor(server: EtcdServer, { inspector, passwords, onLoginFailed }: DashboardDeps) {
     this.#server = server;
     this.#inspector = inspector;
     this.#passwords = new PasswordQueue(passwords);
+    this.#refuseLogin = loginRefuser(server, onLoginFailed);
   }
 
   register(registry: MethodRegistry): void {
@@ -97,7 +102,7 @@ export class DashboardService {
     const hash = user === undefined || user.options?.noPassword === true ? undefined : Uint8Array.from(user.password);
     this.#passwords.verify({ name, password, hash }, call, (isRight) => {
       const { auth } = server.machine.parts;
-      if (!isRight || hash === undefined) failCall(call, "AuthFailed");
+      if (!isRight || hash === undefined) this.#refuseLogin(call, name, "AuthFailed");
       else if (passes(call, () => checkRoot({ auth }, { user: name, authRevision: auth.revision }))) go();
     });
   }

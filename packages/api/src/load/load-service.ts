@@ -2,7 +2,7 @@
  * The Load service, which only Quorate has. It reports this member's load counters. If the request asks for the whole
  * cluster, the service also collects the counters of the other members.
  */
-import type { ClusterMember } from "@quorate/machine";
+
 import {
   type LoadMember,
   LoadService as LoadMethods,
@@ -12,6 +12,7 @@ import {
 } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
 import { newHeader } from "../call/header.ts";
+import { askEveryMember, forwardingObstacle } from "../cluster-reports.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
 import { METHODS } from "../methods.ts";
@@ -21,11 +22,6 @@ import { LoadCounters } from "./load-counters.ts";
 
 const DEFAULT_LIMIT = 20;
 const MAX_LIMIT = 100;
-/**
- * This error replaces another member's load if the caller logged in with a certificate. Only a token can be forwarded.
- * The other member could not trust a certificate's name, because anybody who reaches the peer port could send any name.
- */
-const NO_TOKEN = "a login by certificate cannot be passed on to it";
 
 /** A member's load, or an error that is worded to follow the member's name in a sentence. */
 export type LoadResult = Pick<LoadMember, "load" | "error">;
@@ -69,28 +65,21 @@ export class LoadService {
 
   #report(request: LoadRequest, call: LoadCall): void {
     const server = this.#server;
-    const listed = server.machine.parts.cluster.list().toSorted((a, b) => a.name.localeCompare(b.name, "en"));
-    const members = listed.map(withoutLoad);
-    let pending = members.length + 1;
-    const settle = (): void => {
-      if (--pending === 0) call.respond({ header: newHeader(server, server.machine.parts.store.currentRev), members });
-    };
-    members.forEach((member, i) => {
-      this.#ask(member.ID, request, call, (result) => {
-        members[i] = { ...member, ...result };
-        settle();
-      });
-    });
-    settle();
+    askEveryMember<LoadMember>(
+      server,
+      ({ id, name, clientUrls }, done) =>
+        this.#ask(id, request, call, (result) => done({ ID: id, name, clientURLs: [...clientUrls], ...result })),
+      (members) => call.respond({ header: newHeader(server, server.machine.parts.store.currentRev), members }),
+    );
   }
 
   #ask(memberId: bigint, request: LoadRequest, call: LoadCall, done: (result: LoadResult) => void): void {
     const limit = Math.min(request.limit || DEFAULT_LIMIT, MAX_LIMIT);
     const { token } = call.client.credentials;
+    const obstacle = forwardingObstacle(this.#server, token);
     if (memberId === this.#server.memberId) this.#ownLoad(limit, (load) => done({ load, error: "" }));
     else if (!request.cluster || this.#askLoad === undefined) done({ load: undefined, error: "" });
-    else if (token === undefined && this.#server.machine.parts.auth.isEnabled)
-      done({ load: undefined, error: NO_TOKEN });
+    else if (obstacle !== undefined) done({ load: undefined, error: obstacle });
     else this.#askLoad({ memberId, limit, token }, done);
   }
 
@@ -99,8 +88,4 @@ export class LoadService {
       done({ ...this.#counters.report(limit), ...this.#ruleFiles(), watchers }),
     );
   }
-}
-
-function withoutLoad({ id, name, clientUrls }: ClusterMember): LoadMember {
-  return { ID: id, name, clientURLs: [...clientUrls], load: undefined, error: "" };
 }

@@ -5,7 +5,15 @@
 import { messageOf, StatusCode } from "@quorate/base";
 import { type ClientCore, ClientError, type Result } from "@quorate/client";
 import type { GatewayMethods } from "@quorate/fronts";
-import { DashboardService, kindOf, type Method, traitsOf, type WatchRequest, WatchService } from "@quorate/proto";
+import {
+  DashboardService,
+  kindOf,
+  type Method,
+  traitsOf,
+  WarningsService,
+  type WatchRequest,
+  WatchService,
+} from "@quorate/proto";
 import { ALL_SERVICES } from "@quorate/telemetry";
 import type { Upstream } from "./upstream.ts";
 
@@ -36,7 +44,9 @@ const READ_ONLY = "quorate ui runs with --read-only";
 const NOT_SENT = "there is no connection available";
 
 export function relayedMethods(deps: RelayDeps): GatewayMethods {
-  const methods = [...ALL_SERVICES, DashboardService].flatMap((service) => Object.values(service) as AnyMethod[]);
+  const methods = [...ALL_SERVICES, DashboardService, WarningsService].flatMap(
+    (service) => Object.values(service) as AnyMethod[],
+  );
   const find = (path: string): Served | undefined => {
     const definition = methods.find((method) => method.path === path);
     if (definition === undefined) return undefined;

@@ -12,6 +12,7 @@ export {
   type ObservedMember,
 } from "../diagnosis/observations.ts";
 export type { Problem } from "../diagnosis/problem.ts";
+export { briefWarnings, describeUnseenWarnings } from "../diagnosis/warnings.ts";
 export { dumpRecordsOf, dumpRowsOf } from "../dump/format.ts";
 export * from "../fetch-library.ts";
 export { errorOf } from "../gateway.ts";

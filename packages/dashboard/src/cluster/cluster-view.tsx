@@ -1,4 +1,5 @@
 /** The Cluster view: the members, their problems and their load, and the buttons for maintenance. */
+
 import { type ClusterReport, Contact, type ReportedMember } from "@quorate/proto";
 import { useState } from "preact/hooks";
 import { useReport } from "../frame/report.ts";
@@ -14,6 +15,7 @@ import { MemberList } from "./member-list.tsx";
 import { Overview, subtitleOf } from "./overview.tsx";
 import { leaderOf, ownMemberOf } from "./report-facts.ts";
 import { MAX_INTERVAL_MS } from "./samples.ts";
+import { Warnings } from "./warnings.tsx";
 
 type Controls = { readonly report: ClusterReport; readonly start: (task: Task) => void };
 
@@ -44,6 +46,7 @@ function RootView() {
                 mayChange ? (member) => <MemberButtons report={shown} member={member} start={start} /> : undefined
               }
             />
+            <Warnings report={shown} />
             <Charts report={shown} />
             {task && <TaskDialog task={task} report={shown} onClose={() => start(undefined)} />}
           </div>

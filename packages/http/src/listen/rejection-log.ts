@@ -1,6 +1,6 @@
 /** Logs rejected connections. Repeats with the same address and cause are skipped, and the log's rate is limited. */
 
-import { RateLimiter, type StructuredLogger } from "@quorate/telemetry";
+import { RateLimiter, type StructuredLogger, warnOrCount } from "@quorate/telemetry";
 import { LogDeduplicator } from "@quorate/tls";
 
 const MAX_LINES = 10;
@@ -18,11 +18,13 @@ export function rejectionLog(logger: StructuredLogger, port: "client" | "peer", 
   const limiter = new RateLimiter(MAX_LINES, PERIOD_MS);
   return (remoteAddress, why) => {
     const nowMs = now();
-    if (!seen.isNews(remoteAddress, why, nowMs)) return;
-    const suppressed = limiter.admit(nowMs);
-    if (suppressed === undefined) return;
+    const suppressed = seen.isNews(remoteAddress, why, nowMs) ? limiter.admit(nowMs) : undefined;
     // A dual-stack socket reports IPv4 clients as IPv4-mapped IPv6 addresses.
     const remote = remoteAddress.replace(/^::ffff:(?=\d+\.)/, "");
-    logger.warn(`rejected connection on ${port} endpoint`, { "remote-addr": remote, error: why, suppressed });
+    warnOrCount(logger, suppressed !== undefined, `rejected connection on ${port} endpoint`, {
+      "remote-addr": remote,
+      error: why,
+      suppressed,
+    });
   };
 }

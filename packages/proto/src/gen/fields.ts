@@ -79,6 +79,9 @@ export const METHOD_MESSAGES: MethodMessages = /* @__PURE__ */ byPath({
     MoveLeader: [],
     Downgrade: [],
   },
+  "/quoratepb.Warnings/": {
+    Report: ["WarningsRequest", "WarningsResponse"],
+  },
   "/etcdserverpb.Watch/": {
     Watch: [],
   },
@@ -253,6 +256,10 @@ export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
   SnapshotResponse: "ResponseHeader header, uint64 remaining_bytes number, bytes blob, string version",
   KeyValue: "bytes key, int64 create_revision int, int64 mod_revision int, int64 version int, bytes value, int64 lease",
   Event: "EventType type, KeyValue kv, KeyValue prev_kv",
+  WarningsRequest: "bool cluster",
+  WarningsResponse: "MemberWarnings* members",
+  MemberWarnings: "uint64 ID, string name, RecentWarning* warnings, string error",
+  RecentWarning: "string level, string kind, string message, string details, int64 count int, int64 first_age_ms int, int64 last_age_ms int, bool is_recurring",
   WatchRequest: "WatchCreateRequest?requestUnion create_request, WatchCancelRequest?requestUnion cancel_request, WatchProgressRequest?requestUnion progress_request",
   WatchCreateRequest: "bytes key, bytes range_end, int64 start_revision clampedInt, bool progress_notify, FilterType* filters, bool prev_kv, int64 watch_id clampedInt, bool fragment, 1000 HistoryQuery history, 1001 bool wants_heartbeats",
   WatchCancelRequest: "int64 watch_id clampedInt",

@@ -1,7 +1,7 @@
 /** Connects a member's limits to their file, the log and the metrics. */
 import { type Account, type LimitOutcome, type LimitRule, Limits } from "@quorate/api";
 import type { RuleFileReport } from "@quorate/proto";
-import { type LimitsStats, RateLimiter } from "@quorate/telemetry";
+import { type LimitsStats, RateLimiter, warnOrCount } from "@quorate/telemetry";
 import { type MonitorDeps, RuleMonitor } from "../rules/node-rule-monitor.ts";
 import { LIMITS_FORMAT, type LimitsConfig } from "./limits-config.ts";
 
@@ -67,9 +67,8 @@ class LimitLog {
     const pace = this.#paces.get(id) ?? new RateLimiter(1, LOG_INTERVAL_MS);
     this.#paces.set(id, pace);
     const suppressed = pace.admit(performance.now());
-    if (suppressed === undefined) return;
     const fields = { rule: name, method, user, address: origin.address, suppressed };
-    this.#logger.warn(LINES[outcome][isEnforced ? 0 : 1], fields);
+    warnOrCount(this.#logger, suppressed !== undefined, LINES[outcome][isEnforced ? 0 : 1], fields);
   }
 
   reset(): void {

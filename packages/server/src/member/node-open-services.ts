@@ -1,4 +1,5 @@
 /** Connects the services to a member, and to the metrics, tracing and dashboard that observe their calls. */
+
 import { randomBytes } from "node:crypto";
 import { type AuditLog, LoadCounters, type Passwords } from "@quorate/api";
 import { Prng } from "@quorate/base";
@@ -7,9 +8,17 @@ import type { Router } from "@quorate/grpc";
 import type { Traces } from "@quorate/http";
 import type { MemberInspector } from "@quorate/inspect";
 import { newSha256, sha1 } from "@quorate/storage";
-import { type RecentLogs, type SlowLog, type StructuredLogger, type Tracer, TurnClock } from "@quorate/telemetry";
+import {
+  type RecentLogs,
+  type RecentWarnings,
+  type SlowLog,
+  type StructuredLogger,
+  type Tracer,
+  TurnClock,
+} from "@quorate/telemetry";
 import { followPolicy } from "../audit/node-follow-policy.ts";
 import { auditOwnChanges } from "../audit/node-own-changes.ts";
+import { loginLog } from "../auth/login-log.ts";
 import { newSecret } from "../auth/node-secret.ts";
 import type { Config } from "../config/config.ts";
 import { featureMetrics } from "../config/feature-gates.ts";
@@ -34,6 +43,7 @@ export type OpenServicesDeps = Omit<OpenInspectorDeps, "find" | "audit" | "certi
     readonly router: Router;
     readonly logger: StructuredLogger;
     readonly slow: SlowLog;
+    readonly warnings: RecentWarnings;
     readonly passwords: Passwords;
     readonly audit?: AuditLog | undefined;
     readonly tracer: Tracer | undefined;
@@ -78,6 +88,9 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
     load: new LoadCounters(member),
     auditor: audit,
     askLoad: inspector.askLoad,
+    ownWarnings: () => deps.warnings.list(),
+    askWarnings: inspector.askWarnings,
+    onLoginFailed: loginLog(logger, () => performance.now()),
     ruleFiles: () => ({ limits: limiter?.fileReport(), auditPolicy: policy?.fileReport() }),
     onPromotion: promotionCounter(metrics),
     isServingWhileDefragmenting: !featureGates.StopGRPCServiceOnDefrag,

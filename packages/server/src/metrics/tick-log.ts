@@ -3,7 +3,7 @@ import { idToHex } from "@quorate/base";
 import { formatGoDuration } from "@quorate/flags";
 import { RETRY_READ_INDEX_MS } from "@quorate/member";
 import { type AlarmMember, AlarmType } from "@quorate/proto";
-import { RateLimiter, type StructuredLogger } from "@quorate/telemetry";
+import { RateLimiter, type StructuredLogger, warnOrCount } from "@quorate/telemetry";
 
 /** Each kind of warning is logged at most this often per `WINDOW_MS`, so that logging does not add to an overload. */
 const MAX_LINES = 1;
@@ -35,8 +35,9 @@ export class TickLog {
     this.#last = now;
     if (last === undefined) return false;
     this.#logAlarms(last.alarms, now.alarms);
-    if (now.slowReads > last.slowReads && this.#reads.admit(now.nowMs) !== undefined) {
-      this.#logger.warn("waiting for ReadIndex response took too long, retrying", {
+    if (now.slowReads > last.slowReads) {
+      const isAdmitted = this.#reads.admit(now.nowMs) !== undefined;
+      warnOrCount(this.#logger, isAdmitted, "waiting for ReadIndex response took too long, retrying", {
         "retry-timeout": formatGoDuration(RETRY_READ_INDEX_MS),
       });
     }
@@ -47,16 +48,16 @@ export class TickLog {
     const heartbeatMs = this.#heartbeatMs;
     const expectedMs = 2 * heartbeatMs;
     if (sinceMs <= expectedMs) return false;
-    if (this.#heartbeats.admit(nowMs) !== undefined) {
-      this.#logger.warn(
-        "leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk",
-        {
-          "heartbeat-interval": formatGoDuration(heartbeatMs),
-          "expected-duration": formatGoDuration(expectedMs),
-          "exceeded-duration": formatGoDuration(sinceMs - expectedMs),
-        },
-      );
-    }
+    warnOrCount(
+      this.#logger,
+      this.#heartbeats.admit(nowMs) !== undefined,
+      "leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk",
+      {
+        "heartbeat-interval": formatGoDuration(heartbeatMs),
+        "expected-duration": formatGoDuration(expectedMs),
+        "exceeded-duration": formatGoDuration(sinceMs - expectedMs),
+      },
+    );
     return true;
   }
 

@@ -60,6 +60,8 @@ export type PeerRequest = {
 export type PeerClientOptions = {
   readonly electionTimeoutMs?: number;
   readonly wrapDialer?: ((dialer: Dialer) => Dialer) | undefined;
+  /** Called when a peer that was unreachable responds again. */
+  readonly onReached?: () => void;
 };
 
 /** As in etcd, a dial may take a second longer than the election timeout. */
@@ -85,7 +87,7 @@ export class PeerClient {
   #isClosed = false;
 
   constructor(tls: TlsOptions | undefined, logger?: StructuredLogger, options: PeerClientOptions = {}) {
-    const { electionTimeoutMs = 0, wrapDialer } = options;
+    const { electionTimeoutMs = 0, wrapDialer, onReached } = options;
     this.distances = new PeerDistances(electionTimeoutMs, {
       now: () => performance.now(),
       ping: (url, limits, done) =>
@@ -94,9 +96,10 @@ export class PeerClient {
           () => done(false),
         ),
     });
-    const dialer = createDialer(tls, peerDialTimeoutMs(electionTimeoutMs), (url, why) =>
-      logger?.warn("cannot reach peer", { "peer-url": url, error: why }),
-    );
+    const report = (how: "warn" | "countRepeat") => (url: string, why: string) =>
+      logger?.[how]?.("cannot reach peer", { "peer-url": url, error: why });
+    const observer = { onRepeat: report("countRepeat"), onReached };
+    const dialer = createDialer(tls, peerDialTimeoutMs(electionTimeoutMs), report("warn"), observer);
     const inner = wrapDialer?.(dialer) ?? dialer;
     this.dialer = {
       open: (url, options, own) => {

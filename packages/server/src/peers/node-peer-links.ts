@@ -41,6 +41,8 @@ export type PeerLinksDeps = {
   readonly gate: BlankLogGate | undefined;
   /** Called when a peer reports that this member was removed. */
   readonly onRemoved: () => void;
+  /** Called when a peer has connected, or has left the cluster. */
+  readonly onPeerSettled?: () => void;
 };
 
 export class PeerLinks implements Peers<PeerImage> {
@@ -79,6 +81,7 @@ export class PeerLinks implements Peers<PeerImage> {
         dialer: peerClient.dialer,
         timers: deps.timers,
         onRemoved,
+        onActive: deps.onPeerSettled,
       },
     );
   }
@@ -135,6 +138,7 @@ export class PeerLinks implements Peers<PeerImage> {
 
   removePeer(id: bigint): void {
     this.transport.removePeer(id);
+    this.#deps.onPeerSettled?.();
   }
 
   removeAllPeers(): void {

@@ -30,6 +30,7 @@ const NEVER_LIMITED = [
   "Maintenance.Alarm",
   "Dashboard.Report",
   "Load.Report",
+  "Warnings.Report",
   // Only failed logins are limited.
   "Auth.Authenticate",
   "Dashboard.ReportByPassword",

@@ -38,6 +38,8 @@ export interface StructuredLogger extends Logger {
   panic(line: string, fields?: LogFields): void;
   /** Written synchronously, so the process may exit right after. */
   fatal(line: string, fields?: LogFields): void;
+  /** Notes a warning that is left out of the log as a repeat. Only a logger that counts warnings has this method. */
+  countRepeat?(line: string, fields?: LogFields): void;
   /** Whether this level is logged. Check it before computing expensive fields. */
   enabled(level: LogLevel): boolean;
   /** Returns a logger with another "caller", the source file of the entries. */
@@ -131,7 +133,8 @@ function quoted(text: string): string {
 /** Deeper values are truncated, which keeps fields readable and ends cycles. */
 const MAX_DEPTH = 8;
 
-function valueText(value: LogValue, depth: number): string {
+/** Formats a field's value as JSON. */
+export function valueText(value: LogValue, depth: number): string {
   if (depth > MAX_DEPTH) return '"..."';
   switch (typeof value) {
     case "string":

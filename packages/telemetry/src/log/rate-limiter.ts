@@ -1,4 +1,16 @@
 /** Limits the rate of a repeating log message, and counts the lines that it suppresses. */
+import type { LogFields, StructuredLogger } from "./logger.ts";
+
+/** Logs a warning if `isAdmitted`. Otherwise it is only counted, for the member's recent warnings. */
+export function warnOrCount(
+  logger: Pick<StructuredLogger, "warn" | "countRepeat">,
+  isAdmitted: boolean,
+  line: string,
+  fields: LogFields,
+): void {
+  if (isAdmitted) logger.warn(line, fields);
+  else logger.countRepeat?.(line, fields);
+}
 
 export class RateLimiter {
   readonly #maxLines: number;

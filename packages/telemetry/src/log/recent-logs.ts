@@ -35,6 +35,7 @@ function both(first: StructuredLogger, second: StructuredLogger): StructuredLogg
   const levels = Object.fromEntries(LOG_LEVELS.map((level) => [level, at(level)])) as Pick<StructuredLogger, LogLevel>;
   return {
     ...levels,
+    countRepeat: (line, fields) => first.countRepeat?.(line, fields),
     enabled: (level) => first.enabled(level),
     from: (caller) => both(first.from(caller), second.from(caller)),
     named: (name) => both(first.named(name), second.named(name)),

@@ -1,7 +1,7 @@
 /** etcd's warnings about slow applies, syncs and requests, at a limited rate. */
 import { formatGoDuration } from "@quorate/flags";
-import type { StructuredLogger } from "./logger.ts";
-import { RateLimiter } from "./rate-limiter.ts";
+import type { LogFields, StructuredLogger } from "./logger.ts";
+import { RateLimiter, warnOrCount } from "./rate-limiter.ts";
 
 /** Each kind of warning is logged at most this often in `WINDOW_MS`. More lines would only add load to a slow disk. */
 const MAX_LINES = 10;
@@ -32,26 +32,20 @@ export class SlowLog {
   applied(entries: number, tookMs: number, nowMs: number): boolean {
     const { applyMs } = this.#limits;
     if (tookMs <= applyMs) return false;
-    const suppressed = this.#applies.admit(nowMs);
-    if (suppressed !== undefined)
-      this.#logger.warn("apply request took too long", {
-        took: formatGoDuration(tookMs),
-        "expected-duration": formatGoDuration(applyMs),
-        entries,
-        ...others(suppressed),
-      });
+    this.#warn(this.#applies.admit(nowMs), "apply request took too long", {
+      took: formatGoDuration(tookMs),
+      "expected-duration": formatGoDuration(applyMs),
+      entries,
+    });
     return true;
   }
 
   /** Reports a WAL sync. */
   synced(tookMs: number, nowMs: number): void {
     if (tookMs <= SYNC_MS) return;
-    const suppressed = this.#syncs.admit(nowMs);
-    if (suppressed === undefined) return;
-    this.#logger.warn("slow fdatasync", {
+    this.#warn(this.#syncs.admit(nowMs), "slow fdatasync", {
       took: formatGoDuration(tookMs),
       "expected-duration": formatGoDuration(SYNC_MS),
-      ...others(suppressed),
     });
   }
 
@@ -59,16 +53,13 @@ export class SlowLog {
   callHandled(path: string, tookMs: number, nowMs: number): void {
     const { unaryMs } = this.#limits;
     if (tookMs <= unaryMs) return;
-    const suppressed = this.#calls.admit(nowMs);
-    if (suppressed === undefined) return;
-    this.#logger.warn("request stats", {
+    this.#warn(this.#calls.admit(nowMs), "request stats", {
       "time spent": formatGoDuration(tookMs),
       "response type": path,
-      ...others(suppressed),
     });
   }
-}
 
-function others(suppressed: number): { readonly suppressed?: number } {
-  return suppressed === 0 ? {} : { suppressed };
+  #warn(suppressed: number | undefined, line: string, fields: LogFields): void {
+    warnOrCount(this.#logger, suppressed !== undefined, line, suppressed ? { ...fields, suppressed } : fields);
+  }
 }

@@ -16,6 +16,7 @@ import {
   LockService,
   MaintenanceService,
   REFLECTION_METHODS,
+  WarningsService,
   WatchService,
 } from "@quorate/proto";
 import type { Exposition, Labels } from "./exposition.ts";
@@ -55,7 +56,7 @@ export class GrpcMetrics {
 
   /** @param isExtensive measure durations too: `--metrics=extensive`. */
   constructor(isExtensive: boolean) {
-    const unlisted = [...UNLISTED_SERVICES, DashboardService, LoadService, REFLECTION_METHODS];
+    const unlisted = [...UNLISTED_SERVICES, DashboardService, LoadService, WarningsService, REFLECTION_METHODS];
     this.#methods = [...countedMethods(LISTED_SERVICES, true), ...countedMethods(unlisted, false)];
     const { length } = this.#methods;
     this.#started = new Float64Array(length);

@@ -2,11 +2,13 @@
  * Sends spans to a collector in batches. Requests never wait for the collector. If the collector is slow or
  * unreachable, spans wait in a bounded queue. Spans that do not fit or cannot be sent are dropped and counted.
  */
+
 import { performance } from "node:perf_hooks";
 import { messageOf } from "@quorate/base";
 import { GrpcClient, type GrpcClientOptions, type Metadata, StatusCode } from "@quorate/grpc";
 import { TraceService } from "@quorate/proto";
 import type { StructuredLogger } from "../log/logger.ts";
+import { warnOrCount } from "../log/rate-limiter.ts";
 import { type Attributes, exportRequest } from "./otlp.ts";
 import type { Span } from "./spans.ts";
 
@@ -95,7 +97,7 @@ export class SpanExporter {
   /** Warns once per outage of the collector. */
   #lose(spans: number, error: string): void {
     this.#deps.lost(spans);
-    if (!this.#hasFailed) this.#deps.logger.warn("cannot send traces to the collector", { error });
+    warnOrCount(this.#deps.logger, !this.#hasFailed, "cannot send traces to the collector", { error });
     this.#hasFailed = true;
   }
 }

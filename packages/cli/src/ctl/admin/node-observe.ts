@@ -1,4 +1,5 @@
 /** Collects the data that `status` shows. It works without a quorum, and when some members fail or hang. */
+
 import { idToHex, messageOf } from "@quorate/base";
 import {
   type Client,
@@ -7,16 +8,26 @@ import {
   differ,
   type Member,
   type MemberStatus,
-  type ObservedCertificate,
   type ObservedMember,
   type TlsOptions,
 } from "@quorate/client";
-import { DashboardService } from "@quorate/proto";
+import { DashboardService, type MemberWarnings } from "@quorate/proto";
 import { hasCode } from "../failure.ts";
 import { alarmsIn, isSupersededIn, raftFactsOf, replicaLagIn, restoredIn } from "./member-state.ts";
 import { advertisedUrls, givenUrls } from "./members.ts";
 import { certificatesAt, clientCertificateOf, type Dialing } from "./node-certificates.ts";
-import { identify, isConnected, type Probe, parsed, probe, type Reported, reportedOf, resample } from "./node-probe.ts";
+import {
+  identify,
+  isConnected,
+  isRefusal,
+  type Probe,
+  parsed,
+  probe,
+  type Reported,
+  reportedOf,
+  resample,
+} from "./node-probe.ts";
+import { fetchWarnings } from "./node-warnings.ts";
 import type { Observed } from "./recovery.ts";
 
 type Listing = { readonly db: Client; readonly members: readonly Member[] | undefined; readonly error: unknown };
@@ -26,8 +37,6 @@ type Survey = {
   readonly probes: readonly Probe[];
   /** Endpoints that still have the data from before the cluster was restored. They are not included in `probes`. */
   readonly superseded: readonly Probe[];
-  /** The certificates of each member's peer ports, in the same order as `members`. */
-  readonly peerCertificates: readonly ObservedCertificate[][];
 };
 
 const DEFAULT_TIMEOUT_MS = 5_000;
@@ -37,7 +46,7 @@ const DEFAULT_TIMEOUT_MS = 5_000;
  */
 const DISTANT_TIMEOUT_MS = 20_000;
 
-export async function observe(options: ConnectOptions): Promise<Observed> {
+export async function observe(options: ConnectOptions): Promise<Observed & { readonly warnings: MemberWarnings[] }> {
   // A request's timeout includes the time to connect, so the default is at least the dial timeout.
   const { timeoutMs = Math.max(DEFAULT_TIMEOUT_MS, options.connectTimeoutMs ?? 0) } = options;
   const first = await listMembers({ ...options, timeoutMs });
@@ -49,9 +58,12 @@ export async function observe(options: ConnectOptions): Promise<Observed> {
     error,
   } = retriesAnonymously ? await listMembers({ ...options, timeoutMs, user: undefined, password: undefined }) : first;
   const dialing = { tls: connectionOptionsOf(options.tls as TlsOptions | undefined), timeoutMs };
-  const { members, probes, superseded, peerCertificates } = await surveyCurrent(db, firstMembers, dialing);
+  const { members, probes, superseded } = await surveyCurrent(db, firstMembers, dialing);
   await resample(probes);
   const relayed = await relayedReports(members ?? [], probes);
+  const found = members?.map((member) => listed(member, advertisedUrls(db, member), probes)) ?? probes.map(unlisted);
+  const observed = found.map((member) => completed(member, relayed, probes));
+  const warnings = await fetchWarnings(observed, probes);
   const clients = [first.db, db, ...[...probes, ...superseded].map(({ connection }) => connection.client)];
   await Promise.all(clients.map((client) => client.close({ force: true })));
   const refusal = [error, ...probes.map((one) => one.error)].find(isRefusal);
@@ -62,12 +74,10 @@ export async function observe(options: ConnectOptions): Promise<Observed> {
   const statuses = own.map(({ status }) => status!).sort((a, b) => b.raftAppliedIndex - a.raftAppliedIndex);
   const [latest] = statuses;
   const isForeign = ({ status }: Probe): boolean => Boolean(latest && status && areOfTwoClusters(status, latest));
-  const observed =
-    members?.map((member, i) => listed(member, advertisedUrls(db, member), probes, peerCertificates[i]!)) ??
-    probes.map(unlisted);
   return {
     nowMs: Date.now(),
-    members: observed.map((member) => completed(member, relayed, probes)),
+    members: await Promise.all(observed.map((member) => withPeerCertificates(member, warnings, dialing))),
+    warnings,
     ...raftOf(observed, probes),
     hasMemberList: members !== undefined,
     historyId: statuses.find(({ historyId }) => historyId !== undefined)?.historyId,
@@ -103,7 +113,7 @@ async function relayedReports(members: readonly Member[], probes: readonly Probe
   return report?.members.flatMap((member) => reportedOf(member) ?? []) ?? [];
 }
 
-/** Adds the state that a peer relayed for this member, and the certificates of ports that we could not reach. */
+/** Adds the state that a peer relayed for this member, and the certificates that the member reports. */
 function completed(member: ObservedMember, relayed: readonly Reported[], probes: readonly Probe[]): ObservedMember {
   if (member.id === undefined || member.endpoint === undefined) return member;
   const fromPeer = relayed.find(({ id }) => id === member.id);
@@ -135,11 +145,8 @@ async function survey(
 ): Promise<Survey> {
   const urls = new Set([...(members ?? []).flatMap((member) => advertisedUrls(db, member)), ...givenUrls(db)]);
   for (const { url } of known) urls.delete(url);
-  const [probes, peerCertificates] = await Promise.all([
-    Promise.all([...urls].map((url) => probe(db, url, dialing))),
-    Promise.all((members ?? []).map((member) => peerCertificatesOf(member, dialing))),
-  ]);
-  return { members, probes: [...known, ...probes], superseded: [], peerCertificates };
+  const probes = await Promise.all([...urls].map((url) => probe(db, url, dialing)));
+  return { members, probes: [...known, ...probes], superseded: [] };
 }
 
 /**
@@ -231,19 +238,26 @@ function areOfTwoClusters(a: MemberStatus, b: MemberStatus): boolean {
   return a.clusterId !== b.clusterId || (a.historyId ?? b.historyId) !== (b.historyId ?? a.historyId);
 }
 
-function isRefusal(error: unknown): boolean {
-  return hasCode(error, "Unauthenticated") || hasCode(error, "PermissionDenied") || hasCode(error, "AuthFailed");
-}
-
-async function peerCertificatesOf({ peerUrls }: Member, dialing: Dialing): Promise<ObservedCertificate[]> {
-  return (await Promise.all(parsed(peerUrls).map((url) => certificatesAt(url, "peer", dialing)))).flat();
+/**
+ * Reads the certificates at the peer ports of a member that does not report them, such as one of etcd. The member may
+ * log a rejected connection, so one that keeps its warnings is left alone. So is one that has shown no sign of life.
+ */
+async function withPeerCertificates(
+  member: ObservedMember,
+  warnings: readonly MemberWarnings[],
+  dialing: Dialing,
+): Promise<ObservedMember> {
+  const { id, state, peerUrls, certificates } = member;
+  const isSilent = state === undefined && certificates.length === 0;
+  if (isSilent || certificates.some(({ use }) => use === "peer") || warnings.some(({ ID }) => ID === id)) return member;
+  const found = await Promise.all(parsed(peerUrls).map((url) => certificatesAt(url, "peer", dialing)));
+  return { ...member, certificates: [...certificates, ...found.flat()] };
 }
 
 function listed(
   { id, name, peerUrls, clientUrls, isLearner, isReplica }: Member,
   urls: readonly string[],
   probes: readonly Probe[],
-  peerCertificates: readonly ObservedCertificate[],
 ): ObservedMember {
   const found = probes.find((one) => identify(one)?.id === id);
   const asked = found ?? probes.find(({ url }) => urls.includes(url));
@@ -253,7 +267,7 @@ function listed(
     endpoint: asked?.url ?? clientUrls[0],
     state: found && identify(found)?.state,
     error: found === undefined ? whyMissing(asked) : undefined,
-    certificates: [...(asked?.certificates ?? []), ...peerCertificates],
+    certificates: asked?.certificates ?? [],
   };
 }
 

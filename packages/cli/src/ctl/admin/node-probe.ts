@@ -194,3 +194,7 @@ export function isConnected(db: Client): boolean {
 export function parsed(urls: readonly string[]): MemberUrl[] {
   return urls.map(parseMemberUrl).flatMap((url) => ("value" in url ? [url.value] : []));
 }
+
+export function isRefusal(error: unknown): boolean {
+  return hasCode(error, "Unauthenticated") || hasCode(error, "PermissionDenied") || hasCode(error, "AuthFailed");
+}

@@ -1,4 +1,5 @@
 /** `status` prints the members and problems of a cluster, with advice. `diagnose` finds the problems. */
+
 import { formatBytes, idToHex } from "@quorate/base";
 import { diagnose, lagOf, type Observations, type ObservedMember, type Problem, stallOf } from "@quorate/client";
 import { printable, shellWord } from "@quorate/flags";
@@ -7,9 +8,10 @@ import { type Command, command } from "../command.ts";
 import { EXIT } from "../failure.ts";
 import type { Globals } from "../global-flags.ts";
 import type { Cell, Output } from "../output.ts";
-import { flagName } from "../values.ts";
+import { flagName, toggle } from "../values.ts";
 import type { Restored } from "./member-state.ts";
 import { observe } from "./node-observe.ts";
+import { printWarnings, warningsJson } from "./node-warnings.ts";
 import { type Advice, recoveryAdvice, recoveryOf } from "./recovery.ts";
 
 const HEADING = ["NAME", "ID", "ENDPOINT", "ROLE", "VERSION", "LAG", "SIZE", "CERT EXPIRES"];
@@ -25,8 +27,10 @@ export const status: Command = command({
   about:
     "Shows each member's role, lag, size against its quota and certificate expiry, and says what to do about each " +
     "problem. Works without a quorum, and then names the best survivor. Exits with 1 after an error, and with 0 if " +
-    "there are only warnings. A member gets 5 seconds, or --command-timeout, to respond.",
-  async run({ connectOptions, out, givenFlags }) {
+    "there are only warnings. A member gets 5 seconds, or --command-timeout, to respond. Below the problems, " +
+    "it lists the warnings that recur in each member's log. Those never change the exit code.",
+  flags: { allWarnings: toggle("list all warnings that the members have kept, also old and single ones") },
+  async run({ connectOptions, out, givenFlags }, _, { allWarnings = false }) {
     const options = await connectOptions();
     const cluster = await observe(options);
     const found = diagnose(cluster);
@@ -34,13 +38,15 @@ export const status: Command = command({
     const problems = found.map((problem) =>
       recovery && problem.code === "NoLeader" ? { ...problem, advice: recoveryAdvice(recovery, cluster) } : problem,
     );
-    if (out.isJson) out.json({ ...jsonOf(cluster, problems), recovery, restored: cluster.restored });
+    const recentWarnings = warningsJson(cluster.warnings, cluster.nowMs, allWarnings);
+    if (out.isJson) out.json({ ...jsonOf(cluster, problems), recovery, restored: cluster.restored, recentWarnings });
     else {
       printMembers(out, cluster);
       if (cluster.restored !== undefined) out.line(describeRestore(cluster.restored));
       const flags = connectionFlags({ ...givenFlags, user: givenFlags.user && options.user });
       for (const problem of problems) printProblem(out, problem, flags);
       if (problems.length === 0) out.line("No problems found.");
+      printWarnings(out, cluster.warnings, allWarnings);
     }
     return problems.some(({ severity }) => severity === "error") ? EXIT.no : 0;
   },

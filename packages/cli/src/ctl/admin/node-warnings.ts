@@ -1,0 +1,80 @@
+/** Fetches and prints the members' recent warnings for `status`. A failure here never changes the result of `status`. */
+import { idToHex, messageOf } from "@quorate/base";
+import { briefWarnings, describeUnseenWarnings, type ObservedMember } from "@quorate/client";
+import { printable } from "@quorate/flags";
+import { type MemberWarnings, type RecentWarning, WarningsService } from "@quorate/proto";
+import { formatAge } from "../../restore-from/age.ts";
+import { hasCode } from "../failure.ts";
+import type { Output } from "../output.ts";
+import { identify, isRefusal, type Probe } from "./node-probe.ts";
+
+type Seen = Omit<MemberWarnings, "name">;
+
+/**
+ * Asks each running member directly, which also works with a login by certificate. Those that do not respond here, as
+ * behind a port mapping, are asked through a member that does. Members that keep no warnings have no entry.
+ */
+export async function fetchWarnings(
+  members: readonly ObservedMember[],
+  probes: readonly Probe[],
+): Promise<MemberWarnings[]> {
+  const running = members.filter(({ state }) => state !== undefined);
+  const direct = running.flatMap(({ id }) => probes.find((one) => one.servesGrpc && identify(one)?.id === id) ?? []);
+  const results = await Promise.all(direct.map((one) => ask(one, false)));
+  const relay = direct.find((_, i) => results[i]![0]?.error === "");
+  const seen = results.flat();
+  // Behind a load balancer, another member than the intended one may have responded.
+  const isComplete = direct.length === running.length && new Set(seen.map(({ ID }) => ID)).size === seen.length;
+  if (relay !== undefined && !isComplete) {
+    const relayed = await ask(relay, true);
+    seen.push(...relayed.filter(({ warnings, error }) => warnings.length > 0 || error !== ""));
+  }
+  return running.flatMap(({ id, name }) => {
+    const own = seen.find(({ ID }) => ID === id);
+    return own === undefined ? [] : [{ ...own, name: name || idToHex(own.ID) }];
+  });
+}
+
+async function ask(one: Probe, cluster: boolean): Promise<Seen[]> {
+  const failed = (error: unknown): Seen[] => {
+    const reason = isRefusal(error) ? "they need the role root" : messageOf(error);
+    return [{ ID: identify(one)!.id, warnings: [], error: reason }];
+  };
+  // Do not wait a second time for a member that has not responded, as when its login needs a leader.
+  if (one.status === undefined && !isRefusal(one.error)) return one.reported === undefined ? [] : failed(one.error);
+  const { client, down } = one.connection;
+  try {
+    return (await client.call(WarningsService.report, { cluster }, { signal: down })).members;
+  } catch (error) {
+    return hasCode(error, "Unimplemented") ? [] : failed(error);
+  }
+}
+
+/** Control characters are escaped even in a pipe, so that a stranger's text cannot forge a line. */
+export function printWarnings(out: Output, members: readonly MemberWarnings[], showsAll: boolean): void {
+  const lines = members.flatMap(({ name, warnings }) => {
+    const { shown, omitted } = showsAll ? { shown: warnings, omitted: 0 } : briefWarnings(warnings);
+    const more = omitted === 0 ? [] : [`  and ${omitted} more, which --all-warnings shows`];
+    return shown.length === 0 ? [] : ["", `Recent warnings of ${name}:`, ...shown.map(lineOf), ...more];
+  });
+  const unseen = describeUnseenWarnings(members);
+  for (const line of unseen === undefined ? lines : [...lines, "", unseen]) out.line(printable(line));
+}
+
+function lineOf({ message, details, count, firstAgeMs, lastAgeMs }: RecentWarning): string {
+  const times = count === 1 ? "once," : `${count} times in ${formatAge(0, Math.max(1_000, firstAgeMs))}, last`;
+  return `  ${times} ${formatAge(0, lastAgeMs)} ago: ${message}${details && ` (${details})`}`;
+}
+
+export function warningsJson(members: readonly MemberWarnings[], nowMs: number, showsAll: boolean): object[] {
+  return members.map(({ ID: id, name, warnings, error }) => ({
+    ...{ id, name, error: error || undefined },
+    warnings: warnings
+      .filter(({ isRecurring }) => showsAll || isRecurring)
+      .map(({ firstAgeMs, lastAgeMs, ...rest }) => ({
+        ...rest,
+        firstMs: nowMs - firstAgeMs,
+        lastMs: nowMs - lastAgeMs,
+      })),
+  }));
+}
