@@ -87,6 +87,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The member {{ $labels.instance }} gave up the leadership because it could not commit. Check its network.
+      - alert: QuorateFrequentElections
+        # A rolling restart can move the leadership once for each voter, and a restarted member counts its first leader.
+        expr: >-
+          max by (cluster, namespace, job) (
+            floor(increase(etcd_server_leader_changes_seen_total[15m])) and quorate_server_is_replica == 0
+          ) > 2 + count by (cluster, namespace, job) (last_over_time(quorate_server_is_replica[15m]) == 0)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The leader changes again and again. Check the members' disks, CPU and network with quorate status.
       - alert: QuorateQuotaFillingUp
         expr: etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.8 and quorate_server_is_replica == 0
         for: 10m
@@ -180,6 +190,21 @@ groups:
           summary: >-
             {{ $labels.instance }} is much slower than its peers. Cause: {{ $labels.cause }}.
             Check its {{ if eq $labels.cause "disk" }}disk{{ else }}CPU and memory{{ end }}.
+      - alert: QuorateDiskSlow
+        # A disk that is much slower than those of the peers has the alert above.
+        expr: >-
+          avg_over_time(quorate_server_problem{kind="slow_disk"}[5m]) > 0.5
+          unless ignoring (kind, cause) avg_over_time(quorate_server_slow{cause="disk"}[5m]) > 0.5
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The disk of {{ $labels.instance }} takes over 100 ms for a sync, which delays all writes.
+      - alert: QuorateUncleanStops
+        # The look-back bridges the scrapes that fail while the member is down.
+        expr: max_over_time(quorate_server_unclean_stops_recent[10m]) >= 3
+        labels: { severity: warning }
+        annotations:
+          summary: The member {{ $labels.instance }} was killed or has crashed {{ $value }} times within an hour.
       - alert: QuorateMemberCatchingUp
         expr: avg_over_time(quorate_server_catching_up[10m]) > 0.25
         for: 10m
@@ -225,7 +250,7 @@ groups:
           summary: The limits file or the audit policy is invalid, so the member cannot start again. quorate top shows the error.
       - alert: QuorateMemberProblem
         # The excluded kinds have alerts of their own.
-        expr: quorate_server_problem{kind!~"defrag|limits_file|audit_policy"} == 1
+        expr: quorate_server_problem{kind!~"defrag|limits_file|audit_policy|slow_disk|unclean_stops"} == 1
         for: 3m
         labels: { severity: warning }
         annotations:

@@ -300,3 +300,46 @@ tests:
         exp_samples:
           - { labels: '{alertname="QuorateCertificateInvalid", instance="m1"}', value: 1 }
           - { labels: '{alertname="QuorateCertificateExpiring", instance="m3"}', value: 1 }
+  - name: a slow disk, one that is also slower than its peers, and one that was slow for two minutes
+    interval: 1m
+    input_series:
+      - { series: 'quorate_server_problem{job="db", instance="m1", kind="slow_disk"}', values: 0x4 1x20 }
+      - { series: 'quorate_server_problem{job="db", instance="m2", kind="slow_disk"}', values: 0x4 1x20 }
+      - { series: 'quorate_server_slow{job="db", instance="m2", cause="disk"}', values: 0x4 1x20 }
+      - { series: 'quorate_server_problem{job="db", instance="m3", kind="slow_disk"}', values: 0x11 1x1 0x10 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 14m
+        exp_samples:
+          - { labels: '{alertname="QuorateDiskSlow", instance="m1"}', value: 1 }
+          - { labels: '{alertname="QuorateMemberSlow", instance="m2"}', value: 1 }
+  - name: a member that is killed again and again, and misses most scrapes
+    interval: 1m
+    input_series:
+      - { series: 'quorate_server_unclean_stops_recent{job="db", instance="m1"}', values: 2 stale _x2 3 stale }
+      - { series: 'quorate_server_unclean_stops_recent{job="db", instance="m2"}', values: 1x9 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 9m
+        exp_samples:
+          - { labels: '{alertname="QuorateUncleanStops", instance="m1"}', value: 1 }
+  - name: a rolling restart that moves the leadership three times, and later repeated elections
+    interval: 1m
+    input_series:
+      - { series: 'quorate_server_is_replica{job="db", instance="m1"}', values: 0x50 }
+      - { series: 'quorate_server_is_replica{job="db", instance="m2"}', values: 0x50 }
+      - { series: 'quorate_server_is_replica{job="db", instance="m3"}', values: 0x50 }
+      - { series: 'etcd_server_has_leader{job="db", instance="m1"}', values: 1x50 }
+      - { series: 'etcd_server_leader_changes_seen_total{job="db", instance="m3"}', values: 9x15 10 11 12 1x19 2+1x11 }
+      - { series: 'etcd_server_leader_changes_seen_total{job="etcd", instance="e1"}', values: 0+2x50 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 25m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 49m
+        exp_samples:
+          - { labels: '{alertname="QuorateFrequentElections"}', value: 1 }

@@ -1,5 +1,4 @@
 /** Registers all services of a member, and drives them. This is the one list of what is served. */
-
 import type { Sha1 } from "@quorate/machine";
 import { type AuthDeps, AuthService } from "./auth/auth-service.ts";
 import { ClusterService } from "./cluster/cluster-service.ts";

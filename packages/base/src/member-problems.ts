@@ -16,12 +16,15 @@ export const PROBLEM_KINDS = [
   "peer_revoked",
   "peer_address",
   "peer_name",
+  "peer_lookup",
   "clock",
   "defrag",
   "checkpoint",
   "etcd_copy",
   "history_file",
   "tracing",
+  "slow_disk",
+  "unclean_stops",
 ] as const;
 
 export type ProblemKind = (typeof PROBLEM_KINDS)[number];

@@ -76,6 +76,7 @@ export {
   type PeerReply,
   type PeerResponse,
 } from "./ports.ts";
+export { dialFailureOf } from "./progress/dial-failure.ts";
 export { STALLS, type Stall, stallLimitMs } from "./progress/monitor.ts";
 export type { PeerLink } from "./progress/ports.ts";
 export { divergenceReason } from "./repair/monitor.ts";

@@ -19,6 +19,7 @@ export type { KeyIndex } from "./key-index.ts";
 export { contains, isEmptyRange, type KeyRange, keyRange, OPEN_END, singleKeyRange } from "./key-range.ts";
 export { type LeaseAttachments, noLeases } from "./lease-attachments.ts";
 export { LeaseIndex, type SortedKeys } from "./lease-index.ts";
+export { hasFewOldRevisions } from "./old-revisions.ts";
 export { evaluateRange } from "./range.ts";
 export type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
 export { RangeRun, type RowSink, readableRevision } from "./range-run.ts";

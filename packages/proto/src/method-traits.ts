@@ -3,7 +3,6 @@
  * fails. If it lacks a whole service, a test fails. The server's requirements for each method are in
  * api/src/methods.ts.
  */
-
 import type { AuthService } from "./gen/auth.ts";
 import type { ClusterService } from "./gen/cluster.ts";
 import type { DashboardService } from "./gen/dashboard.ts";

@@ -4,7 +4,7 @@ import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { domainToASCII, urlToHttpOptions } from "node:url";
 import { isBytes, parseMemberUrl } from "@quorate/base";
-import { type Credentials, certificatesIn, clientOptions, lookup } from "@quorate/tls";
+import { type Credentials, certificatesIn, clientOptions, lookup, systemResolver } from "@quorate/tls";
 import { RafthttpError } from "./errors.ts";
 import { DialCauses, type DialObserver, type OnUnreachable } from "./node-dial-causes.ts";
 import type { TlsOptions } from "./tls-options.ts";
@@ -190,8 +190,16 @@ function dialOptionsOf(tls: Partial<TlsOptions>, renewals: number): ConnectionOp
 function limitDial(request: http.ClientRequest, isSecure: boolean, dialTimeoutMs: number): void {
   request.on("socket", (socket) => {
     if (!socket.connecting) return;
-    const abortIn = (ms: number): NodeJS.Timeout =>
-      setTimeout(() => request.destroy(new Error("no connection in time")), ms).unref();
+    // Without an address, the peer has not been dialled at all, so the path to it is not at fault.
+    const why = (): string =>
+      socket.connecting && systemResolver.isResolving(request.host) && !isResolved
+        ? `lookup ${request.host}: no response from the name servers in time`
+        : "no connection in time";
+    let isResolved = false;
+    socket.once("lookup", () => {
+      isResolved = true;
+    });
+    const abortIn = (ms: number): NodeJS.Timeout => setTimeout(() => request.destroy(new Error(why())), ms).unref();
     let giveUp = abortIn(dialTimeoutMs);
     socket.once("connect", () => {
       clearTimeout(giveUp);

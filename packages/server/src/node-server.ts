@@ -30,6 +30,7 @@ import { backendObserver, logObserver } from "./metrics/observers.ts";
 import { clientUrls, dataDirOf, lessorOptionsOf, peerTlsOf, servedOptions } from "./node-server-options.ts";
 import { PeerClient } from "./peers/node-peer-client.ts";
 import { ensureAutoCertificates, Ports } from "./ports/node-ports.ts";
+import type { UncleanStops } from "./problems/node-unclean-stops.ts";
 import type { RepairJournal } from "./repair/node-repair-journal.ts";
 import { RepairNeeded } from "./repair/repair-needed.ts";
 import type { RunningServer, ServerDeps, ServerEnd } from "./running-server.ts";
@@ -52,7 +53,7 @@ const MEGABYTE = 1024 * 1024;
  */
 export async function openServer(
   options: Config,
-  deps: ServerDeps & Pick<OpenDeps, "journal" | "warnings" | "audit" | "onLeader" | "beforeServing">,
+  deps: ServerDeps & Pick<OpenDeps, "journal" | "warnings" | "uncleanStops" | "audit" | "onLeader" | "beforeServing">,
 ): Promise<RunningServer> {
   const recentLines = options.log.level === "debug" ? new RecentLogs(deps.logger, Date.now) : undefined;
   const { logger } = recentLines ?? deps;
@@ -93,6 +94,7 @@ type OpenDeps = {
   /** The recent log lines that /debug/events shows. They are kept only at log level debug. */
   readonly recentLines: RecentLogs | undefined;
   readonly warnings: RecentWarnings;
+  readonly uncleanStops: UncleanStops;
   readonly peerClient: PeerClient;
   readonly lock: DataDirLock;
   readonly peerTls: ReturnType<typeof peerTlsOf>;
@@ -173,6 +175,7 @@ class QuorateServer implements RunningServer {
       // This may remove etcd's backend file, so it comes late: a start that fails earlier leaves that file as it was.
       await member.etcdCopy.start();
       await this.#deps.beforeServing(plan.forced && member.raft.logBounds.last);
+      await this.#deps.uncleanStops.recordStart(plan.hadLog !== true, this.#deps.logger);
       member.start(inspector.recorder);
       this.#readyTimer = announceStart(member, this.#options, this.#deps.logger, () => {
         this.#ports.announce();

@@ -5,7 +5,6 @@
  *
  *     open -> serve -> damage -> hand over, close -> repair -> open -> ...
  */
-
 import type { AuditLog } from "@quorate/api";
 import { assert } from "@quorate/base";
 import { createNodeDisk, hasWal } from "@quorate/storage";
@@ -17,14 +16,15 @@ import { Rejoin } from "./join/node-rejoin.ts";
 import type { MemberServer } from "./member/node-member-server.ts";
 import { openServer } from "./node-server.ts";
 import { dataDirOf } from "./node-server-options.ts";
+import { UncleanStops } from "./problems/node-unclean-stops.ts";
 import { runRepair } from "./repair/node-repair.ts";
 import { RepairJournal } from "./repair/node-repair-journal.ts";
 import { RepairNeeded, repairRequestOf } from "./repair/repair-needed.ts";
 import type { RunningServer, ServerDeps, ServerEnd } from "./running-server.ts";
 
 type Exit = "stop" | "abandon" | "kill";
-/** The warnings outlive a repair, whose cause is among them. */
-type StartDeps = ServerDeps & { readonly warnings: RecentWarnings };
+/** The warnings and the count of unclean stops outlive a repair. */
+type StartDeps = ServerDeps & { readonly warnings: RecentWarnings; readonly uncleanStops: UncleanStops };
 
 /**
  * Resolves once the ports are listening, after a repair if the start needs one.
@@ -33,7 +33,8 @@ type StartDeps = ServerDeps & { readonly warnings: RecentWarnings };
 export async function startServer(config: Config, given: ServerDeps): Promise<RunningServer> {
   const warnings = new RecentWarnings(() => performance.now());
   for (const { level, line, fields } of given.notices ?? []) if (level === "warn") warnings.add(level, line, fields);
-  const deps = { ...given, warnings, logger: warnings.tap(given.logger) };
+  const uncleanStops = new UncleanStops(dataDirOf(config));
+  const deps = { ...given, warnings, uncleanStops, logger: warnings.tap(given.logger) };
   const audit = config.audit && (await openAudit(config.audit, config.name, deps.logger));
   try {
     const server = new RepairingServer(config, deps, audit);

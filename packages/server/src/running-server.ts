@@ -1,5 +1,4 @@
 /** A started server, as its owner sees it. */
-
 import type { Dialer } from "@quorate/rafthttp";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { Notice } from "./config/notice.ts";

@@ -2,7 +2,6 @@
  * etcd's Auth service: users, roles and login. Changes go through the log, and every member validates them when it
  * applies them (machine, auth-changes.ts). Reads are linearizable. A password never enters the log: only its hash does.
  */
-
 import { base64Encode, EMPTY_BYTES, equalBytes, fail } from "@quorate/base";
 import { checkRoot, isNameTooLong, memberBehavior, nameOf } from "@quorate/machine";
 import {

@@ -1,5 +1,4 @@
 /** The Dashboard service, which only Quorate has. It decides who may do what; the `Inspector` does the work. */
-
 import { StatusCode } from "@quorate/base";
 import { checkRoot } from "@quorate/machine";
 import {

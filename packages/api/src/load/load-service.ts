@@ -2,7 +2,6 @@
  * The Load service, which only Quorate has. It reports this member's load counters. If the request asks for the whole
  * cluster, the service also collects the counters of the other members.
  */
-
 import {
   type LoadMember,
   LoadService as LoadMethods,

@@ -64,6 +64,7 @@ export function reportedStateOf({ version, isReplica, report }: ReportedMember):
     memory: MEMORY_LEVELS.find((level) => level === store.memory),
     repair: repair && { isInProgress: repair.isInProgress, recent: repair.recent },
     ...(store.needsRetention && { needsRetention: true }),
+    ...(store.hasFewOldRevisions && { hasFewOldRevisions: true }),
     ...(report?.isCatchingUp === true && { isCatchingUp: true }),
     ...((auditLog === "blocked" || auditLog === "refusing") && { auditLog }),
     slowness: report?.slowness,

@@ -1,11 +1,12 @@
 /** Checks the cluster's data: its alarms, its size and its old revisions. */
 import { idToHex } from "@quorate/base";
-import { hasLeader, labelOf, type Observations } from "./observations.ts";
+import { hasLeader, labelOf, type MemberState, type Observations } from "./observations.ts";
 import type { Problem, Step } from "./problem.ts";
 
 /** A database counts as nearly full when it exceeds this fraction of its quota. */
 export const NEARLY_FULL = 0.8;
 const DISARM: Step = { text: "Allow writes again", command: ["alarm", "disarm"] };
+const FIND_PREFIXES = "Space in the Keys view of the dashboard (`quorate ui`) shows the largest prefixes";
 
 export function checkCorruption(cluster: Observations): Problem[] {
   const { alarms = [], members } = cluster;
@@ -46,16 +47,33 @@ export function checkSpace({ alarms = [], members: all }: Observations): Problem
   const usage = full.length === 0 ? "" : `${full.join(", ")} of the quota`;
   const isAlarmed = alarms.some(({ type }) => type === "NOSPACE");
   if (!isAlarmed && full.length === 0) return [];
-  const revision = Math.max(0, ...states.map((state) => state.revision));
-  // Advise a compaction only if there are old revisions, because a second one at the same revision would fail.
-  const hasHistory = states.every(({ compactRevision = 0 }) => compactRevision < revision);
-  const compact = { text: "Discard the old revisions", command: ["compact", `${revision}`, "--physical"] };
-  const free = [...(hasHistory ? [compact] : []), { text: "Release the space", command: ["defrag", "--cluster"] }];
+  const free = [...compactionAdvice(states), { text: "Release the free space", command: ["defrag", "--cluster"] }];
   const more = { text: "If that is not enough, delete keys and repeat, or raise --quota-backend-bytes on each member" };
   if (!isAlarmed) return [{ code: "NearQuota", severity: "warning", summary: usage, advice: [...free, more] }];
   const cause = usage || "a database reached its quota, or a disk was full";
   const summary = `The NOSPACE alarm blocks all writes except deletions: ${cause}`;
   return [{ code: "NoSpace", severity: "error", summary, advice: [...free, DISARM, more] }];
+}
+
+/** A compaction cannot be undone, so the advice begins with whether it can help. */
+function compactionAdvice(states: readonly MemberState[]): Step[] {
+  const revision = Math.max(0, ...states.map((state) => state.revision));
+  // A member that lags may not have seen the latest deletions.
+  const hasNothingToDiscard = ({ compactRevision = 0, hasFewOldRevisions, revision: own }: MemberState): boolean =>
+    compactRevision >= revision || (hasFewOldRevisions === true && own === revision);
+  if (states.some(hasNothingToDiscard)) {
+    const verdict = { text: "A compaction cannot help, because there are hardly any old revisions" };
+    // After a compaction, the space is free within the file, and no key has to go.
+    if (states.every(({ dbSize, dbSizeInUse }) => dbSizeInUse < NEARLY_FULL * dbSize)) return [verdict];
+    return [
+      verdict,
+      { text: `Raise --quota-backend-bytes, or delete keys and run this check again. ${FIND_PREFIXES}` },
+    ];
+  }
+  const text = states.some(({ needsRetention }) => needsRetention)
+    ? "A compaction will help, because most of the data is old revisions"
+    : `A compaction frees only old revisions. If current keys fill the database, delete some first. ${FIND_PREFIXES}`;
+  return [{ text }, { text: "Discard the old revisions", command: ["compact", `${revision}`, "--physical"] }];
 }
 
 export function checkRetention({ members }: Observations): Problem[] {

@@ -348,3 +348,22 @@ it("client/diagnosis: names the missing member for which the cluster waits", () 
     /^Until a3 .*finish an upgrade$/,
   );
 });
+
+it("client/diagnosis: says first whether a compaction can help, or how to find out", () => {
+  const adviceFor = (...members) => diagnose(cluster({ ...alarms("NOSPACE", 0xa1n), members }))[0].advice;
+  assert.match(adviceFor(member(1))[0].text, /only old revisions.*largest prefixes/);
+  assert.match(adviceFor(member(1, { needsRetention: true }))[0].text, /will help/);
+  assert.match(adviceFor(member(1, { hasFewOldRevisions: true }))[0].text, /cannot help/);
+  assert.equal(adviceFor(member(1), member(2, { hasFewOldRevisions: true, revision: 69 }))[1].command[0], "compact");
+});
+
+it("client/diagnosis: describes each slow disk once", () => {
+  const slow = (amount) => health({ problems: [{ kind: "slow_disk", peers: [], amount }] });
+  const slowest = { ...slow(2_000), slowness: { cause: "disk" } };
+  const problems = diagnose(cluster({ members: [member(1, slow(310)), member(2, slow(300)), member(3, slowest)] }));
+  assert.deepEqual(
+    problems.map(({ code }) => code),
+    ["MemberProblem", "MemberSlow"],
+  );
+  assert.match(problems[0].summary, /m1, m2 is slow.* 300 to 310 ms$/);
+});

@@ -29,6 +29,8 @@ export type MemberState = {
   readonly isCatchingUp?: boolean | undefined;
   /** Whether old revisions are filling the quota while nothing compacts them. Only Quorate reports this. */
   readonly needsRetention?: boolean | undefined;
+  /** Whether current keys fill the quota, so that a compaction cannot help. Only Quorate reports this, if it knows. */
+  readonly hasFewOldRevisions?: boolean | undefined;
   /** Set while the audit log cannot be written. It is "refusing" if --audit-strict makes the member refuse changes. */
   readonly auditLog?: "blocked" | "refusing" | undefined;
   /**

@@ -41,3 +41,7 @@ export type Problem = {
   readonly summary: string;
   readonly advice: readonly Step[];
 };
+
+/** Says where the log of a process that has exited is. */
+export const LAST_LOG_LINES =
+  "`journalctl -u quorate -n 20` on its machine, `kubectl logs --previous POD` or `docker logs CONTAINER`";

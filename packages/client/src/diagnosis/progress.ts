@@ -149,7 +149,11 @@ export function checkProgress(member: ObservedMember, cluster: Observations): Pr
   }
   if (!state.hasLeader) {
     if (!hasLeader(cluster)) return [];
-    const advice = [{ text: "Check the network and the peer certificates between it and the other members" }];
+    const text =
+      viewOf(member, leaderOf(cluster) ?? member)?.dialFailure === "name"
+        ? "It cannot resolve the leader's host name. Check its /etc/resolv.conf and its name servers"
+        : "Check the network and the peer certificates between it and the other members";
+    const advice = [{ text }];
     return [{ code: "MemberCutOff", severity: "error", summary: `${label} has no contact with the leader`, advice }];
   }
   if (cluster.hasMemberList && member.name === "") {

@@ -14,7 +14,7 @@ import {
   type ObservedMember,
   viewOf,
 } from "./observations.ts";
-import type { Problem, Step } from "./problem.ts";
+import { LAST_LOG_LINES, type Problem, type Step } from "./problem.ts";
 import { denies, hasOtherPeerUrl } from "./reported.ts";
 
 type DialFailure = { readonly why: string; readonly advice: string; readonly provesRunning?: true };
@@ -25,6 +25,7 @@ const MAY_BE_WAITING: Step = {
     "A member without data may be waiting for the other founders, a join or a restore. " +
     "`systemctl status quorate` on its machine, or its log, says what it waits for",
 };
+const MAY_HAVE_EXITED: Step = { text: `If it exits, the last line of its log says why: ${LAST_LOG_LINES}` };
 const OTHER_FAILURE: DialFailure = {
   why: "the connection breaks",
   advice: "Check that this is its peer port, with the right scheme, and read the logs at both ends",
@@ -58,7 +59,11 @@ const DIAL_FAILURES: ReadonlyMap<string, DialFailure> = new Map([
   ["timeout", { why: "there is no response", advice: "Check the firewalls and routes between them" }],
   [
     "name",
-    { why: "the host name does not resolve", advice: "Check the DNS, or correct the URL with `quorate member update`" },
+    {
+      why: "the host name does not resolve",
+      advice:
+        "Check the DNS record, and the callers' /etc/resolv.conf and name servers. Or correct the URL with `quorate member update`",
+    },
   ],
   [
     "their_certificate",
@@ -159,10 +164,11 @@ function adviceForMissing(member: ObservedMember, cluster: Observations): Step[]
   const remove = (text: string): Step[] => (isWitnessed ? memberCommand(member, cluster, "remove", text) : []);
   if (member.isReplica === true) {
     const text = "The voters do not need it. Start it if it is down, or check its log and network";
-    return [{ text }, MAY_BE_WAITING, ...remove("If it is gone for good, remove it")];
+    return [{ text }, MAY_HAVE_EXITED, MAY_BE_WAITING, ...remove("If it is gone for good, remove it")];
   }
   return [
-    { text: `Start it if it is down; if it exits, its log says why. If it is running, ${check}` },
+    { text: `Start it if it is down. If it is running, ${check}` },
+    MAY_HAVE_EXITED,
     MAY_BE_WAITING,
     ...remove("Only if its data is lost or damaged, start it empty with --join ENDPOINTS --replace, or remove it"),
     ...waitingFor(member, cluster),
@@ -179,6 +185,7 @@ function notStarted(member: ObservedMember, cluster: Observations): Problem {
       summary,
       advice: [
         { text: "If it is running, wait, or read its log" },
+        MAY_HAVE_EXITED,
         ...memberCommand(member, cluster, "remove", "If it is gone for good, remove it"),
       ],
     };
@@ -186,6 +193,7 @@ function notStarted(member: ObservedMember, cluster: Observations): Problem {
   const start = `start it with --initial-cluster-state existing and the peer URL ${member.peerUrls.join(",")}`;
   const advice = [
     { text: `If it is joining, wait, or read its log. Otherwise ${start}` },
+    MAY_HAVE_EXITED,
     ...memberCommand(member, cluster, "remove", "Or, if it was added by mistake, remove it"),
     ...waitingFor(member, cluster),
   ];
@@ -205,13 +213,20 @@ function dialFailureOf(caller: ObservedMember, member: ObservedMember): DialFail
   return word ? (DIAL_FAILURES.get(word) ?? OTHER_FAILURE) : undefined;
 }
 
+/** A member looks up the name of a peer that calls over TLS. If its name servers are silent, so is its peer port. */
+function waitsForLookup(member: ObservedMember, caller: ObservedMember): boolean {
+  return viewOf(member, caller)?.dialFailure === "name" && viewOf(caller, member)?.dialFailure === "silent";
+}
+
 /** Reports the peers that cannot connect to a running member. Read replicas need no link to each other. */
 export function checkPeerPort(member: ObservedMember, { members }: Observations): Problem[] {
   const { state, peerUrls, isReplica } = member;
   if (state?.repair?.isInProgress || state?.health?.hasJustStarted || hasOtherPeerUrl(member)) return [];
   // If one end has reported why it refuses the other, the failed connections need no second explanation.
   const isExplained = (peer: ObservedMember): boolean =>
-    denies(member, peer) || (denies(peer, member) && viewOf(peer, member)?.dialFailure === "their_certificate");
+    denies(member, peer) ||
+    waitsForLookup(member, peer) ||
+    (denies(peer, member) && viewOf(peer, member)?.dialFailure === "their_certificate");
   const peers = members.filter((peer) => !(isReplica && peer.isReplica) && !isExplained(peer));
   const place = peerUrls.length === 0 ? "" : ` at ${peerUrls.join(",")}`;
   return [...new Set(peers.flatMap((peer) => dialFailureOf(peer, member) ?? []))]

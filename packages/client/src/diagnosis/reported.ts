@@ -1,9 +1,12 @@
 /** Explains the problems that the members report about themselves, and compares the settings that they report. */
 import { idToHex, type ProblemKind, type SettingName } from "@quorate/base";
 import { hasLeader, labelOf, labelsOf, type Observations, type ObservedMember } from "./observations.ts";
-import type { Problem, Step } from "./problem.ts";
+import { LAST_LOG_LINES, type Problem, type Step } from "./problem.ts";
 
-/** In the summary, WHO stands for the members that report the problem, and PEER for the peers that it concerns. */
+/**
+ * In the summary, WHO stands for the members that report the problem, PEER for the peers that it concerns, and AMOUNT
+ * for the range of the amounts that they report.
+ */
 type Explanation = readonly [summary: string, advice: string];
 
 const READ_LOG = "The member's log names the cause";
@@ -41,15 +44,29 @@ const EXPLANATIONS: Readonly<Record<Exclude<ProblemKind, "peer_url">, Explanatio
     "PEER is refused by WHO: its peer certificate has no allowed name",
     "Compare the certificate with --peer-cert-allowed-cn and --peer-cert-allowed-hostname",
   ],
+  peer_lookup: [
+    "PEER is refused by WHO: its host name does not resolve there, so its address cannot be verified",
+    "Check the DNS record, and /etc/resolv.conf and the name servers of the members that refuse it",
+  ],
   clock: ["The time at WHO differs from that at PEER by over a second", "Synchronize the clocks"],
   defrag: ["The last automatic defragmentation of WHO has failed", READ_LOG],
   checkpoint: ["WHO cannot save the index checkpoint, so the next start will be slow", READ_LOG],
   etcd_copy: ["WHO cannot update member/snap/db, the copy for etcd's tools", READ_LOG],
   history_file: ["WHO cannot store the history ID", READ_LOG],
   tracing: ["WHO cannot send traces to the collector", READ_LOG],
+  slow_disk: [
+    "The disk of WHO is slow: a sync of the WAL takes AMOUNT ms",
+    "Writes wait for these syncs, which should take under 10 ms. Check the disk of --data-dir or --wal-dir for " +
+      "throttling, errors and other load, or move to a faster one",
+  ],
+  unclean_stops: [
+    "WHO had AMOUNT unclean stops in the last hour",
+    "It was killed or has crashed. Look for the OOM killer, a failing liveness probe or a short stop timeout, and " +
+      `read the log before its last start: ${LAST_LOG_LINES}`,
+  ],
 };
 const ERRORS: readonly string[] = ["data_missing", "damage"] satisfies ProblemKind[];
-const DENIALS: readonly string[] = ["peer_revoked", "peer_address", "peer_name"] satisfies ProblemKind[];
+const DENIALS: readonly string[] = ["peer_revoked", "peer_address", "peer_name", "peer_lookup"] satisfies ProblemKind[];
 
 const RESTART = "Give all members the same value, and restart them one at a time";
 const COPY_LIST = "Some members accept a revoked certificate. Give all of them the newest list";
@@ -66,8 +83,10 @@ const SETTINGS: Readonly<Record<SettingName, readonly [flag: string, advice: str
 /** Members that report the same problem share one entry. */
 export function checkReported({ members }: Observations): Problem[] {
   const reports = members.flatMap((member) =>
-    (member.state?.health?.problems ?? []).flatMap(({ kind, peers }) =>
-      kind === "peer_url" ? [] : (peers.length === 0 ? [0n] : peers).map((peerId) => ({ member, kind, peerId })),
+    (member.state?.health?.problems ?? []).flatMap(({ kind, peers, amount }) =>
+      hasOwnCheck(member, kind)
+        ? []
+        : (peers.length === 0 ? [0n] : peers).map((peerId) => ({ member, kind, peerId, amount })),
     ),
   );
   return groupsOf(reports, ({ kind, peerId }) => `${kind} ${peerId}`).map((group) => {
@@ -77,10 +96,18 @@ export function checkReported({ members }: Observations): Problem[] {
     // A later release may have further kinds.
     const [pattern, text] = new Map(Object.entries(EXPLANATIONS)).get(kind) ?? [`WHO: ${kind}`, READ_LOG];
     const peerLabel = peer === undefined ? idToHex(peerId) : labelOf(peer);
-    const summary = pattern.replace(/WHO|PEER/g, (word) => (word === "WHO" ? labelsOf(reporters) : peerLabel));
+    const amounts = group.map(({ amount }) => amount);
+    const range = [...new Set([Math.min(...amounts), Math.max(...amounts)])].join(" to ");
+    const words: Record<string, string> = { WHO: labelsOf(reporters), PEER: peerLabel, AMOUNT: range };
+    const summary = pattern.replace(/WHO|PEER|AMOUNT/g, (word) => words[word]!);
     const isError = ERRORS.includes(kind) && reporters.some(({ isReplica }) => !isReplica);
     return { code: "MemberProblem", kind, severity: isError ? "error" : "warning", summary, advice: [{ text }] };
   });
+}
+
+/** Returns true if another check describes this problem: `checkPeerUrl`, or `checkSlowness`. */
+function hasOwnCheck({ state }: ObservedMember, kind: string): boolean {
+  return kind === "peer_url" || (kind === "slow_disk" && state?.slowness?.cause === "disk");
 }
 
 /** Returns true if `member` reports that it refuses the certificate of `peer`. */

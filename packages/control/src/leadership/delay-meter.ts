@@ -7,6 +7,7 @@
  * A single stall of the process thus affects only one average, however long the stall lasts.
  */
 import { type Delays, type LeaderPolicyOptions, SIGNALS, type Signal } from "./options.ts";
+import { SyncTimes } from "./sync-times.ts";
 
 const KEPT_VALUES = 10;
 const SUSTAINED_VALUES = 7;
@@ -87,6 +88,7 @@ export class DelayMeter {
     commit: new Series(),
     apply: new Series(),
   };
+  readonly #syncs = new SyncTimes();
   /** The time of the last tick. It is undefined before the first. */
   #tickedMs: number | undefined;
   /**
@@ -105,9 +107,19 @@ export class DelayMeter {
     return { loop: loop.latestMs, wal: wal.latestMs, commit: commit.latestMs, apply: apply.latestMs };
   }
 
+  /** How long the syncs of the WAL usually take while they are slow, whatever the peers' do. Otherwise it is 0. */
+  get slowSyncMs(): number {
+    return this.#syncs.slowMs(this.#slot);
+  }
+
+  get #slot(): number {
+    return Math.floor((this.#tickedMs ?? 0) / this.#options.slotMs);
+  }
+
   /** A sync of the WAL has finished. */
   synced(ms: number): void {
     this.#series.wal.add(ms, 1);
+    this.#syncs.add(this.#slot, ms);
   }
 
   /** A commit of the backend has finished. */
@@ -119,6 +131,14 @@ export class DelayMeter {
   excuseDisk(): void {
     this.#series.wal.discardSlot();
     this.#series.commit.discardSlot();
+    // The last tick may have begun a new slot.
+    this.#syncs.discardFrom(this.#slot - 1);
+  }
+
+  /** Discards the delays that a full disk causes. Writes then wait for space, which says nothing about their speed. */
+  excuseFullDisk(): void {
+    this.excuseDisk();
+    this.#series.apply.discardSlot();
   }
 
   /**

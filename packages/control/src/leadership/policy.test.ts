@@ -21,6 +21,7 @@ class Condition {
   logWaitMs = 0;
   canLead = true;
   isDefragmenting = false;
+  isDiskFull = false;
   refusesTransfer = false;
   /** Replaces its status; "never" is no response at all. */
   response: PeerResponse | "never" | undefined;
@@ -131,6 +132,7 @@ class Scene {
         progress: { stall: undefined, isStarved: false },
         canLead: () => of(id).canLead,
         isDefragmenting: () => of(id).isDefragmenting,
+        isDiskFull: () => of(id).isDiskFull,
         logger: silentLogger,
       },
     );
@@ -377,5 +379,37 @@ describe("control/leadership: reports", () => {
     for (const change of changes)
       assert.equal(parseReport(statusOf({ leadership: { ...report, ...change } })), "unsupported");
     assert.equal(parseReport({ status: 200, body: bytesFromLatin1("{") }), undefined);
+  });
+});
+
+describe("control/leadership: the speed of the disk", () => {
+  it("does not take the wait for a full disk for slowness", () => {
+    const scene = new Scene();
+    scene.set(3, { isDiskFull: true, logWaitMs: 37_000, commitStartedMs: 0, applyLag: 400 }).after(37);
+    scene.policy(3).meter.synced(37_000);
+    scene.set(3, new Condition()).after(1);
+    assert.equal(scene.policy(3).slowness, undefined);
+  });
+
+  it("reports syncs that are slow everywhere, until they are fast or old", () => {
+    const scene = new Scene();
+    for (const id of [1, 2, 3]) scene.set(id, { syncMs: 300 });
+    const times = () => [1, 2, 3].map((id) => scene.policy(id).meter.slowSyncMs);
+    scene.after(6);
+    assert.deepEqual(times(), [300, 300, 300]);
+    scene.set(1, { syncMs: 1 }).set(2, { logWaitMs: 1 }).after(6);
+    assert.deepEqual(times(), [0, 300, 300]);
+    scene.after(2 * MINUTE);
+    assert.deepEqual(times(), [0, 0, 300]);
+  });
+
+  it("reports neither one long sync, nor the syncs during a defragmentation", () => {
+    const scene = new Scene();
+    scene.set(1, { logWaitMs: 20_000 }).set(2, { syncMs: 300, isDefragmenting: true }).after(20);
+    scene.policy(1).meter.synced(20_000);
+    assert.deepEqual(
+      [1, 2].map((id) => scene.policy(id).meter.slowSyncMs),
+      [0, 0],
+    );
   });
 });

@@ -153,13 +153,14 @@ export class LeaderPolicy {
 
   /** Call it every `tickMs`, from a timer of the member's event loop. */
   tick(): void {
-    const { member, isDefragmenting } = this.#deps;
+    const { member, isDefragmenting, isDiskFull } = this.#deps;
     const nowMs = member.now();
     if (this.#isStopped) return;
     this.#settleAttempt();
     const isSlotOver = this.meter.tick(nowMs, member.raft);
     // Ignore disk delays during a defragmentation. Members defragment in turn, so each would lose the leadership.
     if (isDefragmenting()) this.meter.excuseDisk();
+    if (isDiskFull()) this.meter.excuseFullDisk();
     if (isSlotOver) this.#endSlot(nowMs);
   }
 

@@ -28,5 +28,6 @@ export type LeaderPolicyDeps = {
   /** Whether the member has disk space and is not being repaired. */
   readonly canLead: () => boolean;
   readonly isDefragmenting: () => boolean;
+  readonly isDiskFull: () => boolean;
   readonly logger: Log;
 };

@@ -346,6 +346,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
       progress: this.progress,
       canLead: () => this.hasDiskSpace && this.serving.isOpen && !this.repairMonitor.hasBegun,
       isDefragmenting: this.#ports.backend.isDefragmenting,
+      isDiskFull: () => this.diskGuard.monitor.level === "full",
       logger: this.#ports.logger,
     });
   }

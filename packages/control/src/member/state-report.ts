@@ -5,6 +5,7 @@
 import type { EtcdServer } from "@quorate/api";
 import type { Waiter } from "@quorate/host";
 import type { Member } from "@quorate/member";
+import { hasFewOldRevisions } from "@quorate/mvcc";
 import {
   type HealthReport,
   type MemberReport,
@@ -21,6 +22,9 @@ import type { ServingPolicy } from "../serving/policy.ts";
 
 /** The endpoint of the client port that serves this report, inside a `ReportedMember`. */
 export const STATE_PATH = "/quorate/state";
+/** Old revisions are examined only above this share of the quota, and are negligible below the second share. */
+const FULL_PART = 0.7;
+const NEGLIGIBLE_PART = 0.02;
 
 export type ReportingMember = EtcdServer & {
   readonly raft: Member<Waiter>;
@@ -58,7 +62,8 @@ function raftOf(raft: Member<Waiter>): RaftReport {
   });
 }
 
-function storeOf({ machine, watchable, backendSize, limits, controller }: ReportingMember): StoreReport {
+function storeOf(member: ReportingMember): StoreReport {
+  const { machine, watchable, backendSize, limits, controller } = member;
   const { store } = machine.parts;
   return {
     revision: store.currentRev,
@@ -70,5 +75,16 @@ function storeOf({ machine, watchable, backendSize, limits, controller }: Report
     quota: Number.isFinite(limits.quotaBytes) ? limits.quotaBytes : 0,
     memory: controller.status.memory,
     needsRetention: controller.needsRetention,
+    hasFewOldRevisions: isFullOfCurrentKeys(member),
   };
+}
+
+function isFullOfCurrentKeys({ machine, backendSize, limits: { quotaBytes } }: ReportingMember): boolean {
+  if (backendSize.sizeInUseBytes <= FULL_PART * quotaBytes) return false;
+  try {
+    return hasFewOldRevisions(machine.parts.store, NEGLIGIBLE_PART * quotaBytes);
+  } catch {
+    // A damaged row must not prevent the report. The store's own scan reports the damage.
+    return false;
+  }
 }

@@ -5,6 +5,8 @@ import { dialFailureOf } from "./dial-failure.ts";
 for (const [error, word] of [
   ["connect ECONNREFUSED 10.0.0.1:2380", "refused"],
   ["getaddrinfo ENOTFOUND certificate.example", "name"],
+  ["lookup m1: no response from the name servers (ECONNREFUSED)", "name"],
+  ["lookup m1: no such host", "name"],
   ["no connection in time", "timeout"],
   ["no answer in time", "silent"],
   ["remote error: tls: unsupported certificate", "usage"],

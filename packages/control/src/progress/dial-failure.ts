@@ -3,8 +3,9 @@
 /** Patterns of error messages. The first pattern that matches gives the result. */
 const FAILURES = [
   ["rejected", /^the peer refused the stream|^the peer's version/],
+  // A failed lookup quotes the error of the name server, which must not be taken for the peer's.
+  ["name", /^lookup |^getaddrinfo |ENOTFOUND|EAI_|ESERVFAIL|ENODATA/],
   ["refused", /ECONNREFUSED|ENOENT/],
-  ["name", /ENOTFOUND|EAI_|ESERVFAIL|ENODATA/],
   ["usage", /unsupported certificate|incompatible key usage/],
   ["own_certificate", /(remote error|alert).*(certificate|unknown ca)/],
   ["their_certificate", /certificate|x509|cert's/],

@@ -1,5 +1,4 @@
 /** The Cluster view: the members, their problems and their load, and the buttons for maintenance. */
-
 import { type ClusterReport, Contact, type ReportedMember } from "@quorate/proto";
 import { useState } from "preact/hooks";
 import { useReport } from "../frame/report.ts";

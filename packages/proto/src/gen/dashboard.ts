@@ -1211,6 +1211,8 @@ export type ProblemReport = {
   kind: string;
   /** The other members that the problem concerns, if any. */
   peers: bigint[];
+  /** The milliseconds that a sync takes for "slow_disk", and the number of stops for "unclean_stops". Otherwise 0. */
+  amount: number;
 };
 
 /** A ProblemReport with defaults for what `init` leaves out. */
@@ -1218,6 +1220,7 @@ export function newProblemReport(init: Partial<ProblemReport> = {}): ProblemRepo
   return {
     kind: init.kind ?? "",
     peers: init.peers ?? [],
+    amount: init.amount ?? 0,
   };
 }
 
@@ -1230,6 +1233,7 @@ export function sizeProblemReport(x: ProblemReport): number {
     for (let i = 0; i < x.peers.length; i++) length += sizeId(x.peers[i]!);
     size += 1 + sizeNumber(length) + length;
   }
+  if (x.amount !== 0) size += 1 + sizeInt(x.amount);
   return size;
 }
 
@@ -1246,6 +1250,10 @@ export function writeProblemReport(w: Writer, x: ProblemReport): void {
     w.number(length);
     for (let i = 0; i < x.peers.length; i++) w.id(x.peers[i]!);
   }
+  if (x.amount !== 0) {
+    w.number(24);
+    w.int(x.amount);
+  }
 }
 
 /**
@@ -1255,6 +1263,7 @@ export function writeProblemReport(w: Writer, x: ProblemReport): void {
 export function readProblemReport(r: Reader): ProblemReport {
   let kind = "";
   const peers: bigint[] = [];
+  let amount = 0;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10:
@@ -1269,13 +1278,17 @@ export function readProblemReport(r: Reader): ProblemReport {
         r.leave(outer);
         break;
       }
+      case 24:
+        amount = r.int();
+        break;
       default:
-        r.skip(tag, 2);
+        r.skip(tag, 3);
     }
   }
   return {
     kind,
     peers,
+    amount,
   };
 }
 
@@ -2262,6 +2275,8 @@ export type StoreReport = {
   memory: string;
   /** True if old revisions are filling the quota and are not being compacted. */
   needsRetention: boolean;
+  /** True if the database is short of space, and a compaction is known to free almost none. */
+  hasFewOldRevisions: boolean;
 };
 
 /** A StoreReport with defaults for what `init` leaves out. */
@@ -2276,6 +2291,7 @@ export function newStoreReport(init: Partial<StoreReport> = {}): StoreReport {
     quota: init.quota ?? 0,
     memory: init.memory ?? "",
     needsRetention: init.needsRetention ?? false,
+    hasFewOldRevisions: init.hasFewOldRevisions ?? false,
   };
 }
 
@@ -2291,6 +2307,7 @@ export function sizeStoreReport(x: StoreReport): number {
   if (x.quota !== 0) size += 1 + sizeInt(x.quota);
   if (x.memory !== "") size += 1 + sizeString(x.memory);
   if (x.needsRetention) size += 2;
+  if (x.hasFewOldRevisions) size += 2;
   return size;
 }
 
@@ -2332,6 +2349,10 @@ export function writeStoreReport(w: Writer, x: StoreReport): void {
     w.number(72);
     w.bool(x.needsRetention);
   }
+  if (x.hasFewOldRevisions) {
+    w.number(80);
+    w.bool(x.hasFewOldRevisions);
+  }
 }
 
 /**
@@ -2348,6 +2369,7 @@ export function readStoreReport(r: Reader): StoreReport {
   let quota = 0;
   let memory = "";
   let needsRetention = false;
+  let hasFewOldRevisions = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -2377,8 +2399,11 @@ export function readStoreReport(r: Reader): StoreReport {
       case 72:
         needsRetention = r.bool();
         break;
+      case 80:
+        hasFewOldRevisions = r.bool();
+        break;
       default:
-        r.skip(tag, 9);
+        r.skip(tag, 10);
     }
   }
   return {
@@ -2391,6 +2416,7 @@ export function readStoreReport(r: Reader): StoreReport {
     quota,
     memory,
     needsRetention,
+    hasFewOldRevisions,
   };
 }
 

@@ -17,6 +17,7 @@ import type { ClusterMember } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
 import type { DataDir } from "@quorate/storage";
 import type { PeerClient } from "../peers/node-peer-client.ts";
+import { removeUncleanStops } from "../problems/node-unclean-stops.ts";
 import { hasSnapshots } from "./node-data-checks.ts";
 import { removeHistoryRecord } from "./node-history-file.ts";
 
@@ -64,6 +65,7 @@ export function undoFirstStart(dir: DataDir): void {
   // Keep the files of a restored member, which existed before its first start.
   if (hasSnapshots(dir)) return;
   removeHistoryRecord(dir);
+  removeUncleanStops(dir);
   // The WAL directory may be a mounted volume, so it stays.
   for (const name of readdirSync(dir.wal)) if (name.endsWith(".wal")) rmSync(join(dir.wal, name));
   for (const path of [dir.snap, join(dir.root, "member/backend")]) rmSync(path, { recursive: true, force: true });

@@ -56,6 +56,8 @@ export type StartPlan = {
    * takes effect. Releasing the directory lock also closes the listener.
    */
   readonly forced?: ForceClaim;
+  /** Whether the directory had a WAL before this start. */
+  readonly hadLog?: boolean;
 };
 
 type StartDeps = JoiningDeps & {
@@ -104,7 +106,7 @@ export async function planStart(
     if (ignoresFlag) await recordStart(dir, 0, deps.logger);
     if (plan.first !== undefined && !hasLogIn(dir)) await beginHistory(dir, plan.first);
     else if (forced === undefined) await checkWalHistory(dir);
-    return { ...plan, ...(forced && { forced }), lock: locks };
+    return { ...plan, ...(forced && { forced }), hadLog, lock: locks };
   } catch (error) {
     await locks.release();
     throw error;

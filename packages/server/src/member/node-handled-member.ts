@@ -41,6 +41,7 @@ export type HandledOptions = {
   readonly isPolicyValid?: MetricsSources["isPolicyValid"];
   readonly certificates?: MetricsSources["certificates"];
   readonly problems?: MetricsSources["problems"];
+  readonly uncleanStops?: MetricsSources["uncleanStops"];
   readonly limits?: MetricsSources["limits"];
   readonly audit?: AuditLog | undefined;
 };
@@ -124,7 +125,7 @@ export function promotionCounter({ server }: Metrics): Confirmed {
 function metricsSourcesOf(
   server: MemberServer,
   services: Services,
-  { quotaBytes, features, limits, audit, isPolicyValid, certificates, problems }: HandledOptions,
+  { quotaBytes, features, limits, audit, isPolicyValid, certificates, problems, uncleanStops }: HandledOptions,
 ): MetricsSources {
   const { raft: member } = server;
   /** As in etcd, slow watchers include the victims, which are watchers whose queue is full. */
@@ -164,6 +165,7 @@ function metricsSourcesOf(
     isPolicyValid,
     certificates,
     problems,
+    uncleanStops,
     history: () => server.history,
     repairs: () => server.repairs,
     audit: audit && (() => ({ ...audit.counts, isRefusing: audit.state === "refusing" })),

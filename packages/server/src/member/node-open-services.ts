@@ -1,5 +1,4 @@
 /** Connects the services to a member, and to the metrics, tracing and dashboard that observe their calls. */
-
 import { randomBytes } from "node:crypto";
 import { type AuditLog, LoadCounters, type Passwords } from "@quorate/api";
 import { Prng } from "@quorate/base";
@@ -104,7 +103,8 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
   });
   const limits = limiter && (() => limiter.report());
   const features = featureMetrics(featureGates);
-  const checks = { isPolicyValid: policy?.isValid, certificates, problems: () => problems.list() };
+  const uncleanStops = (): number => deps.uncleanStops.recent;
+  const checks = { uncleanStops, isPolicyValid: policy?.isValid, certificates, problems: () => problems.list() };
   const handled = handledMember(member, services, metrics, { quotaBytes, features, limits, audit, ...checks });
   const strictAudit = audit?.isStrict
     ? { isRefusing: () => audit.state === "refusing", peerAcceptsWrites: inspector.peerAcceptsWrites.bind(inspector) }

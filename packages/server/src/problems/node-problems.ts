@@ -3,6 +3,7 @@
  * part of the member knows whether it is failing, and is asked when somebody looks, so no entry outlives its cause.
  */
 import { PROBLEM_KINDS, type ProblemKind } from "@quorate/base";
+import { dialFailureOf } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
 import type { TlsFiles } from "@quorate/http";
 import type { HealthReport } from "@quorate/proto";
@@ -23,12 +24,15 @@ export type ProblemDeps = {
   readonly acceptsOtherPeerUrls?: boolean | undefined;
   readonly tlsFiles: Readonly<Record<"client" | "peer", TlsFiles | undefined>>;
   readonly isTracingFailing: () => boolean;
+  readonly uncleanStops: { readonly recent: number };
 };
 
 type RuleFiles = Readonly<Record<"limitsFile" | "auditPolicy", { isValid(): boolean } | undefined>>;
 
 /** The interval of the checks that need I/O. */
 const CHECK_MS = 5_000;
+/** Fewer unclean stops in an hour are no problem, because an operator or a power cut explains them. */
+const MIN_UNCLEAN_STOPS = 3;
 
 export class MemberProblems {
   readonly denials: PeerDenials;
@@ -71,16 +75,20 @@ export class MemberProblems {
     const found = this.#ask();
     return PROBLEM_KINDS.flatMap((kind) => {
       const state = found[kind];
-      const peers = typeof state === "boolean" ? [] : state;
-      return state === true || peers.length > 0 ? [{ kind, peers }] : [];
+      const peers = Array.isArray(state) ? state : [];
+      const amount = typeof state === "number" ? state : 0;
+      return state === true || peers.length > 0 || amount > 0 ? [{ kind, peers, amount }] : [];
     });
   }
 
-  /** Returns for each kind whether the member has that problem, or with which peers it has it. */
-  #ask(): Record<ProblemKind, boolean | bigint[]> {
-    const { tlsFiles, limitsFile, auditPolicy, isTracingFailing } = this.#deps;
-    const { machine, transport, repairMonitor, controller, etcdCopy, unwrittenFiles } = this.#member;
+  /** Returns for each kind whether the member has that problem, with which peers, or its amount (0 for none). */
+  #ask(): Record<ProblemKind, boolean | bigint[] | number> {
+    const { tlsFiles, limitsFile, auditPolicy, isTracingFailing, uncleanStops } = this.#deps;
+    const { machine, transport, repairMonitor, controller, etcdCopy, unwrittenFiles, leadership } = this.#member;
     const connected = [...machine.parts.cluster.members.keys()].filter((id) => transport.activeSince(id) !== undefined);
+    // While a peer's name does not resolve here, its address matches no certificate, not even the right one.
+    const unmatched = this.denials.deniedFor("address");
+    const isUnresolved = (id: bigint): boolean => dialFailureOf(transport.stats(id)?.dialError ?? "") === "name";
     return {
       data_missing: this.#dataDir.fault === "missing",
       data_read_only: this.#dataDir.fault === "read-only",
@@ -92,14 +100,17 @@ export class MemberProblems {
       audit_policy: auditPolicy?.isValid() === false,
       peer_url: this.#peerUrls.differs,
       peer_revoked: this.denials.deniedFor("revoked"),
-      peer_address: this.denials.deniedFor("address"),
+      peer_address: unmatched.filter((id) => !isUnresolved(id)),
       peer_name: this.denials.deniedFor("name"),
+      peer_lookup: unmatched.filter(isUnresolved),
       clock: connected.filter((id) => transport.stats(id)?.hasClockDrift),
       defrag: controller.defragmenter.isFailing,
       checkpoint: unwrittenFiles.checkpoint,
       etcd_copy: etcdCopy.isFailing,
       history_file: unwrittenFiles.history,
       tracing: isTracingFailing(),
+      slow_disk: leadership.meter.slowSyncMs,
+      unclean_stops: uncleanStops.recent >= MIN_UNCLEAN_STOPS && uncleanStops.recent,
     };
   }
 }

@@ -15,6 +15,7 @@ import { pathExists, renameDurably } from "@quorate/files";
 import { createNodeDisk, type DataDir, dataDir, hasWal } from "@quorate/storage";
 import { removeHistoryRecord } from "../bootstrap/node-history-file.ts";
 import { removeJoinRecord } from "../join/node-join-record.ts";
+import { removeUncleanStops } from "../problems/node-unclean-stops.ts";
 
 const FOLDER = "restore-from.tmp";
 const STAGED = /^staged-([\da-f]+)-([\da-f]+)-([\da-f]+)$/;
@@ -116,6 +117,7 @@ export class Staging {
   async #clear(member: string): Promise<void> {
     removeHistoryRecord(this.#dir);
     removeJoinRecord(this.#dir);
+    removeUncleanStops(this.#dir);
     if (!pathExists(member)) return;
     const hasFiles = readdirSync(member, { recursive: true, withFileTypes: true }).some((one) => !one.isDirectory());
     await (hasFiles ? rename(member, `${member}.before-restore-${Date.now()}`) : rm(member, REMOVAL));

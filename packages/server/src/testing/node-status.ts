@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { diagnose, observationsOf, type Problem } from "@quorate/client";
 import { type LabCluster, type LabMember, SERVER_MAIN } from "@quorate/harness";
-import { DashboardService } from "@quorate/proto";
+import { DashboardService, type MemberWarnings } from "@quorate/proto";
 import { runCommand } from "@quorate/testkit";
 
 export type Status = {
@@ -12,6 +12,8 @@ export type Status = {
   readonly codes: readonly string[];
   /** All summaries, advice and commands. */
   readonly text: string;
+  /** Each recent warning as "member: count message details", and each member that hides them as "member: error". */
+  readonly warnings: readonly string[];
 };
 
 /** With these flags, a busy machine does not make a member look unreachable. */
@@ -20,9 +22,14 @@ export const LONG_TIMEOUTS: readonly string[] = ["--dial-timeout=30s", "--comman
 export async function statusAt(endpoints: readonly string[], ...flags: string[]): Promise<Status> {
   const args = [SERVER_MAIN, "status", "--json", ...flags, `--endpoints=${endpoints.join(",")}`];
   const { exitCode, stdout } = await runCommand(process.execPath, args, { timeoutMs: 60_000 });
-  const { problems } = JSON.parse(stdout) as Pick<Status, "problems">;
+  const { problems, recentWarnings = [] } = JSON.parse(stdout) as Pick<Status, "problems"> & {
+    recentWarnings?: MemberWarnings[];
+  };
+  const warnings = recentWarnings.flatMap(({ name, error, warnings: own }) =>
+    error ? `${name}: ${error}` : own.map(({ count, message, details }) => `${name}: ${count} ${message} ${details}`),
+  );
   const codes = problems.map(({ severity, code }) => `${severity} ${code}`);
-  return { exitCode, problems, codes, text: JSON.stringify(problems) };
+  return { exitCode, problems, codes, warnings, text: JSON.stringify(problems) };
 }
 
 /**

@@ -20,6 +20,7 @@ import {
   SERVER_MAIN,
   spawnMember,
   tlsFlags,
+  writeIn,
 } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import {
@@ -31,6 +32,7 @@ import {
   tempFolder,
   until,
 } from "@quorate/testkit";
+import { statusAt } from "../testing/node-status.ts";
 
 const INSIDE = "--inside-namespaces";
 const UNSHARE = "unshare";
@@ -81,6 +83,42 @@ function testByName(): void {
     await restarted.ready();
     await restarted.client.ok(KVService.put, put("a", "1"));
   });
+
+  for (const [how, address] of [
+    ["refuses connections", "127.0.0.8"],
+    ["is silent", "127.0.0.9"],
+  ]) {
+    it(`blames the DNS, and no certificate or firewall, if a member's name server ${how}`, async (t) => {
+      const silent = await DnsServer.start({}, 53, "127.0.0.9");
+      t.after(() => silent.close());
+      const names = ["n1", "n2", "n3"];
+      for (const name of names) {
+        silent.silent.add(name);
+        dns.hosts.set(`${name}.svc.test`, "127.0.0.1");
+      }
+      const { members, start } = await startByName(t, "spawned", names);
+      const third = members[2]!;
+      await third.loggedReady();
+      await third.stop();
+      const file = writeIn(tempFolder(), "resolv.conf", `nameserver ${address}\n`);
+      const script = 'mount --bind "$0" /etc/resolv.conf; exec "$@"';
+      third.use([UNSHARE, "--mount", "sh", "-ec", script, file, process.execPath, SERVER_MAIN]);
+      await start(third);
+      const look = () => statusAt(members.map(({ clientUrl }) => clientUrl));
+      const text = await third.wait("its dials are reported", async () => {
+        const found = (await look()).text;
+        return /n3 cannot connect to n1/.test(found) && /n3 cannot connect to n2/.test(found) ? found : undefined;
+      });
+      assert.match(text, /n3 cannot connect to n1[^"]*the host name does not resolve/);
+      const last = await third.wait("its warnings are shown", async () => {
+        const status = await look();
+        return status.warnings.some((line) => /^n3: .*lookup n\d: no response from the name servers/.test(line))
+          ? status
+          : undefined;
+      });
+      assert.doesNotMatch(text + last.text, /certificate|firewall|may hang/);
+    });
+  }
 
   for (const domain of ["peers.test", "short"]) {
     it(`accepts the peer certificate *.${domain} for names in the hosts file`, async (t) => {

@@ -142,5 +142,5 @@ function clip(text: string, length: number): string {
   if (text.length <= length) return text;
   // Redact first, because a URL that is cut within its password is no longer recognized. Copy the characters, because
   // a slice would keep the whole text in memory. The last one may be half of a surrogate pair.
-  return `${[...redactText(text).slice(0, length)].slice(0, -1).join("")}…`;
+  return `${[...redactText(text).slice(0, length)].slice(0, -1).join("")}...`;
 }

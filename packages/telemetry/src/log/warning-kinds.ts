@@ -26,7 +26,6 @@ const REJECTIONS = [
   /^(?!remote error).*revoked/,
   /unknown authority/,
   /key usage/,
-  /lookup /,
   /does not match/,
   /^remote error.*(?:certificate|unknown ca)/,
   /didn't provide a certificate/,
@@ -53,9 +52,10 @@ const ROUTINE = [
   /^prober detected/,
 ];
 
+/** @param line the message, which the caller has truncated. */
 export function classify(line: string, fields: LogFields): WarningClass {
   // A logger without fields puts the cause after a colon.
-  const [head = "", ...rest] = line.slice(0, MAX_EXAMINED).split(": ");
+  const [head = "", ...rest] = line.split(": ");
   const kind = head.replace(VARIABLE, "*");
   const given = fields["error"] ?? fields["reason"] ?? fields["cause"];
   const error = given instanceof Error ? given.message : typeof given === "string" ? given : rest.join(": ");

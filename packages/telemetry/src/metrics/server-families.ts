@@ -123,6 +123,10 @@ function writeHealth(out: Exposition, { health }: Metrics, sources: MetricsSourc
     out.family("quorate_server_problem", "gauge", "1 while this member has this problem.");
     for (const kind of PROBLEM_KINDS) out.sample(Number(current.includes(kind)), ["kind", kind]);
   }
+  if (sources.uncleanStops !== undefined) {
+    const help = "How often this member has started after a kill or a crash in the last hour.";
+    out.gauge("quorate_server_unclean_stops_recent", help, sources.uncleanStops());
+  }
   if (sources.stall === undefined) return;
   out.family(
     "quorate_server_stalled",

@@ -44,6 +44,7 @@ export interface MetricsSources {
   pendingProposals(): number;
   isOutOfFiles?(): boolean;
   readonly problems?: (() => readonly { readonly kind: string }[]) | undefined;
+  readonly uncleanStops?: (() => number) | undefined;
   stall?(): Stall | undefined;
   /** Alarm names as in the API: NOSPACE, CORRUPT. */
   alarms(): readonly { readonly memberId: bigint; readonly alarm: string }[];

@@ -72,6 +72,7 @@ export const EVERY_SOURCE: Required<MetricsSources> = {
   isCatchingUp: () => false,
   isOutOfFiles: () => false,
   problems: () => [],
+  uncleanStops: () => 0,
   stall: () => undefined,
   leadership: () => ({ slowness: undefined, counts: { slow: 0, priority: 0, stall: 0 }, priority: 0 }),
   isPolicyValid: () => true,

@@ -2,7 +2,6 @@
  * Sends spans to a collector in batches. Requests never wait for the collector. If the collector is slow or
  * unreachable, spans wait in a bounded queue. Spans that do not fit or cannot be sent are dropped and counted.
  */
-
 import { performance } from "node:perf_hooks";
 import { messageOf } from "@quorate/base";
 import { GrpcClient, type GrpcClientOptions, type Metadata, StatusCode } from "@quorate/grpc";

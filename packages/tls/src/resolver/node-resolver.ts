@@ -68,6 +68,11 @@ export class NameResolver {
     return found.sort((a, b) => isIP(a) - isIP(b));
   }
 
+  /** Whether a lookup of this host is waiting for a response. */
+  isResolving(host: string): boolean {
+    return this.#inDns.has(host) || this.#inLibc.has(host);
+  }
+
   /**
    * The names of an address.
    * @throws if it has none.

@@ -1,5 +1,4 @@
 /** Collects the data that `status` shows. It works without a quorum, and when some members fail or hang. */
-
 import { idToHex, messageOf } from "@quorate/base";
 import {
   type Client,

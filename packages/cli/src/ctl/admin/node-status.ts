@@ -1,5 +1,4 @@
 /** `status` prints the members and problems of a cluster, with advice. `diagnose` finds the problems. */
-
 import { formatBytes, idToHex } from "@quorate/base";
 import { diagnose, lagOf, type Observations, type ObservedMember, type Problem, stallOf } from "@quorate/client";
 import { printable, shellWord } from "@quorate/flags";

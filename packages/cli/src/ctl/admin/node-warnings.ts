@@ -1,4 +1,4 @@
-/** Fetches and prints the members' recent warnings for `status`. A failure here never changes the result of `status`. */
+/** Fetches and prints the members' recent warnings for `status`. A failure here never changes its exit code. */
 import { idToHex, messageOf } from "@quorate/base";
 import { briefWarnings, describeUnseenWarnings, type ObservedMember } from "@quorate/client";
 import { printable } from "@quorate/flags";

@@ -1,0 +1,131 @@
+/** What `status` shows of the members' warnings, and who may see them. */
+import assert from "node:assert/strict";
+import { connect as connectTcp } from "node:net";
+import { describe, it } from "node:test";
+import { connect } from "node:tls";
+import { idToHex } from "@quorate/base";
+import { INSPECT_PATH } from "@quorate/fronts";
+import { ETCD_RELEASES, LabCluster, SERVER_MAIN, tlsFlags, urlOf, writeIn } from "@quorate/harness";
+import { AuthService } from "@quorate/proto";
+import { commandOutput, createCertificateAuthority, freePort, skipWithoutEtcd, tempFolder } from "@quorate/testkit";
+import { release } from "../testing/node-release.ts";
+import { LONG_TIMEOUTS, statusAt } from "../testing/node-status.ts";
+
+/** With these flags, a busy machine causes no election and no warning. */
+const PATIENT = [
+  ...["--heartbeat-interval=500", "--election-timeout=2500", "--bcrypt-cost=4"],
+  ...["--warning-apply-duration=1m", "--warning-unary-request-duration=1m"],
+];
+const FORWARDED = `${INSPECT_PATH}/quoratepb.Warnings/Report`;
+const OLDER = release("60cdd75");
+
+function quorate(url, ...args) {
+  return commandOutput(process.execPath, [SERVER_MAIN, ...args, ...LONG_TIMEOUTS, `--endpoints=${url}`]);
+}
+
+async function post(url, body, headers = {}) {
+  return (await fetch(url, { method: "POST", body, headers })).text();
+}
+
+async function reportAt({ clientUrl }, headers = {}) {
+  return JSON.parse(await post(`${clientUrl}/v3/warnings/report`, '{"cluster":true}', headers)).members;
+}
+
+function closed(socket) {
+  return new Promise((done) => socket.on("error", done).on("close", done).resume());
+}
+
+describe("server/process-warnings", { concurrency: 2 }, () => {
+  it("shows an expired client certificate despite a scanner, and causes no warning itself", async (t) => {
+    const cluster = await LabCluster.placeFor(t, { mode: "spawned", size: 1, flags: PATIENT });
+    const [member] = cluster.members;
+    const [clients, peers] = ["clients", "peers"].map((name) => createCertificateAuthority(name));
+    const [url, peerUrl] = [member.clientUrl, member.peerUrl].map((plain) => plain.replace("http", "https"));
+    const plainPeerUrl = urlOf(await freePort());
+    await cluster.boot(member, [
+      ...[`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`, `--initial-cluster=m1=${peerUrl}`],
+      ...[`--listen-peer-urls=${peerUrl},${plainPeerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`],
+      ...[...tlsFlags(clients.issue("m1"), clients.ca), "--client-cert-auth"],
+      ...[...tlsFlags(peers.issue("m1"), peers.ca, "peer-"), "--peer-client-cert-auth"],
+    ]);
+    await member.loggedReady();
+    const files = Object.entries({ ...clients.issue("root"), cacert: clients.ca });
+    const flags = files.map(([name, text]) => `--${name}=${writeIn(tempFolder(), name, text)}`);
+    const { members } = JSON.parse(await quorate(url, "status", "--json", ...flags));
+    assert.ok(members[0].certificates.some(({ use }) => use === "peer"));
+    await quorate(url, "status", ...flags);
+    assert.doesNotMatch(member.log, /rejected connection/);
+    assert.match(await quorate(url, "status", "--all-warnings", ...flags), /^ {2}once, \w+ ago: scheme is HTTP/m);
+
+    const at = { host: "127.0.0.1", port: member.place.clientPort };
+    const expired = clients.issue("app", undefined, { fromMs: Date.now() - 9e6, untilMs: Date.now() - 6e6 });
+    for (let i = 0; i < 5; i++) await closed(connect({ ...at, ca: clients.ca, ...expired }));
+    for (let i = 0; i < 30; i++) await closed(connectTcp(at).end(`GET /${i} HTTP/1.0\r\n\r\n`));
+    assert.match(
+      await quorate(url, "status", ...flags),
+      /No problems found\.\n\nRecent warnings of m1:\n {2}5 times .*127\.0\.0\.1.*has expired.*\n {2}30 times .*\n?$/,
+    );
+    const [, clusterId] = /"cluster-id":"(\w+)"/.exec(member.log);
+    assert.match(await post(plainPeerUrl + FORWARDED, "", { "x-etcd-cluster-id": clusterId }), /not report warnings/);
+  });
+
+  it("shows failed logins to root alone, as text, and never an unknown name", async (t) => {
+    const cluster = await LabCluster.placeFor(t, { mode: "spawned", size: 2, flags: PATIENT });
+    const [first, second] = cluster.members;
+    // Nothing listens at the advertised URL, so `status` has to ask through the first member.
+    const hidden = ["--log-level=error", `--advertise-client-urls=${urlOf(await freePort())}`];
+    await Promise.all([cluster.boot(first), cluster.boot(second, hidden)]);
+    const [{ header }] = await Promise.all([first.ready(), second.ready()]);
+    const odd = "odd\x1b[2J\nError";
+    for (const name of ["root", "ann", odd]) await quorate(first.clientUrl, "user", "add", `${name}:secret`);
+    await quorate(first.clientUrl, "auth", "enable");
+    for (let i = 0; i < 30; i++) {
+      await first.client.failure(AuthService.authenticate, { name: "hunter2", password: "x" });
+      await second.client.failure(AuthService.authenticate, { name: odd, password: "hunter2" });
+    }
+    const text = await quorate(first.clientUrl, "status", "--user=root:secret");
+    assert.match(text, /of m1:\n {2}30 times .*failed login \(remote-addr=127\.0\.0\.1, reason=unknown user\)/);
+    assert.match(text, /of m2:\n {2}30 times .*wrong password, user=odd\\u001b\[2J\\(n|u000a)Error\)/);
+    assert.doesNotMatch(text + first.log + second.log, /hunter2/);
+    assert.equal(first.log.match(/failed login/g).length, 10);
+
+    const asAnn = await statusAt(cluster.clientUrls, "--user=ann:secret", ...LONG_TIMEOUTS);
+    assert.deepEqual(asAnn.warnings, ["m1: they need the role root", "m2: they need the role root"]);
+    const { token } = await second.client.ok(AuthService.authenticate, { name: "ann", password: "secret" });
+    const headers = { "x-etcd-cluster-id": idToHex(header.clusterId) };
+    assert.match(await post(second.peerUrl + FORWARDED, "", headers), /user name is empty/);
+    assert.match(await post(second.peerUrl + FORWARDED, "", { ...headers, authorization: token }), /permission denied/);
+    const open = ["/quorate/state", "/metrics"].map(async (path) => (await fetch(second.clientUrl + path)).text());
+    for (const body of await Promise.all([...open, post(`${second.peerUrl}${INSPECT_PATH}/report`, "", headers)]))
+      assert.ok(body.includes("3.5") && !body.includes("wrong password"), body);
+  });
+
+  it("shows a peer that is down, and nothing after a rolling restart", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, flags: PATIENT });
+    for (const member of cluster.members) {
+      await member.stop();
+      await cluster.wait("the others complain", async () =>
+        (await reportAt(cluster.running[0])).find(({ warnings = [] }) =>
+          warnings.some(({ is_recurring, details }) => is_recurring && details?.includes(member.peerUrl)),
+        ),
+      );
+      await cluster.boot(member);
+      await member.healthy();
+    }
+    const { codes, warnings } = await statusAt(cluster.clientUrls, ...LONG_TIMEOUTS);
+    assert.deepEqual([codes, warnings], [[], []]);
+  });
+
+  it("does not complain of etcd and an older release", { skip: OLDER.skip || skipWithoutEtcd() }, async (t) => {
+    const cluster = await LabCluster.placeFor(t, { mode: "spawned", size: 3, flags: PATIENT.slice(0, 2) });
+    cluster.members[1].use(OLDER.program);
+    cluster.members[2].use(ETCD_RELEASES[0].program);
+    await Promise.all(cluster.members.map((member) => cluster.boot(member)));
+    await Promise.all(cluster.members.map((member) => member.healthy()));
+    assert.doesNotMatch(await quorate(cluster.clientUrls[0], "status"), /Cannot see/);
+    await cluster.wait(
+      "no member has an error",
+      async () => (await reportAt(cluster.members[0])).every(({ error }) => !error) || undefined,
+    );
+  });
+});
