@@ -48,6 +48,23 @@ const WITHOUT_RECIPES: Plugin = {
   },
 };
 
+/**
+ * The bundler puts a module that any view uses on the first page, if that page imports an index that lists it. So the
+ * index of `proto` lists the codecs of the load report only for the Load view.
+ */
+const LAZY_CODECS: Plugin = {
+  name: "lazy-codecs",
+  setup: ({ onLoad, onResolve }) => {
+    const index = join(ROOT, "packages/proto/dist/index.js");
+    onResolve({ filter: /^@quorate\/proto$/ }, ({ resolveDir }) =>
+      resolveDir === join(SOURCES, "load") ? { path: index, suffix: "?whole", sideEffects: false } : undefined,
+    );
+    onLoad({ filter: /proto[\\/]dist[\\/]index[.]js$/ }, ({ path, suffix }) =>
+      suffix === "" ? { contents: readFileSync(path, "utf8").replace(/.*gen\/load[.]js.*/, "") } : undefined,
+    );
+  },
+};
+
 /** Returns the files of `dist/ui` by their names. */
 export async function bundleDashboard(): Promise<Map<string, string>> {
   const { outputFiles, metafile } = await build({
@@ -55,7 +72,7 @@ export async function bundleDashboard(): Promise<Map<string, string>> {
     entryPoints: [join(SOURCES, "main.ts"), join(SOURCES, "styles/app.css")],
     entryNames: "[name]-[hash]",
     splitting: true,
-    plugins: [WITHOUT_RECIPES],
+    plugins: [WITHOUT_RECIPES, LAZY_CODECS],
   });
   const files = new Map(outputFiles.map(({ path, text }) => [basename(path), text]));
   const hashed = (_: string, stem: string): string =>
