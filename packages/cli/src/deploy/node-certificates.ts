@@ -3,9 +3,10 @@
  * number, even after a renewal has replaced the file. So every certificate is archived in `issued/NAME` before it is
  * used. Replaced keys are archived there too, and the file `days` has the lifetime that was last asked for.
  */
+
 import { createHash, createPrivateKey, X509Certificate } from "node:crypto";
-import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { pathExists } from "@quorate/files";
 import {
   Ca,
   isNamed,
@@ -62,14 +63,14 @@ export class Certificates {
   /** Creates the CA and an empty revocation list. Existing files, from the operator or an earlier run, are kept. */
   async createCa(): Promise<void> {
     const [cert, key] = [join(this.#dir, "ca.crt"), join(this.#dir, "ca.key")];
-    if (!existsSync(cert)) {
-      if (!existsSync(key)) await write(key, generateKey(), PRIVATE);
+    if (!pathExists(cert)) {
+      if (!pathExists(key)) await write(key, generateKey(), PRIVATE);
       const pem = requireText(key);
       // A client may trust the CAs of several clusters, so their names must differ.
       await write(cert, newCaCertificate(`Quorate CA ${digestOf(pem)}`, pem, Date.now() + CA_DAYS * DAY_MS), PUBLIC);
     }
     const list = this.ca().revoke([]);
-    if (!existsSync(join(this.#dir, CRL))) await write(join(this.#dir, CRL), list, PUBLIC);
+    if (!pathExists(join(this.#dir, CRL))) await write(join(this.#dir, CRL), list, PUBLIC);
   }
 
   /**
@@ -114,7 +115,7 @@ export class Certificates {
     const certificate = this.#current(identity);
     // Keep a certificate whose key file is missing, as the operator may have moved the key to the machine that uses it.
     const fitsKey = (one: X509Certificate): boolean =>
-      !existsSync(this.#path(identity, "key")) || this.#hasCurrentKey(identity, one);
+      !pathExists(this.#path(identity, "key")) || this.#hasCurrentKey(identity, one);
     if (certificate && fitsKey(certificate) && coversAddresses(certificate, identity)) return;
     await this.issue(identity, options);
   }
@@ -184,7 +185,7 @@ export class Certificates {
   async revoke(certificates: readonly X509Certificate[]): Promise<void> {
     const path = join(this.#dir, CRL);
     // Never recreate a missing revocation list, because all revoked certificates would become valid again.
-    if (!existsSync(path)) throw new Failure(`${path} is missing: copy it back from a member's folder`);
+    if (!pathExists(path)) throw new Failure(`${path} is missing: copy it back from a member's folder`);
     const serials = new Set([...readRevoked(path), ...certificates.map((one) => serialOf(one.serialNumber))]);
     await write(path, this.ca().revoke([...serials]), PUBLIC);
   }

@@ -3,10 +3,12 @@
  * each machine and application. Everything but the keys is generated from cluster.json, so an interrupted command can
  * simply be run again.
  */
-import { existsSync, readFileSync } from "node:fs";
+
+import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { hasCode } from "@quorate/base";
+import { pathExists } from "@quorate/files";
 import { quote } from "@quorate/flags";
 import { lockDataDir } from "@quorate/storage";
 import { certificatesIn } from "@quorate/tls";
@@ -49,7 +51,7 @@ export class ClusterFolder {
   }
 
   get exists(): boolean {
-    return existsSync(this.path(PLAN));
+    return pathExists(this.path(PLAN));
   }
 
   path(...parts: string[]): string {
@@ -115,7 +117,7 @@ export class ClusterFolder {
   }
 
   applications(): string[] {
-    return namesIn(this.path("apps")).filter((name) => existsSync(this.path("apps", name, `${name}.crt`)));
+    return namesIn(this.path("apps")).filter((name) => pathExists(this.path("apps", name, `${name}.crt`)));
   }
 
   /** Throws if another member or application has this name, because certificates are renewed and revoked by name. */
@@ -144,7 +146,7 @@ export class ClusterFolder {
       await this.#update(join(folder, "quorate.env"), memberSettings(plan, member) + suffix, mergeVariables, PRIVATE);
       await this.#update(join(folder, "quorate.service"), unit.slice(unit.indexOf("[Unit]")));
       await write(this.path(folder, CRL), crl, PUBLIC);
-      if (existsSync(this.path(STARTED))) await write(this.path(folder, STARTED), STARTED_TEXT, PUBLIC);
+      if (pathExists(this.path(STARTED))) await write(this.path(folder, STARTED), STARTED_TEXT, PUBLIC);
     }
     // The backup service does not read the revocation list, but `deploy install` needs it to refuse a revoked key.
     await write(this.path("machines/admin", CRL), crl, PUBLIC);

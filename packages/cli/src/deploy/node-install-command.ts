@@ -1,7 +1,9 @@
 /** The `deploy install` command. It never restarts a member, so it can run on all machines at once with no outage. */
-import { chmodSync, chownSync, existsSync, mkdirSync, rmSync, statSync } from "node:fs";
+
+import { chmodSync, chownSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { pathExists } from "@quorate/files";
 import { type Command, command } from "../ctl/command.ts";
 import { usageError } from "../ctl/failure.ts";
 import type { Output } from "../ctl/output.ts";
@@ -140,7 +142,7 @@ async function installJoinOnly(
   out: Output,
 ): Promise<void> {
   const record = join(paths.bases, "join-only");
-  const before = { settings: requireText(paths.settings), wasSet: !isFirst && existsSync(record) };
+  const before = { settings: requireText(paths.settings), wasSet: !isFirst && pathExists(record) };
   const { settings, wasSet } = decideJoinOnly(before, unitText(paths), hasClusterStarted);
   // In this order, an interruption never looks as if the operator had removed the setting.
   if (!wasSet) rmSync(record, { force: true });

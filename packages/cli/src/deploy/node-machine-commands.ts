@@ -1,5 +1,5 @@
 /** `deploy init` and `deploy member`, which update cluster.json and the machines' folders. They use no network. */
-import { existsSync } from "node:fs";
+import { pathExists } from "@quorate/files";
 import { type Command, command } from "../ctl/command.ts";
 import { Failure, usageError } from "../ctl/failure.ts";
 import type { Output } from "../ctl/output.ts";
@@ -162,7 +162,7 @@ async function removeMember(folder: ClusterFolder, name: string): Promise<void> 
   const before = folder.plan();
   const plan: Plan = checkPlan({ ...before, members: before.members.filter((one) => one.name !== name) });
   // The folder of a removed member stays, so repeating the removal is no error.
-  if (plan.members.length === before.members.length && !existsSync(folder.path("machines", name)))
+  if (plan.members.length === before.members.length && !pathExists(folder.path("machines", name)))
     throw usageError(`there is no member ${name}`);
   await folder.savePlan(plan);
   await folder.generate(plan);

@@ -3,9 +3,11 @@
  * running member reloads its certificates. The folder of another cluster could cut the member off from its peers, and
  * an old copy of the right folder could undo a revocation.
  */
+
 import { X509Certificate } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { pathExists } from "@quorate/files";
 import { type KeyPair, parseCertificates, serialOf } from "@quorate/tls";
 import { usageError } from "../ctl/failure.ts";
 import { lostSetting, variablesOf } from "./env-file.ts";
@@ -42,7 +44,7 @@ export function installedPaths(root: string, { service }: MachineFolder): Instal
 }
 
 export function readMachineFolder(dir: string): MachineFolder {
-  const service = (["quorate", "quorate-backup"] as const).find((one) => existsSync(join(dir, `${one}.env`)));
+  const service = (["quorate", "quorate-backup"] as const).find((one) => pathExists(join(dir, `${one}.env`)));
   if (service === undefined)
     throw usageError(
       `${dir} is not a machine's folder: \`quorate deploy init\` writes those to quorate-cluster/machines`,
@@ -58,7 +60,7 @@ export function readMachineFolder(dir: string): MachineFolder {
     ca: requireText(join(dir, "ca.crt")),
     pair: requirePair(join(dir, name)),
     crl: readFileSync(join(dir, CRL)),
-    hasClusterStarted: existsSync(join(dir, STARTED)),
+    hasClusterStarted: pathExists(join(dir, STARTED)),
   };
 }
 
@@ -97,7 +99,7 @@ function settingsProblem({ dir, service, name, settings }: MachineFolder, paths:
   const variables = variablesOf(installed);
   const installedName = variables.get("ETCD_NAME") ?? name;
   if (installedName !== name) return `${dir} is for ${name}, but ${paths.settings} says that this is ${installedName}`;
-  if (existsSync(join(paths.bases, service))) return undefined;
+  if (pathExists(join(paths.bases, service))) return undefined;
   const given = variablesOf(settings);
   const conflicts = changedVariables(installed, settings).filter((one) => variables.has(one) && given.has(one));
   if (conflicts.length === 0) return undefined;

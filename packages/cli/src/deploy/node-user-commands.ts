@@ -1,7 +1,8 @@
 /** `deploy auth` and `deploy app`, which create users in the running cluster. Each of their steps can be repeated. */
+
 import { randomBytes } from "node:crypto";
-import { existsSync } from "node:fs";
 import type { Access, Auth, Permission } from "@quorate/client";
+import { pathExists } from "@quorate/files";
 import { shellWord } from "@quorate/flags";
 import { type Command, type Context, command } from "../ctl/command.ts";
 import { ConnectFailure, EXIT, Failure, usageError } from "../ctl/failure.ts";
@@ -164,7 +165,7 @@ async function ensureUser(
   if (roles !== undefined) {
     if (!getsPassword) return roles;
     // As in etcd, a user without a password cannot get one. We replace the user, but only if it is entirely ours.
-    if (roles.some((one) => one !== name) || (isNew && !existsSync(passwordFile!)))
+    if (roles.some((one) => one !== name) || (isNew && !pathExists(passwordFile!)))
       throw usageError(`the user ${name} was set up by hand: delete it, or choose another name`);
     await api.users.delete(name);
   }

@@ -13,6 +13,7 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { request } from "node:https";
@@ -463,6 +464,14 @@ describe("cli/process-deploy", { skip }, () => {
       const dropIn = readFileSync(join(root, "etc/systemd/system/quorate-backup.service.d/deploy-paths.conf"), "utf8");
       assert.match(dropIn, /^PrivateTmp=no\nReadWritePaths=\/tmp$/m);
     }
+  });
+
+  it("does not take an application's folder that it cannot read for a missing one", async () => {
+    const { refuses, path } = released();
+    mkdirSync(path("apps"));
+    // Even root cannot read a link to itself.
+    symlinkSync("shop", path("apps/shop"));
+    await refuses(/apps.shop/, "renew");
   });
 
   it("remembers --days for each certificate", async () => {
