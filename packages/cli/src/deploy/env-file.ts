@@ -18,7 +18,9 @@ export type Statement = {
 const QUOTED = /'[^']*'|"(?:[^"\\]|\\.)*"/gs;
 const ASSIGNMENT = String.raw`[ \t]*([^\s#;][^=\n]*)=((?:[ \t]*(?:${QUOTED.source}))*)[ \t]*((?:[^\\\n]|\\.)*)(\n?)`;
 const STATEMENT = new RegExp(String.raw`${ASSIGNMENT}|[^\n]*\n`, "gs");
-const SWALLOWED_SETTING = /\n[ \t]*((?:ETCD|ETCDCTL|QUORATE|AWS)_\w+)=/;
+/** After a comma, only our own settings count, because a list of members also continues with `NAME=`. */
+const SWALLOWED_SETTING =
+  /(?:\n(?=[ \t]*(?:ETCD|QUORATE))|(?<!,[ \t]*\\?|=["']?\\?)\n)[ \t]*([A-Z][A-Z\d]*_\w+|TMPDIR)=/;
 /** Older versions of systemd continue such a comment on the next line, and newer ones do not. */
 const CONTINUED_COMMENT = /^[ \t]*[#;](?:[^\\]|\\.)*\\\n$/;
 
@@ -49,11 +51,13 @@ export function lostSetting(file: string): string | undefined {
   return undefined;
 }
 
-function problemOf({ text, name, isOpen }: Statement, next: Statement | undefined): string | undefined {
+export function problemOf({ text, name, isOpen }: Statement, next?: Statement): string | undefined {
   const advice = "close its quote, or remove the backslash at its end";
   const swallowed = SWALLOWED_SETTING.exec(text)?.[1];
   if (swallowed !== undefined) return `continues over ${swallowed}, which would not be set: ${advice}`;
   if (isOpen) return `continues to the end of the file: ${advice}`;
+  if (name !== undefined && /(?<!\\)\\[ \t]+\n$/.test(text))
+    return "has a space after its last backslash, so it does not continue: remove the space";
   if (CONTINUED_COMMENT.test(text) && next?.name !== undefined)
     return `ends in a backslash, so systemd may take ${next.name} for a part of that comment: remove the backslash`;
   if (name !== undefined && /^\s*export\s+\w/.test(text))

@@ -4,7 +4,7 @@
  * merge. It compares the new text with the text generated last time, and applies only the differences to the file. If
  * the operator has changed the same part, the operator's version wins.
  */
-import { statementsOf, variablesOf } from "./env-file.ts";
+import { problemOf, statementsOf, variablesOf } from "./env-file.ts";
 
 export type Versions = {
   /** The text that was generated last time. It is undefined if the file was not generated. */
@@ -41,6 +41,13 @@ function copyVariable(name: string, from: string, to: string): string {
 
 /** Returns the names of the variables that were added, removed or given another value. */
 export function changedVariables(before: string, after: string): string[] {
-  const [old, now] = [variablesOf(before), variablesOf(after)];
+  const [old, now] = [meaningsOf(before), meaningsOf(after)];
   return [...new Set([...old.keys(), ...now.keys()])].filter((name) => old.get(name) !== now.get(name));
+}
+
+/** Correcting a faulty line counts as a change, even if its value stays the same. */
+function meaningsOf(text: string): Map<string, string> {
+  return new Map(
+    statementsOf(text).flatMap((one) => (one.name === undefined ? [] : [[one.name, `${problemOf(one)}:${one.value}`]])),
+  );
 }

@@ -31,8 +31,12 @@ export const renew: Command = command({
       const plan = folder.plan();
       const chosen = names.length > 0 ? names.map((name) => folder.identity(plan, name)) : folder.identities(plan);
       if (flags.ca) {
-        await certificates.renewCa(folder.identities(plan));
+        const isRenumbered = await certificates.renewCa(folder.identities(plan));
         out.note("The CA is renewed. Every machine and application needs the new ca.crt.");
+        if (isRenumbered)
+          out.note(
+            "It has a new serial number. If you have signed certificates by hand, first read docs/reference/security.md#renewing-the-ca",
+          );
       }
       for (const identity of chosen) {
         const { name } = identity;

@@ -83,11 +83,11 @@ export class Certificates {
     return new Ca(pair);
   }
 
-  /** Extends the CA that belongs to ca.key. Everything else in ca.crt stays. */
-  async renewCa(owners: readonly Owner[]): Promise<void> {
+  /** Extends the CA that belongs to ca.key. Everything else in ca.crt stays. Returns true if its serial number is new. */
+  async renewCa(owners: readonly Owner[]): Promise<boolean> {
     const path = join(this.#dir, "ca.crt");
     const pair = requirePair(join(this.#dir, "ca"));
-    const { raw } = new X509Certificate(pair.cert);
+    const { raw, serialNumber } = new X509Certificate(pair.cert);
     const renewed = renewedCa(
       pair,
       owners.flatMap((owner) => this.knownOf(owner)),
@@ -96,6 +96,7 @@ export class Certificates {
       parseCertificates(pem)[0]?.raw.equals(raw) ? renewed : pem,
     );
     await write(path, text, text.includes("PRIVATE KEY") ? PRIVATE : PUBLIC);
+    return new X509Certificate(renewed).serialNumber !== serialNumber;
   }
 
   /** Returns why members would refuse an identity's certificate. A revoked certificate is meant to be refused. */

@@ -14,6 +14,7 @@ import { lockDataDir } from "@quorate/storage";
 import { certificatesIn } from "@quorate/tls";
 import { Failure, usageError } from "../ctl/failure.ts";
 import type { Output } from "../ctl/output.ts";
+import { lostSetting } from "./env-file.ts";
 import { type Merge, mergeVariables, mergeWhole } from "./merge.ts";
 import { Certificates, CRL, type Identity, type IssueOptions } from "./node-certificates.ts";
 import { namesIn, PRIVATE, PUBLIC, readText, requireText, update, write } from "./node-files.ts";
@@ -139,7 +140,7 @@ export class ClusterFolder {
     }
     const crl = readFileSync(this.path(CRL));
     const unit = requireText(join(PACKAGE, "contrib/quorate.service"));
-    const shared = readText(this.path(SHARED_SETTINGS))?.trim();
+    const shared = this.#sharedSettings();
     const suffix = shared ? `\n# From ${SHARED_SETTINGS}\n${shared}\n` : "";
     for (const member of plan.members) {
       const folder = join("machines", member.name);
@@ -155,6 +156,14 @@ export class ClusterFolder {
     await this.#update("env.sh", adminShell(plan, this.dir), mergeVariables, PRIVATE);
     const rules = join(archiveFolder() === undefined ? PACKAGE : ARCHIVE_LINK, "contrib/prometheus/alerts.yaml");
     await this.#update("prometheus.yml", prometheusConfig(plan, rules));
+  }
+
+  /** A faulty line gets only a warning here, because it must not hold up a revocation. */
+  #sharedSettings(): string {
+    const text = readText(this.path(SHARED_SETTINGS)) ?? "";
+    const problem = lostSetting(text);
+    if (problem !== undefined) this.#out.note(`Warning: ${this.path(SHARED_SETTINGS)}: ${problem}`);
+    return text.trim();
   }
 
   #update(file: string, text: string, merge: Merge = mergeWhole, mode = PUBLIC): Promise<void> {

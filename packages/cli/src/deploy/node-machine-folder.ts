@@ -106,12 +106,18 @@ function settingsProblem({ dir, service, name, settings }: MachineFolder, paths:
   return `${paths.settings} was written by hand, and differs in ${conflicts.join(", ")}: edit the folder's ${service}.env to match, or move that file away`;
 }
 
-function syntaxProblem({ dir, service }: MachineFolder, { settings }: InstalledPaths): string | undefined {
-  for (const path of [join(dir, `${service}.env`), settings]) {
-    const problem = lostSetting(readText(path) ?? "");
-    if (problem !== undefined) return `${path}: ${problem}`;
-  }
-  return undefined;
+function syntaxProblem({ dir, service, settings }: MachineFolder, paths: InstalledPaths): string | undefined {
+  const file = join(dir, `${service}.env`);
+  const inFolder = lostSetting(settings);
+  if (inFolder !== undefined) return `${file}: ${inFolder}`;
+  if (!pathExists(paths.settings)) return undefined;
+  // Unlike the folder's file, the installed one reaches systemd with its line ends unchanged.
+  if (readFileSync(paths.settings).includes("\\\r"))
+    return `${paths.settings} has CRLF after a backslash, where systemd ends the value: save it with LF`;
+  const remaining = lostSetting(afterInstall(paths.settings, paths.bases, settings, mergeVariables));
+  if (remaining === undefined) return undefined;
+  const problem = lostSetting(requireText(paths.settings)) ?? remaining;
+  return `${paths.settings}: ${problem}\nIf ${file} has that setting, copy all of its lines from there instead.`;
 }
 
 /** Checks the certificate against the CAs that the machine will have, which are its own if they were edited there. */

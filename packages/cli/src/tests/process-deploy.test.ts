@@ -373,7 +373,7 @@ describe("cli/process-deploy", { skip }, () => {
     const { ok, shell } = adminMachine();
     await ok(THREE);
     shell("cp ca.crt old.crt; cp machines/m1/m1.crt old-m1.crt");
-    await ok("renew --ca");
+    assert.match(await ok("renew --ca"), /new serial number/);
     for (const [trusted, sent, leaf] of [
       ["old.crt", "ca.crt", "machines/m1/m1.crt"],
       ["ca.crt", "old.crt", "old-m1.crt"],
@@ -450,10 +450,31 @@ describe("cli/process-deploy", { skip }, () => {
   it("refuses a line that would swallow another setting", async () => {
     const { refuses, read, install, m1 } = released();
     const generated = read("machines/m1/quorate.env");
-    for (const lines of ["A=1\\", "A=1\\\nETCD_B=2\n", 'A="1\n', "# A\\\nB=2\n"]) {
+    for (const lines of [
+      "A=1\\",
+      "A=1\\\nETCD_B=2\n",
+      'A="1\n',
+      "# A\\\nB=2\n",
+      "A=1\\\nNODE_OPTIONS=2\n",
+      "A=1,\\ \n2\n",
+    ]) {
       writeFileSync(join(m1, "quorate.env"), generated + lines);
       await refuses(new RegExp(`quorate.env: line ${generated.split("\n").length} `), install, m1);
     }
+  });
+
+  it("carries the correction of such a line into edited files", async () => {
+    const { ok, refuses, path, install, root, settings, m1 } = released();
+    appendFileSync(join(m1, "quorate.env"), "OWN=1\n");
+    for (const shared of ["export A=1\nB=1\\\n", "A=1\nB=1\n"]) {
+      writeFileSync(path("members.env"), shared);
+      assert.equal(/Warning: .*members.env: line 1/.test(await ok("init")), shared.startsWith("export"));
+    }
+    for (const file of [settings, join(root, "etc/quorate/.installed/quorate")]) appendFileSync(file, "B=1\\\n");
+    await ok(install, m1);
+    assert.match(readFileSync(settings, "utf8"), /^A=1\nB=1\n/m);
+    appendFileSync(settings, "C=1,\\\r\n2\r\n");
+    await refuses(/CRLF/, install, m1);
   });
 
   it("leaves /tmp writable if the backup needs the machine's /var/tmp", async () => {
