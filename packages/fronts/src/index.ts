@@ -18,6 +18,7 @@ export { repairingClientHandlers, repairingPeerHandlers } from "./endpoints/repa
 export {
   type CallObserver,
   type CallTracing,
+  type OnCallFailed,
   ServiceRouter,
   Services,
   type ServicesDeps,

@@ -246,6 +246,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   fail(code: StatusCode, message: string): void {
     // A deferred read must not resume, because nothing would release its reservation.
     this.#context.workload.forget(this);
+    if (!this.#finished) this.#method.observer?.failed?.(message, this);
     if (this.#mayFinish(code)) this.#sendStatus({ code, message });
   }
 
@@ -344,6 +345,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   /** @internal Ends the call from our side while its handler may still work on it. */
   refuse(status: Status): void {
     if (this.#finished) return;
+    this.#method.observer?.failed?.(status.message, this);
     this.#cancel(status.code);
     this.#sendStatus(status);
   }

@@ -14,6 +14,8 @@ export interface MethodObserver {
   received(byteLength: number): void;
   sent(byteLength: number): void;
   handled(code: StatusCode, started: number): void;
+  /** Called with the message of an error status, even if the call never started. Only gRPC itself passes `call`. */
+  failed?(message: string, call?: { readonly peer: unknown; readonly client: unknown }): void;
 }
 
 /** A method has either `onRequest` or `onCall`, never both. `Call` is the type of the call that they receive. */

@@ -7,7 +7,7 @@
  * a member.
  */
 import type { ServerResponse } from "node:http";
-import { type Logger, messageOf, RingQueue, type Timers, type TracePoints } from "@quorate/base";
+import { messageOf, RingQueue, type Timers, type TracePoints } from "@quorate/base";
 import { type Message, MessageType } from "@quorate/proto";
 import { RafthttpError } from "./errors.ts";
 import type { Identity } from "./headers.ts";
@@ -15,7 +15,7 @@ import { createMessageDecoder, createMessageEncoder } from "./message-codec.ts";
 import { createMsgAppV2Decoder, createMsgAppV2Encoder } from "./msgapp-v2-codec.ts";
 import { LongRequests } from "./node-long-requests.ts";
 import { Pipeline } from "./node-pipeline.ts";
-import { Prober } from "./node-prober.ts";
+import { Prober, type ProberDeps } from "./node-prober.ts";
 import type { Dialer } from "./node-request.ts";
 import { closeBackend, type SnapshotBackend, sendSnapshot } from "./node-snapshot-sender.ts";
 import { StreamReader } from "./node-stream-reader.ts";
@@ -36,7 +36,7 @@ export type PeerDeps = {
   /** Hands a received message to raft. Throws to refuse it. */
   readonly process: (m: Message) => void;
   readonly dialer: Dialer;
-  readonly logger: Logger;
+  readonly logger: ProberDeps["logger"];
   readonly trace: TracePoints;
   readonly observer: PeerObserver;
   readonly timers: Pick<Timers, "every">;
@@ -60,6 +60,7 @@ export class Peer {
   readonly #recvc: RingQueue<Message>;
   readonly #propc: RingQueue<Message>;
   #recvScheduled = false;
+  #hasLoggedMismatch = false;
   #paused = false;
   #closed = false;
 
@@ -245,6 +246,7 @@ export class Peer {
       deliver: (messages) => this.receive(messages),
       onConnected: () => this.#activate(),
       onFailed: (error) => this.#failed(error),
+      onMismatch: (url, reason) => this.#mismatched(url, reason),
       onRefused: (url) => {
         if (this.#refusals.add(url, this.#picker.urls)) this.#deps.raft.reportDown?.(this.id);
       },
@@ -285,6 +287,7 @@ export class Peer {
   #activate(): void {
     this.#refusals.clear();
     if (!this.#status.activate()) return;
+    this.#hasLoggedMismatch = false;
     this.#deps.logger.info(`peer ${this.#name} became active`);
     this.#deps.onActive(this.id);
   }
@@ -293,6 +296,17 @@ export class Peer {
     if (this.#closed || !this.#status.deactivate()) return;
     this.stats.disconnects++;
     this.#deps.logger.warn(`peer ${this.#name} became inactive: ${messageOf(error)}`);
+  }
+
+  /** Logs the first rejection since the peer was last active, and counts the others. */
+  #mismatched(url: string, reason: string): void {
+    const { logger } = this.#deps;
+    const hint =
+      reason === "cluster ID mismatch" ? "; founders need the same --initial-cluster-token and --initial-cluster" : "";
+    const line = `peer ${this.#name} rejects this member: ${reason} at ${url}${hint}`;
+    if (this.#hasLoggedMismatch) logger.countRepeat?.(line);
+    else logger.warn(line);
+    this.#hasLoggedMismatch = true;
   }
 
   /** Handles a failed POST of a message or a snapshot. */

@@ -35,6 +35,8 @@ export type StreamReaderDeps = {
   readonly onFailed: (error: unknown) => void;
   /** Called when a connection to `url` is refused. */
   readonly onRefused: (url: string) => void;
+  /** Called when the server at `url` rejects the cluster, the version or the recipient that a request names. */
+  readonly onMismatch?: (url: string, reason: string) => void;
   readonly onRemoved: (error: RafthttpError) => void;
 };
 
@@ -111,7 +113,10 @@ export class StreamReader {
     request.on("response", (response) => {
       response.on("error", end);
       if (response.statusCode !== 200) {
-        collectText(response, (text) => end(this.#refusal(response.statusCode ?? 0, text)));
+        collectText(response, (text) => {
+          if (response.statusCode === 412) this.#deps.onMismatch?.(url, text.trim());
+          end(this.#refusal(response.statusCode ?? 0, text));
+        });
         return;
       }
       this.#attach(response, end);

@@ -27,6 +27,11 @@ export class Admission<C extends Connection> {
     return this.#newcomers.size + this.#proven.size;
   }
 
+  /** Whether the limit on open connections is reached, so that `enter` would close one. */
+  get isFull(): boolean {
+    return this.size >= this.#bounds.maxConnections;
+  }
+
   /** Whether `enter` would succeed. */
   get hasCapacity(): boolean {
     return this.#proven.size < this.#bounds.maxConnections;
@@ -37,14 +42,14 @@ export class Admission<C extends Connection> {
    * proven, the new connection is closed instead, and the result is false.
    */
   enter(connection: C): boolean {
-    const { maxConnections, maxNewcomers } = this.#bounds;
-    while (this.#newcomers.size > 0 && (this.#newcomers.size >= maxNewcomers || this.#isFull(maxConnections))) {
+    const { maxNewcomers } = this.#bounds;
+    while (this.#newcomers.size > 0 && (this.#newcomers.size >= maxNewcomers || this.isFull)) {
       const [oldest] = this.#newcomers;
       if (oldest === undefined) break;
       this.leave(oldest);
       oldest.destroy();
     }
-    if (this.#isFull(maxConnections)) {
+    if (this.isFull) {
       connection.destroy();
       return false;
     }
@@ -64,9 +69,5 @@ export class Admission<C extends Connection> {
   /** Closes the connections that have not yet sent a request or a valid certificate. */
   closeUnproven(): void {
     for (const connection of this.#newcomers) connection.destroy();
-  }
-
-  #isFull(maxConnections: number): boolean {
-    return this.size >= maxConnections;
   }
 }

@@ -50,6 +50,14 @@ async function receive(t: TestContext, port: number, options: tls.ConnectionOpti
   });
 }
 
+describe("tls/node-acceptor, a full port", () => {
+  it("reports the connections that it refuses", async (t) => {
+    const { port, refused } = await start(t, { maxConnections: 1 });
+    for (let i = 0; i < 2; i++) await receive(t, port, client(authority.issue("x")));
+    assert.deepEqual(refused, ["too many connections for this port's limit of 1"]);
+  });
+});
+
 describe("tls/node-acceptor, certificates", () => {
   const past = Date.now() - 60_000;
   const cases: readonly (readonly [string, Partial<Certificate>, RegExp, RegExp, RegExp])[] = [

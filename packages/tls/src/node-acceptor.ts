@@ -17,7 +17,7 @@ export type AcceptorOptions = AdmissionBounds & {
   readonly plain?: ((socket: Socket) => void) | undefined;
   /** How long a handshake may take. */
   readonly handshakeTimeoutMs: number;
-  /** Called with the address and the reason when a connection is refused. */
+  /** Called with the address and the reason when a connection is refused, or displaces another at a limit. */
   readonly onRefused?: ((remoteAddress: string, why: string) => void) | undefined;
 };
 
@@ -38,8 +38,10 @@ export class Acceptor {
 
   /** Calls `deliver` once the connection is admitted and its handshake is done. */
   receive(raw: Socket, deliver: (socket: Socket) => void): void {
-    const { secure, plain } = this.#options;
+    const { secure, plain, maxConnections, onRefused } = this.#options;
     raw.on("error", () => raw.destroy());
+    if (this.#admission.isFull)
+      onRefused?.(raw.remoteAddress ?? "", `too many connections for this port's limit of ${maxConnections}`);
     if (!this.#admission.enter(raw)) return;
     raw.once("close", () => this.#admission.leave(raw));
     if (!this.#takeDescriptor(raw)) return;
@@ -74,12 +76,11 @@ export class Acceptor {
 
   #takeDescriptor(raw: Socket): boolean {
     const { kind = "client", onRefused } = this.#options;
-    // Read the address now, because `admit` may close the socket, and a closed socket has no address.
-    const { remoteAddress = "" } = raw;
-    if (this.#descriptors.admit(raw, kind, this.#admission.size)) return true;
     const { limit } = this.#descriptors;
-    onRefused?.(remoteAddress, `too many ${kind} connections for a limit of ${limit} open files; raise it (ulimit -n)`);
-    return false;
+    return this.#descriptors.admit(raw, kind, this.#admission.size, () => {
+      const why = `too many ${kind} connections for a limit of ${limit} open files; raise it (ulimit -n)`;
+      onRefused?.(raw.remoteAddress ?? "", why);
+    });
   }
 
   #secure(raw: Socket, secure: HandshakeOptions, deliver: (socket: Socket) => void): void {

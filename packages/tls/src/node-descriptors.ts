@@ -21,14 +21,15 @@ class DescriptorBudget {
 
   /**
    * Counts a connection until it closes. At the limit it evicts a connection that has not sent a request yet. If there
-   * is no such connection, it closes the new connection and returns false.
+   * is no such connection, it closes the new connection and returns false. In both cases it calls `onFull`.
    */
-  admit(socket: Socket, kind: PortKind, connectionsOfPort: number): boolean {
+  admit(socket: Socket, kind: PortKind, connectionsOfPort: number, onFull?: () => void): boolean {
     // Do not count a connection twice when one server passes it to another, either directly or wrapped in TLS.
     if (this.#pools.has(socket) || isTlsSocket(socket)) return true;
     const usesSpare = !this.#clients.hasCapacity && connectionsOfPort <= QUIET_PORT_CONNECTIONS;
     const forClients = usesSpare ? this.#spare : this.#clients;
     const pool = kind === "peer" ? this.#peers : forClients;
+    if (pool.isFull) onFull?.();
     if (!pool.enter(socket)) return false;
     this.#pools.set(socket, pool);
     socket.once("close", () => pool.leave(socket));

@@ -46,6 +46,8 @@ export type Client = {
   /** The client requires a leader (`hasleader: true`). */
   readonly wantsLeader: boolean;
   readonly origin?: Origin | undefined;
+  /** Set when a health check is denied. Its client takes that for a sign of health, so it is not logged. */
+  readonly isHealthCheck?: true;
 };
 
 /** The parts of a call that the admission checks (gates) use. */

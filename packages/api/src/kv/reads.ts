@@ -17,6 +17,7 @@
 import { checkMayRange, type Work } from "@quorate/machine";
 import type { Budget, Store } from "@quorate/mvcc";
 import type { RangeRequest } from "@quorate/proto";
+import { rangeAction } from "../account/action.ts";
 import { type Call, certificateNameOf } from "../call/call.ts";
 import { failRead, passes } from "../call/checks.ts";
 import { failCall } from "../call/statuses.ts";
@@ -211,7 +212,15 @@ export class KvReads {
 /** Ends the call, and returns false, if its caller may not read the range now. */
 export function mayRange<Req, Res>({ machine }: EtcdServer, request: RangeRequest, call: Call<Req, Res>): boolean {
   const { auth, lessor: leases } = machine.parts;
-  return !auth.isEnabled || passes(call, () => checkMayRange({ auth, leases }, call.client.caller, request));
+  if (!auth.isEnabled) return true;
+  return passes(call, () => {
+    try {
+      checkMayRange({ auth, leases }, call.client.caller, request);
+    } catch (error) {
+      if (rangeAction(request).isExempt) call.client = { ...call.client, isHealthCheck: true };
+      throw error;
+    }
+  });
 }
 
 type ReadState = "running" | "done" | "failed";

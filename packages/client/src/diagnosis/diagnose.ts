@@ -112,7 +112,7 @@ function checkAccess({ authError, foreignEndpoints }: Observations): Problem[] {
 }
 
 function otherHistoryAt(endpoint: string): Problem {
-  const summary = `${endpoint} runs on a directory of another history, as from before a restore or a forced start`;
+  const summary = `${endpoint} runs on a directory of another history, as from before a restore or a forced start, or with another --initial-cluster-token`;
   const advice = [
     {
       text: "Stop that member, and move its data directory aside. Keep it: it may have writes that this cluster lacks",

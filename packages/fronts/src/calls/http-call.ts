@@ -243,7 +243,8 @@ export class CallReport {
     this.#observer?.sent(byteLength);
   }
 
-  handled(code: StatusCode): void {
+  handled(code: StatusCode, message = ""): void {
+    if (message !== "") this.#observer?.failed?.(message);
     if (this.#started !== undefined) this.#observer?.handled(code, this.#started);
     this.#started = undefined;
   }

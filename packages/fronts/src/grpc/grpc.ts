@@ -25,7 +25,18 @@ import type {
 } from "@quorate/grpc";
 import type { GrpcPeer } from "@quorate/http";
 import type { AuthStore } from "@quorate/machine";
+import { originOf } from "../calls/origin.ts";
 import { GrpcClients } from "./grpc-clients.ts";
+
+/** Called when a call ends with an error. The user and the address are known only for gRPC calls. */
+export type OnCallFailed = (call: {
+  readonly method: string;
+  readonly error: string;
+  readonly user: string | undefined;
+  readonly address: string | undefined;
+}) => void;
+
+type RouterUsers = AccountUsers & { readonly onCallFailed?: OnCallFailed };
 
 /** A registry that serves each method over gRPC as soon as it is added. */
 export class ServiceRouter extends MethodRegistry {
@@ -33,6 +44,7 @@ export class ServiceRouter extends MethodRegistry {
   readonly #server: EtcdServer;
   readonly #observer: CallObserver;
   readonly #tracing: CallTracing | undefined;
+  readonly #onCallFailed: OnCallFailed | undefined;
   readonly #clients = new GrpcClients();
   readonly #observers = new Map<string, MethodObserver>();
 
@@ -41,13 +53,14 @@ export class ServiceRouter extends MethodRegistry {
     server: EtcdServer,
     observer: CallObserver = silentObserver,
     tracing?: CallTracing,
-    users?: AccountUsers,
+    users?: RouterUsers,
   ) {
     super(server, (isStream, clientVersion) => observer.requested(isStream, clientVersion), users);
     this.#router = router;
     this.#server = server;
     this.#observer = observer;
     this.#tracing = tracing;
+    this.#onCallFailed = users?.onCallFailed;
   }
 
   get authStore(): AuthStore {
@@ -77,6 +90,12 @@ export class ServiceRouter extends MethodRegistry {
       decodeResponse: isServed,
     };
     const observer = observerOf(index, this.#observer);
+    observer.failed = (error, call) => {
+      const client = call?.client as Client | undefined;
+      if (client?.isHealthCheck) return;
+      const address = call && originOf("grpc", call.peer as GrpcPeer).address;
+      this.#onCallFailed?.({ method: path, error, user: client?.caller.user || undefined, address });
+    };
     this.#observers.set(path, observer);
     const tracing = this.#tracing;
     if (onRequest !== undefined) {
@@ -100,7 +119,7 @@ export class ServiceRouter extends MethodRegistry {
 }
 
 export type ServicesDeps = ServicesOfApiDeps &
-  AccountUsers & {
+  RouterUsers & {
     readonly observer: CallObserver;
     /** Undefined disables tracing, which then costs nothing. */
     readonly tracing?: CallTracing | undefined;

@@ -24,6 +24,7 @@ import { featureMetrics } from "../config/feature-gates.ts";
 import { MemberLimits } from "../limits/node-open-limits.ts";
 import { type CallObserverDeps, callObserver } from "../metrics/call-observer.ts";
 import { CallTrace } from "../metrics/call-trace.ts";
+import { refusalLog } from "../metrics/refusal-log.ts";
 import { MemberProblems, type ProblemDeps } from "../problems/node-problems.ts";
 import { TracedCalls } from "../tracing/traced-calls.ts";
 import { announceHealth } from "./node-announce.ts";
@@ -90,6 +91,7 @@ export function openServices(member: MemberServer, config: Config, deps: OpenSer
     ownWarnings: () => deps.warnings.list(),
     askWarnings: inspector.askWarnings,
     onLoginFailed: loginLog(logger, () => performance.now()),
+    onCallFailed: refusalLog(logger, () => performance.now()),
     ruleFiles: () => ({ limits: limiter?.fileReport(), auditPolicy: policy?.fileReport() }),
     onPromotion: promotionCounter(metrics),
     isServingWhileDefragmenting: !featureGates.StopGRPCServiceOnDefrag,

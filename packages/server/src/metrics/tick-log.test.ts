@@ -24,6 +24,7 @@ describe("server/metrics/tick-log", () => {
       "leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk",
     );
     assert.equal(written[0]["exceeded-duration"], "100ms");
+    assert.match(written[0].hint, /CPU/);
     assert.equal(tick(800), true);
     assert.equal(written.length, 1, "one line a second");
     assert.equal(tick(5_000, { isLeader: false }), false);

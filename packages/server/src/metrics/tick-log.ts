@@ -56,6 +56,7 @@ export class TickLog {
         "heartbeat-interval": formatGoDuration(heartbeatMs),
         "expected-duration": formatGoDuration(expectedMs),
         "exceeded-duration": formatGoDuration(sinceMs - expectedMs),
+        hint: "the process did not run in time; also check for CPU load, CPU limits, swapping and pauses of the VM",
       },
     );
     return true;

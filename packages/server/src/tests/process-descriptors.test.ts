@@ -73,6 +73,24 @@ describe("server/process-descriptors", { skip: skipWithoutLinux("/proc and ulimi
 
   after(() => cluster.stop());
 
+  it("warns when silent connections use up the open files", async (t) => {
+    await flood(t, at(member.place.clientPort));
+    assert.match((await statusAt([member.clientUrl])).warnings.join(), /m3: \d+ rejected .*limit of 256 open files/);
+  });
+
+  // This runs before the flood of the peer port, which logs "too many peer connections".
+  it("forwards more lease requests at once than it has descriptors", async () => {
+    const [follower] = await cluster.followers();
+    assert.ok(follower !== undefined);
+    const { client } = follower;
+    const { ID } = await client.ok(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL: 600 }));
+    const ask = () => client.call(LeaseService.leaseTimeToLive, newLeaseTimeToLiveRequest({ ID }));
+    // On a slow machine the last ones may time out.
+    const [first] = await Promise.all(Array.from({ length: CONNECTIONS }, ask));
+    assert.equal(first?.response?.grantedTTL, 600);
+    for (const { log } of cluster.running) assert.doesNotMatch(log, /EMFILE|too many peer connections/);
+  });
+
   it("closes silent connections on every port to admit active clients", async (t) => {
     const { clientPort, peerPort } = member.place;
     for (const place of [at(clientPort), at(metricsPort), at(peerPort), { path }]) {
@@ -84,18 +102,6 @@ describe("server/process-descriptors", { skip: skipWithoutLinux("/proc and ulimi
     const client = new LabClient(clientPort);
     t.after(() => client.close());
     await client.ok(KVService.put, put("a", "1"));
-  });
-
-  it("forwards more lease requests at once than it has descriptors", async () => {
-    const [follower] = await cluster.followers();
-    assert.ok(follower !== undefined);
-    const { client } = follower;
-    const { ID } = await client.ok(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL: 600 }));
-    const ask = () => client.call(LeaseService.leaseTimeToLive, newLeaseTimeToLiveRequest({ ID }));
-    // On a slow machine the last ones may time out.
-    const [first] = await Promise.all(Array.from({ length: CONNECTIONS }, ask));
-    assert.equal(first?.response?.grantedTTL, 600);
-    for (const { log } of cluster.running) assert.doesNotMatch(log, /EMFILE|too many peer connections/);
   });
 
   it("keeps storage, peers and health checks working while clients hold their whole share", async (t) => {

@@ -5,8 +5,8 @@ import { describe, it } from "node:test";
 import { connect } from "node:tls";
 import { idToHex } from "@quorate/base";
 import { INSPECT_PATH } from "@quorate/fronts";
-import { ETCD_RELEASES, LabCluster, SERVER_MAIN, tlsFlags, urlOf, writeIn } from "@quorate/harness";
-import { AuthService } from "@quorate/proto";
+import { ETCD_RELEASES, LabCluster, put, SERVER_MAIN, tlsFlags, urlOf, writeIn } from "@quorate/harness";
+import { AuthService, KVService } from "@quorate/proto";
 import { commandOutput, createCertificateAuthority, freePort, skipWithoutEtcd, tempFolder } from "@quorate/testkit";
 import { release } from "../testing/node-release.ts";
 import { LONG_TIMEOUTS, statusAt } from "../testing/node-status.ts";
@@ -98,6 +98,35 @@ describe("server/process-warnings", { concurrency: 2 }, () => {
     const open = ["/quorate/state", "/metrics"].map(async (path) => (await fetch(second.clientUrl + path)).text());
     for (const body of await Promise.all([...open, post(`${second.peerUrl}${INSPECT_PATH}/report`, "", headers)]))
       assert.ok(body.includes("3.5") && !body.includes("wrong password"), body);
+  });
+
+  it("keeps refused requests, except those of status and health checks", async (t) => {
+    const flags = [...PATIENT, "--max-txn-ops=1", "--max-request-bytes=1000"];
+    const [{ client, clientUrl }] = (await LabCluster.startFor(t, { mode: "spawned", size: 1, flags })).members;
+    for (const size of [2_000, 600_000]) await client.failure(KVService.put, put("k", "x".repeat(size)));
+    await post(`${clientUrl}/v3/kv/txn`, '{"compare":[{"key":"YQ=="},{"key":"YQ=="}]}');
+    for (const name of ["root", "ann"]) await quorate(clientUrl, "user", "add", `${name}:secret`);
+    await quorate(clientUrl, "auth", "enable");
+    await statusAt([clientUrl], "--user=ann:secret", ...LONG_TIMEOUTS);
+    for (const key of ["k", "health"]) await assert.rejects(quorate(clientUrl, "get", key, "--user=ann:secret"));
+    const { warnings } = await statusAt([clientUrl], "--all-warnings", "--user=root:secret", ...LONG_TIMEOUTS);
+    const lines = warnings.filter((line) => line.includes(" a request")).sort();
+    assert.equal(lines.length, 4, lines.join("\n"));
+    assert.match(lines[0], /1 denied .*permission denied.*Range, user=ann, address=127/);
+    assert.match(lines[1], /request is too large, limit=--max-request-bytes/);
+    assert.match(lines[2], /too many operations.*--max-txn-ops/);
+    assert.match(lines[3], /larger than max.*--max-request-bytes.*address=127/);
+  });
+
+  it("names a cluster ID mismatch, and logs it once", async (t) => {
+    const cluster = await LabCluster.placeFor(t, { mode: "spawned", size: 3 });
+    const [first, second, third] = cluster.members;
+    await Promise.all([cluster.boot(first), cluster.boot(second), cluster.boot(third, ["--initial-cluster-token=x"])]);
+    await first.ready();
+    await cluster.wait("the mismatch recurs", async () =>
+      (await statusAt([first.clientUrl])).warnings.find((line) => /^m1.*ID mismatch.*cluster-token/.test(line)),
+    );
+    assert.equal(first.log.match(/ID mismatch/g).length, 1);
   });
 
   it("shows a peer that is down, and nothing after a rolling restart", async (t) => {

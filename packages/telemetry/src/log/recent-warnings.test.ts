@@ -92,6 +92,44 @@ describe("telemetry/recent-warnings", () => {
     assert.equal(warnings.list().length, 3 + 16);
   });
 
+  it("shows more causes than it can keep, when they take turns", () => {
+    const { warnings, logger, clock, recur, shown } = member();
+    for (let i = 0; i < 3 * 40; i++) logger.warn("failed login", { "remote-addr": "a", user: word(i % 40) });
+    assert.equal(shown().length, 16);
+    assert.equal(warnings.list().find(({ details }) => details.startsWith("various causes")).count, 3 * 25);
+    clock.ms += 300_000;
+    recur("failed login", { user: "ann" });
+    assert.deepEqual([warnings.list()[0].details, warnings.list().length], ["user=ann", 16]);
+  });
+
+  it("counts each episode from its own beginning", () => {
+    const { warnings, clock, recur } = member();
+    const after = (pauseMs) => {
+      clock.ms += pauseMs;
+      recur("cannot reach peer");
+      return warnings.list().flatMap(({ count, firstAgeMs }) => [count, firstAgeMs]);
+    };
+    after(0);
+    warnings.recovered();
+    assert.deepEqual(after(0), [6, 5_000], "another peer has returned, and this outage continues");
+    warnings.recovered();
+    assert.deepEqual(after(20_000), [3, 2_000]);
+    assert.deepEqual(after(600_000), [3, 2_000]);
+  });
+
+  it("hides the repeated restarts of a peer, but not a link that falls silent", () => {
+    const { warnings, logger, clock, shown } = member();
+    const lines = ["the stream it dialled ended", "aborted", "nothing was received for too long"].map(
+      (why) => `peer 438a9e7013c651bb became inactive: ${why}`,
+    );
+    for (const line of [...lines, ...lines, ...lines]) {
+      clock.ms += 10_000;
+      logger.warn(line);
+      warnings.recovered();
+    }
+    assert.deepEqual(shown(), [lines[2]]);
+  });
+
   it("bounds the kinds and the texts, and reveals no password", () => {
     const { warnings, logger } = member();
     const long = `http://ann:${"secret".repeat(999)}@host/${"😀".repeat(999)}`;

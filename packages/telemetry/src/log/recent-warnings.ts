@@ -21,6 +21,10 @@ const WINDOW_MS = 600_000;
 const QUIET_MS = 300_000;
 /** One pause delays many requests at once, so the entries within this time count as one event. */
 const EVENT_MS = 1_000;
+/** A warning that is repeated within this time has not ended. The peer that returned meanwhile was another one. */
+const CONTINUES_MS = 5_000;
+/** The causes for which a kind has no space share this group. */
+const OVERFLOW = "various causes";
 
 type Group = Pick<RecentWarning, "level" | "message" | "details" | "count"> & {
   readonly rank: number;
@@ -62,13 +66,15 @@ export class RecentWarnings {
     const lastMs = this.#now();
     const message = clip(line, MAX_TEXT);
     const { kind, cause, rank } = classify(message, fields);
-    const key = clip(cause, MAX_TEXT);
     const groups = this.#kinds.get(kind) ?? new Map<string, Group>();
-    const { firstMs = lastMs, count = 0, eventsMs: before = [] } = groups.get(key) ?? {};
+    const key = placeFor(clip(cause, MAX_TEXT), groups, lastMs);
+    if (key === OVERFLOW && isRoutine(kind, cause)) return;
+    const { firstMs = lastMs, count = 0, eventsMs: before = [] } = ongoing(groups.get(key), lastMs) ?? {};
+    const details = `${key === OVERFLOW ? `${OVERFLOW}, the latest: ` : ""}${detailsOf(fields)}`;
     // Each attempt of a client is an event of its own.
     const isEvent = "remote-addr" in fields || lastMs - (before.at(-1) ?? -Infinity) >= EVENT_MS;
     const eventsMs = isEvent ? [...before, lastMs].slice(-RECURRING_EVENTS) : before;
-    const group = { level, message, details: detailsOf(fields), count: count + 1, rank, firstMs, lastMs, eventsMs };
+    const group = { level, message, details, count: count + 1, rank, firstMs, lastMs, eventsMs };
     setNewest(groups, key, group, MAX_CAUSES);
     setNewest(this.#kinds, kind, groups, MAX_KINDS);
   }
@@ -111,11 +117,28 @@ export class RecentWarnings {
     };
   }
 
-  #forgetEvents(isExplained: (kind: string) => boolean): void {
+  #forgetEvents(isExplained: (kind: string, cause: string) => boolean): void {
     for (const [kind, groups] of this.#kinds) {
-      if (isExplained(kind)) for (const group of groups.values()) group.eventsMs = [];
+      for (const [cause, group] of groups) if (isExplained(kind, cause)) group.eventsMs = [];
     }
   }
+}
+
+/**
+ * Returns the key under which a cause is counted. Only a quiet cause is evicted for it, because causes that take turns
+ * would otherwise evict each other before any of them recurs.
+ */
+function placeFor(cause: string, groups: Map<string, Group>, nowMs: number): string {
+  if (groups.has(cause) || groups.size - Number(groups.has(OVERFLOW)) < MAX_CAUSES - 1) return cause;
+  const [key, oldest] = [...groups].find(([other]) => other !== OVERFLOW)!;
+  if (nowMs - oldest.lastMs < QUIET_MS) return OVERFLOW;
+  groups.delete(key);
+  return cause;
+}
+
+/** Returns the group, unless its episode has ended with a recovery or a long silence. */
+function ongoing(group: Group | undefined, nowMs: number): Group | undefined {
+  return group && nowMs - group.lastMs < (group.eventsMs.length === 0 ? CONTINUES_MS : WINDOW_MS) ? group : undefined;
 }
 
 function recurringFirst(a: RecentWarning, b: RecentWarning): number {

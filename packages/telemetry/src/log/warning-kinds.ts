@@ -24,6 +24,7 @@ const SUBJECTS = ["peer-url", "remote-peer-id", "user", "rule", "response type"]
 const REJECTIONS = [
   /x509: certificate has expired/,
   /^(?!remote error).*revoked/,
+  /^too many .*connections/,
   /unknown authority/,
   /key usage/,
   /does not match/,
@@ -34,9 +35,12 @@ const REJECTIONS = [
   /TLS handshake/,
 ];
 
-/** The restart of one member causes these kinds, at that member or at the others. */
+/** The restart of one member causes these warnings, there or at the others. They match the kind and cause. */
 const OF_RESTART = [
   /^cannot reach peer|^rejected connection on peer|^(?:sending|receiving) a snapshot/,
+  // A member that stops closes its connections. A link that fails is silent instead.
+  /^peer \S+ became inactive(?!.*(?:for too long|in time|ETIMEDOUT|UNREACH))/,
+  /^peer \S+ rejects this member/,
   /^serving \/health false|^Health check error/,
   /^request stats|^waiting for ReadIndex|^leader failed to send out heartbeat/,
 ];
@@ -68,8 +72,8 @@ export function classify(line: string, fields: LogFields): WarningClass {
   return { kind, cause: `${peer} ${subjects.join()} ${error.slice(0, MAX_EXAMINED).replace(VARIABLE, "*")}`, rank: 0 };
 }
 
-export function isOfRestart(kind: string): boolean {
-  return OF_RESTART.some((pattern) => pattern.test(kind));
+export function isOfRestart(kind: string, cause: string): boolean {
+  return OF_RESTART.some((pattern) => pattern.test(`${kind} ${cause}`));
 }
 
 export function isRoutine(kind: string, cause: string): boolean {
