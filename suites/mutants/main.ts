@@ -27,7 +27,7 @@ if (values.help) print(HELP);
 else if (values.list) {
   for (const { name, arena = "cluster", bug, expects } of chosen)
     print(
-      `${name.padEnd(NAME_COLUMNS)}  ${arena.padEnd(7)}  ${bug}\n${" ".repeat(NAME_COLUMNS + 11)}expects ${expects}`,
+      `${name.padEnd(NAME_COLUMNS)}  ${arena.padEnd(9)}  ${bug}\n${" ".repeat(NAME_COLUMNS + 13)}expects ${expects}`,
     );
 } else {
   process.exitCode = (await runAll()) ? 0 : 1;

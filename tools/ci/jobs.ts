@@ -67,6 +67,8 @@ const MUTANTS = [
   "replica-reads-without-index",
   "late-read-index-dropped",
   "client-ignores-progress",
+  "replicate-lost-log-accepted",
+  "replicate-old-log-accepted",
   "late-renewal-dropped",
   "responder-not-checked",
   "wiring-skips-housekeeping",

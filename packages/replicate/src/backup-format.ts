@@ -6,17 +6,18 @@
  *
  * A checksum covers all earlier blocks too, so blocks cannot be lost or swapped unnoticed.
  */
+
 import { crc32c, EMPTY_BYTES, isBytes } from "@quorate/base";
 import { bad, nameOf } from "./check-options.ts";
 import { ReplicaError } from "./errors.ts";
 import { fromJson, toJson } from "./json.ts";
+import { LIMITS } from "./limits.ts";
 import type { State } from "./replica.ts";
 import { collect, oneChunk } from "./state-stream.ts";
 
 const FORMAT = 1;
 const MAGIC = new TextEncoder().encode("quorate/replicate backup\n");
 const HEAD_BYTES = 8;
-const BLOCK_BYTES = 256 * 1024;
 
 export type BackupHeader = {
   /** A random id. */
@@ -33,7 +34,10 @@ export type Backup = {
   readonly state: AsyncIterable<Uint8Array>;
 };
 
-export async function* encodeBackup({ header, data, state }: Backup): AsyncGenerator<Uint8Array> {
+export async function* encodeBackup(
+  { header, data, state }: Backup,
+  blockBytes: number = LIMITS.blockBytes,
+): AsyncGenerator<Uint8Array> {
   let crc = crc32c(MAGIC);
   const block = (bytes: Uint8Array): Uint8Array => {
     const out = new Uint8Array(HEAD_BYTES + bytes.length);
@@ -47,7 +51,7 @@ export async function* encodeBackup({ header, data, state }: Backup): AsyncGener
   yield MAGIC.slice();
   for (const part of [oneChunk(toJson({ format: FORMAT, ...header })), oneChunk(data), state]) {
     for await (const chunk of part)
-      for (let at = 0; at < chunk.length; at += BLOCK_BYTES) yield block(chunk.subarray(at, at + BLOCK_BYTES));
+      for (let at = 0; at < chunk.length; at += blockBytes) yield block(chunk.subarray(at, at + blockBytes));
     yield block(EMPTY_BYTES);
   }
 }
@@ -90,7 +94,7 @@ export class BackupReader {
       const start = this.#position;
       const head = await this.#take(HEAD_BYTES);
       const view = new DataView(head.buffer);
-      const bytes = await this.#take(Math.min(view.getUint32(0), BLOCK_BYTES));
+      const bytes = await this.#take(Math.min(view.getUint32(0), LIMITS.blockBytes));
       this.#crc = crc32c(bytes, crc32c(head, this.#crc, 0, 4));
       if (this.#crc !== view.getUint32(4)) throw badBackup(`the block at byte ${start} is damaged`);
       if (bytes.length === 0) return;

@@ -19,6 +19,8 @@ type Waiter = {
   readonly reject: (error: ChangeError) => void;
   readonly requestedAt: number;
   proposedAt: number | undefined;
+  /** The change was proposed more than once, so the log may have several copies. */
+  isRepeated: boolean;
 };
 
 /** The decision on a membership change. The change to propose may differ from the requested change. */
@@ -32,7 +34,7 @@ export type ChangesOptions = {
   readonly timeoutMs: number;
   /** 8 random bytes per process, which make change ids unique across members and restarts. */
   readonly origin: Uint8Array;
-  readonly propose: (change: ConfChangeAny) => void;
+  readonly propose: (change: ConfChangeAny & { readonly kind: "v1" }) => void;
   /** Decides whether the change is safe. Called before each attempt to propose it. */
   readonly admit?: (change: ConfChange, requestedAt: number) => Admission;
 };
@@ -61,6 +63,8 @@ export class Changes {
   applied(id: bigint, problem: string | undefined): void {
     const waiter = this.#waiting.get(id);
     if (waiter === undefined) return;
+    // Another copy may still take effect, or may have done so inside a snapshot. So the call must time out.
+    if (problem !== undefined && waiter.isRepeated) return;
     this.#waiting.delete(id);
     if (problem === undefined) waiter.resolve();
     else waiter.reject(new ChangeError(problem, { code: "Refused" }));
@@ -93,7 +97,14 @@ export class Changes {
     this.#nextId = BigInt.asUintN(64, this.#nextId + 2n);
     const change = newConfChange({ id, type, nodeId, context });
     return new Promise((resolve, reject) => {
-      const waiter = { change, resolve, reject, requestedAt: this.#options.now(), proposedAt: undefined };
+      const waiter = {
+        change,
+        resolve,
+        reject,
+        requestedAt: this.#options.now(),
+        proposedAt: undefined,
+        isRepeated: false,
+      };
       this.#waiting.set(id, waiter);
       this.#attempt(waiter);
     });
@@ -104,6 +115,7 @@ export class Changes {
     const { change, requestedAt } = waiter;
     const admission = admit?.(change, requestedAt) ?? { kind: "propose", change };
     if (admission.kind === "propose") {
+      waiter.isRepeated = waiter.proposedAt !== undefined;
       waiter.proposedAt = now();
       propose({ kind: "v1", change: admission.change });
     } else if (admission.kind === "refuse" && waiter.proposedAt === undefined) {

@@ -3,15 +3,12 @@
  * same ids and stores them in its snapshots, so any replica recognizes a retry. A result is kept only if it can be
  * serialized and fits the size limits.
  */
+
 import { base64Decode, base64Encode, isBytes, messageOf } from "@quorate/base";
 import { type Codec, isJsonData } from "./codec.ts";
 import { Rejection, ReplicaError } from "./errors.ts";
+import { LIMITS, type Limits } from "./limits.ts";
 import type { Outcome } from "./proposals.ts";
-
-/** This limit is part of the protocol: replicas that remembered different numbers of ids would diverge. */
-export const MAX_COMMAND_IDS = 100_000;
-const MAX_RESULT_LENGTH = 64 * 1024;
-const MAX_RESULTS_LENGTH = 16 * 1024 * 1024;
 
 type StoredOutcome =
   | readonly ["none"]
@@ -22,20 +19,28 @@ type StoredOutcome =
 
 type ResultCodec<Result> = Pick<Codec<unknown, Result>, "encodeResult" | "decodeResult">;
 
-/** A command id and its outcome as JSON. The outcome is "" if it was not kept. */
+/** What remains of an error that is not kept. Without it, a retry would report that the command was applied. */
+const DROPPED_ERRORS = ["rejected", "thrown"].map((kind) => ({
+  prefix: `["${kind}"`,
+  text: JSON.stringify([kind, "rejected earlier; the reason was not kept"]),
+}));
+
+/** A command id and its outcome as JSON. The outcome is "" for a result that was not kept. */
 export type StoredId = readonly [id: string, outcome: string];
 
 export class CommandIds<Result> {
   readonly #codec: ResultCodec<Result>;
+  readonly #limits: Limits;
   readonly #outcomes = new Map<string, string>();
-  /** A ring buffer: the nth id that was added is at n % MAX_COMMAND_IDS. */
+  /** A ring buffer: the nth id that was added is at n modulo the limit. */
   readonly #order: string[] = [];
   #added = 0;
   /** Ids are numbered in the order in which they were added. The ids below this number have lost their results. */
   #firstWithResult = 0;
   #resultsLength = 0;
 
-  constructor(codec: ResultCodec<Result>) {
+  constructor(codec: ResultCodec<Result>, limits: Limits = LIMITS) {
+    this.#limits = limits;
     this.#codec = codec;
   }
 
@@ -73,30 +78,31 @@ export class CommandIds<Result> {
   }
 
   #add(id: string, text: string): void {
-    const slot = this.#added % MAX_COMMAND_IDS;
+    const slot = this.#added % this.#limits.commandIds;
     const oldest = this.#order[slot];
     if (oldest !== undefined) {
-      if (this.#firstWithResult + MAX_COMMAND_IDS === this.#added) this.#dropResult();
+      if (this.#firstWithResult + this.#limits.commandIds === this.#added) this.#dropResult();
       this.#outcomes.delete(oldest);
     }
     this.#order[slot] = id;
     this.#added++;
     this.#outcomes.set(id, text);
-    this.#resultsLength += text.length;
-    while (this.#resultsLength > MAX_RESULTS_LENGTH) this.#dropResult();
+    this.#resultsLength += keptLength(text);
+    while (this.#resultsLength > this.#limits.resultsLength) this.#dropResult();
   }
 
   #dropResult(): void {
-    const id = this.#order[this.#firstWithResult++ % MAX_COMMAND_IDS] ?? "";
-    this.#resultsLength -= this.#outcomes.get(id)?.length ?? 0;
-    this.#outcomes.set(id, "");
+    const id = this.#order[this.#firstWithResult++ % this.#limits.commandIds] ?? "";
+    const text = this.#outcomes.get(id) ?? "";
+    this.#resultsLength -= keptLength(text);
+    this.#outcomes.set(id, dropped(text));
   }
 
   #serialize(outcome: Outcome<Result>): string {
     try {
       const stored = this.#store(outcome);
       const text = stored === undefined ? "" : JSON.stringify(stored);
-      return text.length <= MAX_RESULT_LENGTH ? text : "";
+      return text.length <= this.#limits.resultLength ? text : dropped(text);
     } catch {
       // The result cannot be serialized, so retries will not get it. The original caller still receives it.
       return "";
@@ -104,7 +110,7 @@ export class CommandIds<Result> {
   }
 
   #store(outcome: Outcome<Result>): StoredOutcome | undefined {
-    if ("thrown" in outcome) return storedError(outcome.thrown);
+    if ("thrown" in outcome) return storedError(outcome.thrown, this.#limits.resultLength);
     const { value } = outcome;
     if (this.#codec.encodeResult !== undefined) return ["encoded", base64Encode(this.#codec.encodeResult(value))];
     if (value === undefined) return ["none"];
@@ -131,8 +137,17 @@ export class CommandIds<Result> {
   }
 }
 
+/** Returns what remains of an outcome that is not kept. */
+function dropped(text: string): string {
+  return DROPPED_ERRORS.find(({ prefix }) => text.startsWith(prefix))?.text ?? "";
+}
+
+function keptLength(text: string): number {
+  return text === dropped(text) ? 0 : text.length;
+}
+
 /** Keeps an error's message, and those of its fields that are JSON data and fit, beginning with `code`. */
-function storedError(error: unknown): StoredOutcome {
+function storedError(error: unknown, maxLength: number): StoredOutcome {
   const stored = [error instanceof Rejection ? "rejected" : "thrown", messageOf(error)] as const;
   if (!(error instanceof Error)) return stored;
   let fields: object | undefined;
@@ -141,7 +156,7 @@ function storedError(error: unknown): StoredOutcome {
     const value = jsonField(error, key);
     if (value === undefined || (key === "name" && value === "Rejection")) continue;
     const more = { ...fields, [key]: value };
-    if (JSON.stringify([...stored, more]).length <= MAX_RESULT_LENGTH) fields = more;
+    if (JSON.stringify([...stored, more]).length <= maxLength) fields = more;
   }
   return fields === undefined ? stored : [...stored, fields];
 }

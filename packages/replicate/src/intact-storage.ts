@@ -12,27 +12,39 @@ import { storedState } from "./state-stream.ts";
 
 export const REPLACE_REPLICA: string =
   "remove this member from the cluster, move its folder aside, and add it again under a new id; " +
-  "keep the old folder until the member is healthy";
+  "keep the old folder until the member is healthy; if there is no other member, restore a backup";
 
-export async function openIntact(open: OpenStorage, owner: Identity): Promise<ReplicaStorage> {
+/**
+ * @param check is replaced by a caller that calls `checkState` later.
+ */
+export async function openIntact(
+  open: OpenStorage,
+  owner: Identity,
+  check: typeof checkState = checkState,
+): Promise<ReplicaStorage> {
   const storage = await open(owner);
   const { snapshot } = storage.restored;
   try {
     checkLog(storage.restored, `the storage of replica ${owner.id}`);
-    await checkState(storage);
+    await check(storage);
     return storage;
   } catch (error) {
     await storage.close().catch(() => undefined);
-    if (!hasCode(error, "Corrupt") || snapshot === undefined) throw error;
+    if (!isUnreadable(error) || snapshot === undefined) throw error;
     const { index } = snapshot.metadata;
     // This storage has ignored the request for an older snapshot.
     if (owner.snapshotBefore !== undefined && index >= owner.snapshotBefore) throw error;
-    const older = await openIntact(open, { ...owner, snapshotBefore: index }).catch(() => Promise.reject(error));
-    owner.logger.warn(
-      `the state of the snapshot at index ${index} is damaged or missing, so it is rebuilt from the log`,
+    const older = await openIntact(open, { ...owner, snapshotBefore: index }).catch((other: unknown) =>
+      Promise.reject(hasCode(other, "Corrupt") ? error : other),
     );
+    owner.logger.warn(`the state of the snapshot at index ${index} cannot be read, so it is rebuilt from the log`);
     return older;
   }
+}
+
+/** Returns true if an older snapshot and the log may replace what has caused this error. */
+export function isUnreadable(error: unknown): boolean {
+  return hasCode(error, "Corrupt") || hasCode(error, "IoFailed");
 }
 
 /** Throws `Corrupt` unless the snapshot and the entries hold all that is known to be committed. */
@@ -51,7 +63,7 @@ export function checkLog({ snapshot, entries, hardState, skippedSnapshots = [] }
 }
 
 /** Reads a separately stored state before the machine does, because a half-restored machine cannot be emptied again. */
-async function checkState({ restored: { snapshot }, states }: ReplicaStorage): Promise<void> {
+export async function checkState({ restored: { snapshot }, states }: ReplicaStorage): Promise<void> {
   if (snapshot === undefined || decodeReplicaSnapshot(snapshot.data ?? EMPTY_BYTES).state !== undefined) return;
   for await (const _chunk of storedState(states, snapshot.metadata.index));
 }

@@ -34,6 +34,8 @@ export class LinearizableReads {
   readonly #options: ReadOptions;
   #context = 0;
   #applied = 0;
+  /** No read resolves before this index is applied. */
+  #heldUntil = 0;
   #waiting: Read[] = [];
   #round: Round | undefined;
 
@@ -64,6 +66,14 @@ export class LinearizableReads {
   applied(index: number): void {
     this.#applied = index;
     this.#finishRound();
+  }
+
+  /**
+   * Holds all reads until the snapshot at `index` is restored. Call it before the restore can begin: a caller continues
+   * only some time after its read has resolved, and must still find a whole state.
+   */
+  holdUntil(index: number): void {
+    this.#heldUntil = index;
   }
 
   /** Retries the current round, because the new leader does not know the requests sent to the old one. */
@@ -108,6 +118,7 @@ export class LinearizableReads {
   #finishRound(): void {
     const round = this.#round;
     if (round?.index === undefined || this.#applied < round.index) return;
+    if (this.#applied < this.#heldUntil) return;
     for (const read of round.reads) read.resolve();
     this.#endRound();
   }

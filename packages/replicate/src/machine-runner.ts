@@ -16,16 +16,13 @@ import type { Outcome } from "./proposals.ts";
 import type { Applied, StateMachine } from "./replica.ts";
 import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "./replica-snapshot.ts";
 import { Sessions } from "./sessions.ts";
-import { chunksOf, collect, oneChunk, saveIfLarge, storedState } from "./state-stream.ts";
-
-/** The number of command ids that are serialized or parsed in one turn of the event loop. */
-const IDS_PER_TURN = 2_000;
+import { chunksOf, oneChunk, restoreMachine, saveIfLarge, storedState } from "./state-stream.ts";
 
 export type MachineRunnerDeps<Result, Command> = {
   readonly machine: StateMachine<Result, Applied<Command>, OwnBytes>;
   readonly codec: Codec<Command, Result> | undefined;
   readonly members: Members;
-  readonly host: Pick<Host, "nextTurn">;
+  readonly host: Pick<Host, "nextTurn" | "limits">;
   /** Called for each command that the machine was given, and so not for duplicates. */
   readonly onOutcome: (index: number, outcome: Outcome<Result>) => void;
   readonly logger: Logger;
@@ -39,7 +36,7 @@ export function checkedDigest(digest: unknown): string | Uint8Array {
 
 export class MachineRunner<Result, Command> {
   readonly #deps: MachineRunnerDeps<Result, Command>;
-  readonly #sessions = new Sessions();
+  readonly #sessions: Sessions;
   readonly #ids: CommandIds<Result>;
   #commandVersion = 0;
   #restoreId: string | undefined;
@@ -48,7 +45,8 @@ export class MachineRunner<Result, Command> {
 
   constructor(deps: MachineRunnerDeps<Result, Command>) {
     this.#deps = deps;
-    this.#ids = new CommandIds(deps.codec ?? {});
+    this.#ids = new CommandIds(deps.codec ?? {}, deps.host.limits);
+    this.#sessions = new Sessions(deps.host.limits.sessions);
   }
 
   /** The size of the machine's state when it was last saved or restored. */
@@ -93,18 +91,25 @@ export class MachineRunner<Result, Command> {
     };
     const ids = this.#ids.list();
     const state = await saveIfLarge(this.#metered(chunksOf(machine.snapshot())), states, index);
+    const { idsPerTurn } = this.#deps.host.limits;
     const idLists: Uint8Array[] = [];
-    for (let at = 0; at < ids.length; at += IDS_PER_TURN) {
+    for (let at = 0; at < ids.length; at += idsPerTurn) {
       if (at > 0) await this.#nextTurn();
-      idLists.push(toJson(ids.slice(at, at + IDS_PER_TURN)));
+      idLists.push(toJson(ids.slice(at, at + idsPerTurn)));
     }
     return encodeReplicaSnapshot({ ...head, restoreId: this.#restoreId, idLists, state });
   }
 
   /**
    * Restores a snapshot. The members and `restoreId` are replaced synchronously, so the caller can use them at once.
+   * @param check is awaited before the machine is touched.
    */
-  async restore(data: Uint8Array, index: number, states: StateStore | undefined): Promise<void> {
+  async restore(
+    data: Uint8Array,
+    index: number,
+    states: StateStore | undefined,
+    check?: () => Promise<void>,
+  ): Promise<void> {
     const { machine, members } = this.#deps;
     const { state, idLists, ...head } = decodeReplicaSnapshot(data);
     replaceMembers(members, decodeMembers(head.members));
@@ -114,8 +119,8 @@ export class MachineRunner<Result, Command> {
     this.#warnIfNewer(head.writerVersion ?? 0, index);
     this.#sessions.replace(head.sessions);
     const chunks = this.#metered(state === undefined ? storedState(states, index) : oneChunk(new Uint8Array(state)));
-    if (machine.restoreStream !== undefined) await machine.restoreStream(chunks as AsyncIterable<OwnBytes>);
-    else await machine.restore?.((await collect(chunks)) as OwnBytes);
+    await check?.();
+    await restoreMachine(machine, chunks);
     this.#ids.clear();
     for (const [i, list] of idLists.entries()) {
       if (i > 0) await this.#nextTurn();

@@ -21,6 +21,10 @@ export function votersOf({ urls, learners }: Members): bigint[] {
   return [...urls.keys()].filter((id) => !learners.has(id));
 }
 
+export function hasQuorum(voters: readonly bigint[], counts: (id: bigint) => boolean): boolean {
+  return voters.filter(counts).length > voters.length / 2;
+}
+
 /** Returns why a committed change is invalid, or undefined. It uses only replicated state, so all members agree. */
 export function changeProblem(members: Members, change: ConfChange): string | undefined {
   const { type, nodeId } = change;

@@ -1,12 +1,12 @@
 /**
  * Decides whether a membership change is safe now, which depends on the members that are alive. It also decides when
- * the leader promotes a learner. It does not validate changes: each replica does that when it applies them
- * (members.ts).
+ * the leader promotes a learner. The leader checks a change again before it appends it (change-gate.ts), and each
+ * replica validates it when it applies it (members.ts).
  */
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
 import { NONE, type Status } from "@quorate/raft";
 import type { Admission } from "./changes.ts";
-import { type Members, urlOf, votersOf } from "./members.ts";
+import { changeProblem, hasQuorum, type Members, urlOf, votersOf } from "./members.ts";
 import type { MembershipBarrier } from "./membership-barrier.ts";
 import type { PeerView } from "./peers/peer-view.ts";
 import { ELECTION_TICKS } from "./start-raft.ts";
@@ -50,7 +50,17 @@ export class MembershipPolicy {
     for (const [id, original] of members.urls)
       if (id !== change.nodeId && configured.get(id) === url && original !== url)
         return { kind: "refuse", problem: `member ${id} has moved to ${url}` };
+    // Adding a learner again is an error, although the same entry from the leader is its promotion.
+    const isAddition = change.type === ConfChangeType.ConfChangeAddNode;
+    const problem = changeProblem(members, isAddition ? asLearner(change) : change);
+    if (problem !== undefined && !this.#awaitsLearner(change)) return { kind: "refuse", problem };
     return this.#keepQuorum(change, requestedMs);
+  }
+
+  /** The only voter can be removed once a learner is promoted, which may be about to happen. */
+  #awaitsLearner({ type, nodeId }: ConfChange): boolean {
+    const { urls, learners } = this.#deps.members;
+    return type === ConfChangeType.ConfChangeRemoveNode && urls.has(nodeId) && learners.size > 0;
   }
 
   #keepQuorum(change: ConfChange, requestedMs: number): Admission {
@@ -60,11 +70,8 @@ export class MembershipPolicy {
     const isAddition = type === ConfChangeType.ConfChangeAddNode;
     // Add new members as learners, unless a voter runs release 0.1.1. As leader, that voter would neither replicate to
     // a learner nor promote it.
-    if (isAddition && (members.urls.has(nodeId) || !voters.some((id) => peers.records.of(id)?.isLegacy)))
-      return { kind: "propose", change: newConfChange({ ...change, type: ConfChangeType.ConfChangeAddLearnerNode }) };
-    // Raft would silently drop the removal of the last member, so refuse it here.
-    if (members.urls.size === 1 && voters.includes(nodeId))
-      return { kind: "refuse", problem: "the last member cannot be removed" };
+    if (isAddition && !voters.some((id) => peers.records.of(id)?.isLegacy))
+      return { kind: "propose", change: asLearner(change) };
     // A leader of release 0.1.1 does not report which members are alive, so the quorum cannot be checked.
     if (peers.records.of(leader())?.isLegacy) return { kind: "propose", change };
     const after = isAddition ? [...voters, nodeId] : voters.filter((id) => id !== nodeId);
@@ -107,6 +114,6 @@ export class MembershipPolicy {
   }
 }
 
-function hasQuorum(voters: readonly bigint[], isAlive: (id: bigint) => boolean): boolean {
-  return voters.filter(isAlive).length > voters.length / 2;
+function asLearner(change: ConfChange): ConfChange {
+  return newConfChange({ ...change, type: ConfChangeType.ConfChangeAddLearnerNode });
 }

@@ -1,6 +1,8 @@
 /** Storage in files: etcd's write-ahead log and snapshot files, written and synced on a thread of its own. */
+import { resolve } from "node:path";
 import { bad } from "./check-options.ts";
-import { openFiles, readFiles } from "./node-open-files.ts";
+import { openFolder, readFolder } from "./folder.ts";
+import { nodeFileSystem } from "./node-file-system.ts";
 import type { OpenStorage } from "./ports.ts";
 
 /**
@@ -10,5 +12,7 @@ import type { OpenStorage } from "./ports.ts";
  */
 export function fileStorage(folder: string): OpenStorage {
   if (typeof folder !== "string" || folder === "") throw bad("fileStorage takes the path of a folder");
-  return (owner) => (owner.mustExist ? readFiles : openFiles)(folder, owner);
+  // The program may change its working directory later.
+  const path = resolve(folder);
+  return (owner) => (owner.mustExist ? readFolder : openFolder)(nodeFileSystem, path, owner);
 }

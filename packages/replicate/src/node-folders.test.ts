@@ -1,17 +1,25 @@
 /** Starts and recoveries on folders that are damaged, read-only, or shared with release 0.4.0. */
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, it } from "node:test";
 import { pathToFileURL } from "node:url";
-import { silentLogger } from "@quorate/base";
-import { newEntry, newHardState, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
-import { findInstalled, notInstalled, tempFolder } from "@quorate/testkit";
+import { newConfState, newEntry, newHardState, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
+import { findInstalled, notInstalled, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { identityOf } from "./identity.ts";
 import * as current from "./library.ts";
 import { collect } from "./state-stream.ts";
-import { Sentence, text, url } from "./testing/cluster.ts";
+import { loggerInto, Sentence, text, url } from "./testing/cluster.ts";
 
 const RELEASE = findInstalled("quorate-3f41d84/dist/replicate.js");
 const ALONE = { id: 1, members: { 1: url(1) } };
@@ -103,7 +111,7 @@ describe("replicate/node-folders", () => {
     assert.equal(await (await start("states")).propose(text("d")), "a b c d");
   });
 
-  it("recovers a snapshot beyond the end of a truncated log, unless the log has continued without it", async () => {
+  it("recovers a snapshot beyond the end of the only voter's log, on which it does not start", async () => {
     const first = await start("cut");
     for (const word of ["a", "cut-here", "b", "c", "d"]) await first.propose(text(word));
     await first.snapshot();
@@ -111,13 +119,90 @@ describe("replicate/node-folders", () => {
     const wal = filesOf("cut", ".wal")[0]!;
     truncateSync(wal, readFileSync(wal).indexOf("cut-here"));
     assert.equal(await recover("cut"), "a cut-here b c d");
-    const warnings: string[] = [];
-    const second = await start("cut", { logger: { ...silentLogger, warn: (line: string) => warnings.push(line) } });
-    assert.match(warnings.join(), /the log has lost its end/);
-    await second.propose(text("e"));
-    await second.stop();
-    assert.equal(await recover("cut"), "a e");
+    await assert.rejects(start("cut"), { code: "Corrupt", message: /recoverReplica, which loses any later commands/ });
+    assert.equal(await recover("cut"), "a cut-here b c d");
   });
+
+  it("ignores a snapshot whose saving a crash has interrupted, and removes it before its state is replaced", async () => {
+    const first = await stored("crash").storage(identityOf(ALONE));
+    await first.save(newHardState({ term: 2, commit: 5 }), entries(1, 5, 2), true);
+    const metadata = newSnapshotMetadata({ index: 65, term: 2, confState: newConfState({ voters: [1n, 2n] }) });
+    await first.saveSnapshot(newSnapshot({ metadata, data: new Uint8Array(99) }));
+    await first.close();
+    const warnings: string[] = [];
+    const second = await stored("crash").storage(identityOf({ ...ALONE, logger: loggerInto(warnings) }));
+    await second.save(newHardState({ term: 3, commit: 5 }), entries(6, 1, 3), true);
+    await second.close();
+    assert.match(warnings.join(), /the log has lost its end/);
+    assert.deepEqual(await current.inspectReplica(stored("crash")), { term: 3, index: 6 });
+    const third = await stored("crash").storage(identityOf(ALONE));
+    await (await third.states.create(65)).commit();
+    await third.close();
+    assert.deepEqual(filesOf("crash", ".snap"), []);
+  });
+
+  it("does not write a new format under the snapshot of an old one", async () => {
+    await fill("format");
+    const old = await start("format");
+    await old.read();
+    await old.snapshot();
+    await old.stop();
+    // The slow heartbeat keeps the replica from electing itself, which would add an entry.
+    const replica = await start("format", {
+      heartbeatMs: 60_000,
+      machine: Object.assign(new Large(), { version: 2, snapshotVersion: 2 }),
+    });
+    flipBit(filesOf("format", ".state").at(-1)!);
+    await assert.rejects(collect(replica.backup()), { code: "Corrupt" });
+    await assert.rejects(replica.snapshot(), /only after the next command/);
+  });
+
+  it("becomes the leader while it is still checking its state", { timeout: 20_000 }, async () => {
+    await fill("check");
+    const storage: current.OpenStorage = async (owner) => {
+      const files = await stored("check").storage(owner);
+      let onAppended = () => {};
+      const appended = new Promise<void>((done) => {
+        onAppended = done;
+      });
+      async function* read(index: number) {
+        await appended;
+        yield* files.states.read(index);
+      }
+      const save = (state, list, mustSync) =>
+        files.save(state, list, mustSync).then(() => list.length > 0 && onAppended());
+      return { ...files, save, states: { ...files.states, read } };
+    };
+    assert.equal(await (await start("check", { storage })).propose(text("d")), "a b c d");
+  });
+
+  it("keeps its folder when the working directory changes", async (t) => {
+    const original = process.cwd();
+    t.after(() => process.chdir(original));
+    process.chdir(root);
+    const replica = await start("relative", { storage: current.fileStorage("relative") });
+    process.chdir("relative");
+    await replica.propose(text("a"));
+    await replica.snapshot();
+    assert.equal(filesOf("relative", ".state").length, 1);
+  });
+
+  for (const [path, code] of [
+    ["wal", "BadDataDir"],
+    ["snap", "BadDataDir"],
+    ["snap/peers", "IoFailed"],
+  ])
+    it(`does not take an unreadable ${path} for a missing one`, {
+      skip: skipWithoutLinux("symbolic links"),
+    }, async () => {
+      const name = `unreadable-${path.replace("/", "-")}`;
+      await fill(name);
+      // Not even root can read a link to itself.
+      const link = join(root, name, "member", path);
+      rmSync(link, { recursive: true });
+      symlinkSync(link, link);
+      for (const use of [recover, start]) await assert.rejects(use(name), { code, message: /ELOOP/ });
+    });
 
   it("does not start empty on a folder that has snapshots but no log", async () => {
     await fill("no-log");

@@ -1,5 +1,7 @@
 /** Node's clock and event loop as a `Host`. Its timers keep the process alive, as a listening server does. */
+
 import { randomBytes } from "node:crypto";
+import { LIMITS } from "./limits.ts";
 import type { Host } from "./ports.ts";
 
 export const nodeHost: Host = {
@@ -14,4 +16,5 @@ export const nodeHost: Host = {
     return () => clearInterval(timer);
   },
   newOrigin: () => new Uint8Array(randomBytes(8)),
+  limits: LIMITS,
 };

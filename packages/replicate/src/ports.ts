@@ -2,8 +2,10 @@
  * The interfaces that a replica depends on: storage, transport and host (clock and event loop). Each has a real
  * implementation and one in memory, and programs can supply their own storage and transport.
  */
+
 import type { Cancel, Logger } from "@quorate/base";
 import type { Entry, HardState, Message, Snapshot } from "@quorate/proto";
+import type { Limits } from "./limits.ts";
 
 /** The replica that opens a storage or a transport. */
 export type Identity = {
@@ -110,7 +112,10 @@ export type Receiver = {
    * election without waiting for the election timeout.
    */
   readonly reportDown?: (id: bigint) => void;
-  /** Creates the writer for a machine state that a peer streams to us. `index` is the index of the state's snapshot. */
+  /**
+   * Creates the writer for a machine state that a peer streams to us. `index` is the index of the state's snapshot.
+   * Pass the MsgSnap to `process` within five seconds of the commit. If either fails, the transfer has failed.
+   */
   readonly createState?: StateStore["create"];
   /**
    * Reports whether a MsgSnap reached this peer. Call it for every MsgSnap, because the leader waits for the report.
@@ -122,7 +127,7 @@ export type Receiver = {
   readonly removed: () => void;
 };
 
-/** The clock, event loop and randomness that a replica runs on. */
+/** The clock, event loop, randomness and limits that a replica runs on. */
 export type Host = {
   /** Monotonic milliseconds. */
   readonly now: () => number;
@@ -132,4 +137,5 @@ export type Host = {
   readonly every: (ms: number, wake: () => void) => Cancel;
   /** Returns 8 new random bytes. */
   readonly newOrigin: () => Uint8Array;
+  readonly limits: Limits;
 };

@@ -14,13 +14,12 @@ import { ReplicaError } from "./errors.ts";
 import type { CommandId } from "./sessions.ts";
 import type { Verdict } from "./version-gate.ts";
 
-const MAX_PENDING_COMMANDS = 16_384;
 /** A command without a result is proposed again after this delay. A shorter delay would add load to a slow disk. */
 const RETRY_MS = 2_000;
 /** Commands are encoded into shared blocks of this size. That wastes little, because the log frees entries in order. */
 const BLOCK_BYTES = 64 * 1024;
 
-const RESULT_MISSED = "the command has taken effect; its result did not reach this replica";
+const RESULT_MISSED = "the command was applied or rejected, but its outcome did not reach this replica";
 
 /** What `apply` returned or threw. */
 export type Outcome<Result> = { readonly value: Result } | { readonly thrown: unknown };
@@ -46,6 +45,7 @@ export type ProposalsOptions = {
   readonly origin: bigint;
   readonly now: () => number;
   readonly timeoutMs: number;
+  readonly maxPending: number;
   readonly propose: (data: Uint8Array, term: number | undefined, done: ProposalDone) => Proposal;
   /** Decides whether a command with these conditions may be proposed now. */
   readonly check: (conditions: Conditions, requestedAt: number) => Verdict;
@@ -75,7 +75,7 @@ export class Proposals<Result> {
     conditions: Conditions | undefined,
     term: number | undefined,
   ): { readonly result: Promise<Result>; readonly giveUp: (why: string) => ReplicaError } {
-    if (this.#waiting.size >= MAX_PENDING_COMMANDS) {
+    if (this.#waiting.size >= this.#options.maxPending) {
       const busy = new ReplicaError("Busy", "too many commands wait for their result");
       return { result: Promise.reject(busy), giveUp: () => busy };
     }

@@ -4,11 +4,13 @@
  * parts down in the right order. The application decides what committed entries mean.
  */
 import { type Cancel, EMPTY_BYTES, messageOf } from "@quorate/base";
-import { chooseSuccessor } from "@quorate/control";
 import { Succession } from "@quorate/member";
 import type { Message } from "@quorate/proto";
-import { type MemoryStorage, NONE, type Node, RaftError, type Status } from "@quorate/raft";
+import { type MemoryStorage, NONE, type Node, RaftError, type Ready, type Status } from "@quorate/raft";
+import { ChangeGate } from "./change-gate.ts";
 import { Changes } from "./changes.ts";
+import { ReplicaError } from "./errors.ts";
+import { Handover } from "./handover.ts";
 import { LeaderTransfers } from "./leader-transfers.ts";
 import { LinearizableReads } from "./linearizable-reads.ts";
 import { type Members, newMembers, votersOf } from "./members.ts";
@@ -86,6 +88,8 @@ export class RaftMember {
   readonly #parts: RaftMemberParts;
   readonly #loop: Loop;
   readonly #policy: MembershipPolicy;
+  readonly #gate: ChangeGate;
+  readonly #handover: Handover;
   readonly #succession = new Succession();
   readonly #firstMembers: Members;
   readonly #restoring: Promise<void> | undefined;
@@ -107,7 +111,7 @@ export class RaftMember {
       now,
       timeoutMs,
       origin,
-      propose: (change) => void this.node.proposeConfChange(change),
+      propose: ({ change }) => this.#gate.propose(change),
       admit: (change, requestedAt) => this.#policy.admit(change, requestedAt),
     });
     this.reads = new LinearizableReads({ now, timeoutMs, readIndex: (context) => this.#readIndex(context) });
@@ -133,9 +137,9 @@ export class RaftMember {
     const view = { members, peers: this.peers, barrier: this.barrier, transfer, now, tickMs };
     this.#policy = new MembershipPolicy({ ...view, configured: firstMembers, leader: () => this.#leader });
     this.transfers = new LeaderTransfers({ ...view, appliedIndex: () => this.appliedIndex });
-    this.node = startRaft(options, restored, log, {
+    this.node = startRaft({ ...options, limits: host.limits }, restored, log, {
       schedule: (turn) => host.nextTurn(() => this.#guard(turn)),
-      onReady: (ready) => this.#loop.serveReady(ready),
+      onReady: (ready) => this.#serveReady(ready),
       takesReady: () => this.#loop.takesReady !== false && !this.peers.isFounding,
       onRefused: (error) => {
         // The leader's commit index is beyond this member's log, so entries that this member acknowledged are lost.
@@ -143,6 +147,8 @@ export class RaftMember {
         if (error.code === "CommitOutOfRange") this.#fail(error);
       },
     });
+    this.#gate = this.#createGate();
+    this.#handover = new Handover(view);
     const start = { confState, appliedIndex: index, snapshotIndex: index, snapshot, restoring: this.#restoring };
     this.#loop = application.createLoop(this.#loopDeps(log), start);
     storage.dropRestoredEntries?.();
@@ -157,7 +163,9 @@ export class RaftMember {
    */
   async restored(): Promise<void> {
     await this.#restoring?.catch(async (error: unknown) => {
-      await this.ended;
+      const { reason } = await this.ended;
+      if (reason === "removed")
+        throw new ReplicaError("Stopped", `replica ${this.#options.id} was removed from the cluster`);
       // Another failure, such as lost data, may have interrupted the restore.
       throw this.failure ?? error;
     });
@@ -195,7 +203,7 @@ export class RaftMember {
 
   /** The term of the last applied entry; 0 while a snapshot from the leader is being restored. */
   get appliedTerm(): number {
-    return this.appliedIndex < this.log.firstIndex() - 1 ? 0 : this.log.term(this.appliedIndex);
+    return this.#termAt(this.appliedIndex);
   }
 
   /** Returns raft's status, or undefined once this member has ended. */
@@ -205,7 +213,8 @@ export class RaftMember {
 
   /** Handles a message from the transport. Throws to reject it. */
   receive(message: Message): void {
-    if (this.peers.receive(message)) this.node.step(message);
+    const rest = this.peers.receive(message) ? this.#gate.filter(message) : undefined;
+    if (rest !== undefined) this.node.step(rest);
   }
 
   /**
@@ -227,6 +236,17 @@ export class RaftMember {
       () => this.#resolveEnded(end),
       (error: Error) => this.#resolveEnded(end.reason === "failed" ? end : { reason: "failed", error }),
     );
+  }
+
+  #createGate(): ChangeGate {
+    const { host, transport } = this.#parts;
+    return new ChangeGate({
+      node: this.node,
+      members: this.members,
+      appliedTerm: () => this.appliedTerm,
+      send: (message) => transport.send([message]),
+      host: { now: host.now, nextTurn: (work) => host.nextTurn(() => this.#guard(work)) },
+    });
   }
 
   #createPeerView(log: MemoryStorage): PeerView {
@@ -272,6 +292,7 @@ export class RaftMember {
       },
       members: application.members,
       snapshotCount,
+      retainedEntries: this.#parts.host.limits.retainedEntries,
       ...(catchUpEntries === undefined ? {} : { catchUpEntries }),
       getSnapshot: application.getSnapshot,
       recover: (data, index) => this.#recover(data, index),
@@ -286,6 +307,12 @@ export class RaftMember {
       logger,
       trace,
     };
+  }
+
+  #serveReady(ready: Ready): void {
+    if (ready.snapshot !== undefined) this.reads.holdUntil(ready.snapshot.metadata.index);
+    this.#gate.noteReady(ready);
+    this.#loop.serveReady(ready);
   }
 
   #leaderChanged(leader: bigint): void {
@@ -309,8 +336,6 @@ export class RaftMember {
 
   /** Restores a snapshot from the leader, in which the members may have changed. */
   #recover(data: Uint8Array, index: number): unknown {
-    // Block reads until the restore ends, so that none sees a partly restored state.
-    this.reads.applied(0);
     this.peers.divergences.outcomes.restartAt(index);
     const restoring = this.#parts.application.recover(data, index);
     this.addresses.update();
@@ -338,6 +363,18 @@ export class RaftMember {
     if (change !== undefined) this.node.proposeConfChange({ kind: "v1", change });
   }
 
+  #handOverIfBehind(): void {
+    const status = this.isLeader ? this.node.status() : undefined;
+    const isCurrent = (index: number): boolean =>
+      this.#termAt(Math.min(index, this.log.lastIndex())) === status?.hardState.term;
+    const successor = this.#handover.tick(status, this.appliedIndex, isCurrent);
+    if (successor !== undefined) this.node.transferLeadership(successor);
+  }
+
+  #termAt(index: number): number {
+    return index < this.log.firstIndex() - 1 ? 0 : this.log.term(index);
+  }
+
   #fail(error: unknown): void {
     if (!this.isStopping) this.#options.logger.error(messageOf(error));
     this.end({ reason: "failed", error: error as Error });
@@ -348,6 +385,8 @@ export class RaftMember {
     this.peers.tick();
     if (!this.peers.isFounding) this.node.tick();
     if (this.#succession.tick()) this.node.campaign();
+    this.#gate.advance();
+    this.#handOverIfBehind();
     this.#promoteLearner();
     this.#expire();
   }
@@ -398,8 +437,7 @@ export class RaftMember {
   async #transferBeforeStop(): Promise<void> {
     const { tickMs } = this.#options;
     const status = this.node.status();
-    const since = this.#parts.host.now() - ELECTION_TICKS * tickMs;
-    const successor = status && chooseSuccessor(status, (id) => this.peers.liveness.wasActiveAfter(id, since));
+    const successor = status && this.#handover.successor(status);
     if (successor === undefined) return;
     // Begin at once, without a new sign of life: this member must give up the leadership in any case.
     this.node.transferLeadership(successor);

@@ -1,10 +1,10 @@
 /** Connects the transport to the member, which may not exist yet when the first message arrives. */
 import { ReplicaError } from "./errors.ts";
-import type { Receiver, StateStore } from "./ports.ts";
+import type { Receiver } from "./ports.ts";
 import type { RaftMember } from "./raft-member.ts";
 
 /** Messages that arrive before the member exists are dropped. */
-export function receiverFor(member: () => RaftMember | undefined, states?: StateStore): Receiver {
+export function receiverFor(member: () => RaftMember | undefined): Receiver {
   return {
     process: (message) => {
       const receiving = member();
@@ -13,7 +13,6 @@ export function receiverFor(member: () => RaftMember | undefined, states?: State
     },
     reportUnreachable: (id) => member()?.node.reportUnreachable(id),
     reportDown: (id) => member()?.reportDown(id),
-    ...(states === undefined ? {} : { createState: (index) => states.create(index) }),
     reportSnapshot: (id, outcome) => member()?.node.reportSnapshot(id, outcome),
     isIdRemoved: (id) => member()?.members.removed.has(id) ?? false,
     removed: () => member()?.end({ reason: "removed" }),

@@ -1,11 +1,13 @@
 /** The ways in which a program could lose data, and what the library does about each. */
+
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Prng, silentLogger } from "@quorate/base";
 import { MessageType, newHardState } from "@quorate/proto";
 import { jsonCodec } from "./codec.ts";
-import { CommandIds, MAX_COMMAND_IDS } from "./command-ids.ts";
+import { CommandIds } from "./command-ids.ts";
 import { Rejection } from "./errors.ts";
+import { LIMITS } from "./limits.ts";
 import { statusIn } from "./peers/status.ts";
 import { Disk, World } from "./simulation/world.ts";
 import { Cluster, loggerInto, MEMBERS, Sentence, text, textOf, url } from "./testing/cluster.ts";
@@ -472,10 +474,10 @@ describe("replicate/command ids and codecs", () => {
   it("remembers a bounded number of ids, and fewer large results", () => {
     const ids = new CommandIds<string>({});
     const value = "x".repeat(200);
-    for (let n = 0; n < MAX_COMMAND_IDS + 5; n++) ids.add(`${n}`, { value });
+    for (let n = 0; n < LIMITS.commandIds + 5; n++) ids.add(`${n}`, { value });
     assert.equal(ids.outcomeOf("4"), undefined);
     assert.match(JSON.stringify(ids.outcomeOf("5")), /AlreadyApplied/);
-    assert.deepEqual(ids.outcomeOf(`${MAX_COMMAND_IDS / 2}`), { value });
+    assert.deepEqual(ids.outcomeOf(`${LIMITS.commandIds / 2}`), { value });
   });
 
   it("encodes typed commands as JSON, and refuses one that JSON would change", async () => {

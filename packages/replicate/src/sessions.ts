@@ -3,9 +3,7 @@
  * changes, so the log may hold the command twice. Only the first copy is applied. The sessions depend only on the log,
  * so all replicas have the same sessions. They are saved in each snapshot.
  */
-
-/** Each start of a replica begins a new session. Above this limit, the least recently used session is evicted. */
-const MAX_SESSIONS = 1_024;
+import { LIMITS } from "./limits.ts";
 
 /** Identifies a command across retries. */
 export type CommandId = {
@@ -22,7 +20,13 @@ type Session = { readonly origin: bigint; oldest: number; readonly applied: Set<
 export class Sessions {
   /** Ordered from least to most recently used. */
   readonly #sessions = new Map<bigint, Session>();
+  /** Above this number of sessions, the least recently used one is evicted. */
+  readonly #limit: number;
   #last: Session | undefined;
+
+  constructor(limit: number = LIMITS.sessions) {
+    this.#limit = limit;
+  }
 
   /** Returns true the first time that it sees a command. */
   admit({ origin, sequence, oldest }: CommandId): boolean {
@@ -54,7 +58,7 @@ export class Sessions {
     this.#sessions.delete(origin);
     this.#sessions.set(origin, session);
     const [first = origin] = this.#sessions.keys();
-    if (this.#sessions.size > MAX_SESSIONS) this.#sessions.delete(first);
+    if (this.#sessions.size > this.#limit) this.#sessions.delete(first);
     this.#last = session;
     return session;
   }

@@ -5,21 +5,22 @@
  * If the state machine fails to produce a snapshot, the replica keeps its log and retries later. Stopping instead could
  * take down the whole cluster, because all replicas take snapshots at about the same index.
  */
+
 import { EMPTY_BYTES, type Logger, messageOf } from "@quorate/base";
 import type { ConfState, Message, Snapshot } from "@quorate/proto";
 import type { Status } from "@quorate/raft";
 import { ReplicaError } from "./errors.ts";
+import { LIMITS } from "./limits.ts";
 import type { SizedLog } from "./sized-log.ts";
 
 /** Compaction keeps this many entries before the snapshot, so that a slightly lagging follower needs no snapshot. */
 export const SNAPSHOT_CATCH_UP_ENTRIES = 5_000;
 /**
  * A follower that receives a snapshot also needs the entries after that snapshot. The leader keeps those entries, up to
- * these limits. Beyond the limits, the follower gets another snapshot. A large state takes longer to send, so the byte
- * limit is raised to `snapshotBytes` if that is larger.
+ * this size and `retainedEntries`. Beyond that, the follower gets another snapshot. A large state takes longer to send,
+ * so the size is raised to `snapshotBytes` if that is larger.
  */
 const MAX_RETAINED_BYTES = 64 * 1024 * 1024;
-const MAX_RETAINED_ENTRIES = 500_000;
 /** The pause after a failed snapshot starts at `MIN_RETRY_TICKS`, and doubles up to `MAX_RETRY_TICKS`. */
 const MIN_RETRY_TICKS = 10;
 const MAX_RETRY_TICKS = 600;
@@ -39,6 +40,7 @@ export type SnapshotsDeps = {
   readonly isTransient?: (error: unknown) => boolean;
   /** The number of entries that are kept before a snapshot. Default: SNAPSHOT_CATCH_UP_ENTRIES. */
   readonly catchUpEntries?: number;
+  readonly retainedEntries?: number;
   /**
    * Serializes the members and the state in the format that `recover` reads. The state is at `index` during the call.
    */
@@ -101,6 +103,10 @@ export class Snapshots {
     this.#loop = loop;
     this.#savedIndex = start.snapshotIndex;
     this.#saved = start.snapshot;
+  }
+
+  get newest(): Snapshot | undefined {
+    return this.#saved;
   }
 
   get savedIndex(): number {
@@ -266,10 +272,10 @@ export class Snapshots {
   }
 
   #canRetain(after: number, upTo: number): boolean {
-    const { storage } = this.#deps;
+    const { storage, retainedEntries = LIMITS.retainedEntries } = this.#deps;
     const count = upTo - after;
     if (count <= 0) return true;
-    if (count > MAX_RETAINED_ENTRIES || after + 1 < storage.firstIndex()) return false;
+    if (count > retainedEntries || after + 1 < storage.firstIndex()) return false;
     return storage.bytesBetween(after, upTo) <= Math.max(MAX_RETAINED_BYTES, this.#deps.snapshotBytes?.() ?? 0);
   }
 }

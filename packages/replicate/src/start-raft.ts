@@ -1,19 +1,15 @@
 /** Starts or restarts a member's raft node from its storage, and holds raft's settings. */
+
 import { assert, type Logger, Prng, type TracePoints } from "@quorate/base";
 import { commitInLog } from "@quorate/member";
 import { type HardState, newHardState, type Snapshot } from "@quorate/proto";
 import { type Config, type MemoryStorage, type Node, type NodeDeps, restartNode, startNode } from "@quorate/raft";
+import type { Limits } from "./limits.ts";
 import type { Restored } from "./ports.ts";
 import { SizedLog } from "./sized-log.ts";
 
 export const ELECTION_TICKS = 10;
 const HEARTBEAT_TICKS = 1;
-const MAX_SIZE_PER_MESSAGE = 1024 * 1024;
-/** The maximum size of the committed entries that raft hands out for applying at a time. */
-const MAX_APPLIED_BYTES = 256 * 1024;
-const MAX_PROBE_BYTES = 16 * 1024;
-const MAX_INFLIGHT_MESSAGES = 512;
-const MAX_UNCOMMITTED_BYTES = 1 << 30;
 
 export type RaftOptions = {
   readonly id: bigint;
@@ -49,8 +45,13 @@ export function replayLog({ snapshot, hardState, entries }: Restored): SizedLog 
   return log;
 }
 
-export function startRaft(options: RaftOptions, restored: Restored, log: MemoryStorage, deps: NodeDeps): Node {
-  const { id, firstMembers, isJoining, origin, logger, trace } = options;
+export function startRaft(
+  options: RaftOptions & { readonly limits: Limits },
+  restored: Restored,
+  log: MemoryStorage,
+  deps: NodeDeps,
+): Node {
+  const { id, firstMembers, isJoining, origin, logger, trace, limits } = options;
   const config: Config = {
     id,
     electionTick: ELECTION_TICKS,
@@ -58,15 +59,15 @@ export function startRaft(options: RaftOptions, restored: Restored, log: MemoryS
     storage: log,
     asyncStorageWrites: options.asyncStorageWrites ?? true,
     applied: restored.snapshot?.metadata.index ?? 0,
-    maxSizePerMsg: MAX_SIZE_PER_MESSAGE,
-    maxCommittedSizePerReady: MAX_APPLIED_BYTES,
-    maxInflightMsgs: MAX_INFLIGHT_MESSAGES,
-    maxUncommittedEntriesSize: MAX_UNCOMMITTED_BYTES,
+    maxSizePerMsg: limits.messageBytes,
+    maxCommittedSizePerReady: limits.appliedBytes,
+    maxInflightMsgs: limits.inflightMessages,
+    maxUncommittedEntriesSize: limits.uncommittedBytes,
     checkQuorum: true,
     preVote: true,
     commitInVoteRequests: true,
     protectsLastVoter: true,
-    maxProbeBytes: MAX_PROBE_BYTES,
+    maxProbeBytes: limits.probeBytes,
     logger,
     trace,
     random: new Prng(`${id}:${origin.join()}`),

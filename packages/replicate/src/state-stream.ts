@@ -1,8 +1,11 @@
 /** Streams a machine's state as chunks: from the result of `snapshot()` into a storage, and back into one array. */
+
 import { assert, ChunkQueue, concatBytes, isBytes } from "@quorate/base";
 import { nameOf } from "./check-options.ts";
+import type { OwnBytes } from "./codec.ts";
 import { ReplicaError } from "./errors.ts";
 import type { StateSink, StateStore } from "./ports.ts";
+import type { StateMachine } from "./replica.ts";
 
 /**
  * Converts the result of the state machine's `snapshot()` to chunks. Call this before applying any further command. If
@@ -19,6 +22,25 @@ export function chunksOf(state: unknown): AsyncIterable<Uint8Array> {
   if (iterator === undefined)
     throw new ReplicaError("BadMachine", `snapshot() gives a Uint8Array, not ${nameOf(state)}`);
   return continued(iterator, iterator.next());
+}
+
+/** Gives the machine a state. A generator's body would never run, which must not count as a success. */
+export async function restoreMachine(
+  machine: Pick<StateMachine<unknown, never, OwnBytes>, "restore" | "restoreStream">,
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  const name = machine.restoreStream === undefined ? "restore" : "restoreStream";
+  let hasRead = name === "restore";
+  async function* watched(): AsyncGenerator<OwnBytes> {
+    hasRead = true;
+    yield* chunks as AsyncIterable<OwnBytes>;
+  }
+  const result = await (name === "restore"
+    ? machine.restore?.((await collect(chunks)) as OwnBytes)
+    : machine.restoreStream?.(watched()));
+  const isGenerator = (value: unknown): boolean => Object.prototype.toString.call(value).includes("Generator");
+  if (isGenerator(machine[name]) || (!hasRead && isGenerator(result)))
+    throw new ReplicaError("BadMachine", `${name}() is a generator, so it has restored nothing; remove its "*"`);
 }
 
 export async function* oneChunk(bytes: Uint8Array): AsyncGenerator<Uint8Array> {

@@ -57,7 +57,13 @@ export { type DurableStorage, directStorage } from "./durable-storage.ts";
 export { StorageError, type StorageErrorCode, withRemedy } from "./errors.ts";
 export { LogRequests } from "./log-requests.ts";
 export { type DiskStep, LogWork } from "./log-work.ts";
-export { MemberStorage, type MemberStorageOptions, type Restored, snapshotsBeyond } from "./member-storage.ts";
+export {
+  MemberStorage,
+  type MemberStorageOptions,
+  type Restored,
+  readMemberStorage,
+  snapshotsBeyond,
+} from "./member-storage.ts";
 export { crc32 } from "./node-crc32.ts";
 export { newSha256, sha1 } from "./node-digests.ts";
 export { createNodeDisk } from "./node-disk.ts";
@@ -78,9 +84,12 @@ export {
 export {
   type CleanOptions,
   cleanSnapDir,
+  nodeSinkFiles,
   openFileSink,
+  openFileSinkOn,
   openImageSink,
   openNativeSink,
+  type SinkFiles,
   type SnapDbSink,
   snapDbSink,
 } from "./snap/node-snap-db.ts";

@@ -2,8 +2,10 @@
  * Tracks the requests to the storage thread: numbers them, and notifies their callers when they are durable. A save
  * that changes only the commit index is deferred until the next write. `LogRequestsDeps.post` delivers the requests.
  */
+
 import { type Cancel, RingQueue, type Timers } from "@quorate/base";
 import { type Entry, type EntryBatch, encodeSnapshot, type HardState, type Snapshot } from "@quorate/proto";
+import type { DurableStorage } from "./durable-storage.ts";
 import type { LogWorkReply } from "./log-work.ts";
 import type { StorageRequest } from "./storage-protocol.ts";
 import { encodeBatch } from "./wal/batch.ts";
@@ -103,6 +105,18 @@ export class LogRequests {
     this.#flushDeferred();
     this.#cancelTimer?.();
     this.#request({ kind: "close" }, { done, failed });
+  }
+
+  /** Returns the same requests with promises instead of callbacks. */
+  promised(): Pick<DurableStorage, "save" | "saveSnapshot" | "read" | "release" | "close"> {
+    return {
+      save: (hardState, entries, mustSync) =>
+        new Promise((resolve, reject) => this.save(hardState, entries, mustSync, resolve, reject)),
+      saveSnapshot: (snapshot) => new Promise((resolve, reject) => this.saveSnapshot(snapshot, resolve, reject)),
+      read: (lo, hi) => new Promise((resolve, reject) => this.read(lo, hi, resolve, reject)),
+      release: (index) => new Promise((resolve, reject) => this.release(index, resolve, reject)),
+      close: () => new Promise((resolve, reject) => this.close(resolve, reject)),
+    };
   }
 
   /** Handles a reply of the thread. */

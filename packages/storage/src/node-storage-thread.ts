@@ -117,22 +117,18 @@ class StorageThread {
 
   async opened(): Promise<DurableStorage> {
     const restored = await this.#opened;
-    const requests = this.#requests;
+    const requests = this.#requests.promised();
     return {
+      ...requests,
       restored,
       dropRestoredEntries: () => void Object.assign(restored, { entries: [] }),
-      save: (hardState, entries, mustSync) =>
-        new Promise((resolve, reject) => requests.save(hardState, entries, mustSync, resolve, reject)),
-      saveSnapshot: (snapshot) => new Promise((resolve, reject) => requests.saveSnapshot(snapshot, resolve, reject)),
-      read: (lo, hi) => new Promise((resolve, reject) => requests.read(lo, hi, resolve, reject)),
-      release: (index) => new Promise((resolve, reject) => requests.release(index, resolve, reject)),
       endWaits: () => {
         Atomics.store(this.#signal, 1, 1);
         Atomics.notify(this.#signal, 1);
       },
       stats: () => this.#stats,
       close: async () => {
-        await new Promise<void>((resolve, reject) => requests.close(resolve, reject));
+        await requests.close();
         await this.#exited;
       },
     };

@@ -3,11 +3,10 @@
  * digests at the same indexes, the multiples of `digestEvery`. Comparing snapshots would not work, because replicas
  * take snapshots at different indexes.
  */
+
 import { crc32c } from "@quorate/base";
 import { toJson } from "../json.ts";
-
-/** The number of digests that are kept. A peer that lags further is not compared until it catches up. */
-const MAX_DIGESTS = 64;
+import { LIMITS, type Limits } from "../limits.ts";
 
 /** The checksum of what the machine's `digest` returned after the entry at `index`. */
 export type Digest = { readonly index: number; readonly checksum: number };
@@ -17,10 +16,15 @@ export class Digests {
   readonly differences: Map<bigint, number> = new Map();
   /** Ordered by index. */
   readonly #recent: Digest[] = [];
+  readonly #limits: Limits;
+
+  constructor(limits: Limits = LIMITS) {
+    this.#limits = limits;
+  }
 
   add(index: number, digest: string | Uint8Array): void {
     const checksum = crc32c(typeof digest === "string" ? toJson(digest) : digest);
-    if (this.#recent.push({ index, checksum }) > MAX_DIGESTS) this.#recent.shift();
+    if (this.#recent.push({ index, checksum }) > this.#limits.digests) this.#recent.shift();
   }
 
   newestUpTo(applied: number): Digest | undefined {

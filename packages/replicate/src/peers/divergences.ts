@@ -2,7 +2,9 @@
  * Finds the peers whose state differs from this replica's. There are two kinds of evidence: a command had different
  * outcomes (outcomes.ts), or the digests differ (digests.ts).
  */
+
 import type { Logger } from "@quorate/base";
+import type { Host } from "../ports.ts";
 import type { Divergence } from "../replica.ts";
 import { Digests } from "./digests.ts";
 import { Outcomes } from "./outcomes.ts";
@@ -13,12 +15,13 @@ type DivergencesDeps = {
   readonly id: bigint;
   readonly version: number;
   readonly appliedIndex: () => number;
+  readonly host: Pick<Host, "limits">;
   readonly logger: Logger;
 };
 
 export class Divergences {
-  readonly outcomes: Outcomes = new Outcomes();
-  readonly digests: Digests = new Digests();
+  readonly outcomes: Outcomes;
+  readonly digests: Digests;
   readonly #deps: DivergencesDeps;
   readonly #store: PeerStore;
   /** The index up to which each peer's outcomes have been compared since that peer started. */
@@ -27,6 +30,8 @@ export class Divergences {
   constructor(deps: DivergencesDeps, store: PeerStore) {
     this.#deps = deps;
     this.#store = store;
+    this.outcomes = new Outcomes(deps.host.limits);
+    this.digests = new Digests(deps.host.limits);
   }
 
   /** Lists each diverged peer once. Different outcomes are preferred as evidence, because they identify the command. */

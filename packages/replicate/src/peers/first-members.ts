@@ -33,6 +33,6 @@ export function contradictsFirstMembers({ type, index, logTerm }: Message, log: 
   return type === MessageType.MsgApp && logTerm > BOOTSTRAP_TERM && isBootstrapEntry(log, index);
 }
 
-function isBootstrapEntry(log: MemoryStorage, index: number): boolean {
+export function isBootstrapEntry(log: MemoryStorage, index: number): boolean {
   return index >= log.firstIndex() && index <= log.lastIndex() && log.term(index) === BOOTSTRAP_TERM;
 }

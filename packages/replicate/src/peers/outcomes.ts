@@ -2,10 +2,7 @@
  * Records the commands for which `apply` threw, and compares that record with a peer's. If a command throws on one
  * replica but succeeds on another, their states have diverged. The typical cause is that only one replica was upgraded.
  */
-
-/** The limit on remembered indexes at which `apply` threw. When it is exceeded, the older half is dropped. */
-const MAX_THROWN = 65_536;
-const MAX_REPORTED = 2_000;
+import { LIMITS, type Limits } from "../limits.ts";
 
 /** The indexes in (after, upTo] at which `apply` threw. */
 export type OutcomeReport = { readonly after: number; readonly upTo: number; readonly thrown: readonly number[] };
@@ -17,11 +14,18 @@ export class Outcomes {
   /** Outcomes are known only for the commands after this index. */
   #after = 0;
   #thrown: number[] = [];
+  readonly #limits: Limits;
 
+  constructor(limits: Limits = LIMITS) {
+    this.#limits = limits;
+  }
+
+  /** Records an index. Above the limit, the older half is dropped. */
   threw(index: number): void {
-    if (this.#thrown.push(index) <= MAX_THROWN) return;
-    this.#after = this.#thrown[MAX_THROWN / 2 - 1] ?? 0;
-    this.#thrown = this.#thrown.slice(MAX_THROWN / 2);
+    const { thrownIndexes } = this.#limits;
+    if (this.#thrown.push(index) <= thrownIndexes) return;
+    this.#after = this.#thrown[thrownIndexes / 2 - 1] ?? 0;
+    this.#thrown = this.#thrown.slice(thrownIndexes / 2);
   }
 
   /** Forgets all outcomes, because a snapshot at `index` has replaced the state. */
@@ -39,7 +43,7 @@ export class Outcomes {
     if (from >= upTo) return undefined;
     const start = this.#positionAfter(from);
     const end = this.#positionAfter(upTo);
-    const thrown = this.#thrown.slice(start, Math.min(end, start + MAX_REPORTED));
+    const thrown = this.#thrown.slice(start, Math.min(end, start + this.#limits.reportedIndexes));
     return { after: from, upTo: start + thrown.length < end ? (thrown.at(-1) ?? upTo) : upTo, thrown };
   }
 

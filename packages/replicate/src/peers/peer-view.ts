@@ -5,6 +5,7 @@
  *
  * In this file, a "run" is the time from one start of a replica until it stops.
  */
+
 import { type Logger, toHex } from "@quorate/base";
 import { formatProgressReport, PeerAckTracker } from "@quorate/control";
 import { type Message, MessageType } from "@quorate/proto";
@@ -14,6 +15,7 @@ import { type Members, votersOf } from "../members.ts";
 import type { Host, ReplicaStorage } from "../ports.ts";
 import { Bootstrap } from "./bootstrap.ts";
 import { Divergences } from "./divergences.ts";
+import { isBootstrapEntry } from "./first-members.ts";
 import { Lineage, type LineageStatus } from "./lineage.ts";
 import { Liveness } from "./liveness.ts";
 import { isWiped, regressionError, wipedError } from "./lost-data.ts";
@@ -39,7 +41,7 @@ export type PeerViewDeps = {
   /** The ids in the option `members`. */
   readonly configured: readonly bigint[];
   readonly appliedIndex: () => number;
-  readonly host: Pick<Host, "now" | "nextTurn">;
+  readonly host: Pick<Host, "now" | "nextTurn" | "limits">;
   readonly send: (message: Message) => void;
   /** Called when this replica must stop. */
   readonly onFailed: (error: unknown) => void;
@@ -168,7 +170,10 @@ export class PeerView {
     const { id: self, members, logger } = this.#deps;
     peer.startCheck = undefined;
     const record = peer.status?.records.find(([other]) => other === `${self}`)?.[1];
-    if (this.isFounding && isWiped(this.#store, record)) return this.#fail(wipedError(self, id));
+    // A wiped first member begins a cluster without a restore id. It must end, and not the peers that have the data.
+    if (this.#lineage.own.restoreId === undefined && isWiped(this.#store, record))
+      return this.#fail(wipedError(self, id));
+    if (peer.status && peer.status.restoreId === undefined && isWiped(peer.status, this.records.of(id))) return;
     const problem = `replicas ${self} and ${id} were not restored from the same backup with the same members`;
     const voters = votersOf(members());
     const foreign = voters.filter((voter) => this.#lineage.isForeign(this.statusOf(voter)));
@@ -189,8 +194,10 @@ export class PeerView {
     if (isWiped(status, this.records.of(id))) return { run, report, problem: "lostData" };
     // This replica is joining and has no data yet. It cannot judge the peer until it knows the cluster's members.
     if (applied === 0 && !this.isFounding && this.#deps.appliedIndex() === 0) return undefined;
-    if (!isFounding) return { run, report };
-    return { run, report, problem: votersOf(this.#deps.members()).includes(id) ? undefined : "mustJoin" };
+    if (!isFounding || votersOf(this.#deps.members()).includes(id)) return { run, report };
+    // The peer may be one of the first members that this replica has not applied yet.
+    if (isBootstrapEntry(this.#deps.log, this.#deps.appliedIndex() + 1)) return undefined;
+    return { run, report, problem: "mustJoin" };
   }
 
   #applyStartCheck(id: bigint, peer: Peer, check: StartCheck): void {

@@ -34,8 +34,12 @@ export class Records {
     return id === this.#deps.id ? { version: this.#deps.version, isLegacy: false } : this.#store.peers.get(id);
   }
 
-  /** After an upgrade from release 0.1.1, records each unknown member as legacy until it reports otherwise. */
+  /**
+   * After an upgrade from release 0.1.1, records each unknown member as legacy until it reports otherwise. That release
+   * had no learners, so such a guess about a learner is dropped, whoever made it.
+   */
   presumeLegacy(hasReplayedLog: boolean): void {
+    this.#dropGuesses(this.#deps.members().learners);
     if (!this.#presumesLegacy) return;
     for (const id of this.#deps.members().urls.keys())
       if (this.of(id) === undefined) this.#record(id, { version: 0, isLegacy: true });
@@ -47,8 +51,13 @@ export class Records {
   }
 
   learn(id: bigint, { disk, isDurable, version, records }: PeerStatus): void {
-    this.#record(id, { disk: isDurable ? disk : undefined, version, isLegacy: false });
+    // A peer that has lost its records has a new id for the same storage. The first id stays, so that the peer can see
+    // its loss in our status, and so that its old records can be put back.
+    const firstDisk = this.of(id)?.disk || disk;
+    this.#record(id, { disk: isDurable ? firstDisk : undefined, version, isLegacy: false });
+    this.#checkOwn(records);
     for (const [other, record] of records) {
+      if (firstDisk !== disk && isGuess(record)) continue;
       const known = this.of(BigInt(other));
       if (known?.disk === undefined && (known === undefined || record.disk !== undefined))
         this.#record(BigInt(other), record);
@@ -68,14 +77,32 @@ export class Records {
     if (peers.size > MAX_PEERS / 2) peers.delete(id);
   }
 
+  /** A storage that has lost its records looks like one of release 0.1.1, until a peer knows it by an earlier id. */
+  #checkOwn(records: PeerStatus["records"]): void {
+    const disk = records.find(([id]) => id === `${this.#deps.id}`)?.[1].disk;
+    if (!disk || disk === this.#store.disk) return;
+    this.#presumesLegacy = false;
+    this.#dropGuesses([...this.#store.peers.keys()].filter((id) => !records.some(([other]) => other === `${id}`)));
+  }
+
+  #dropGuesses(ids: Iterable<bigint>): void {
+    for (const id of ids) if (isGuess(this.of(id)) && this.#store.peers.delete(id)) this.#store.save();
+  }
+
   #record(id: bigint, record: PeerRecord): void {
     const { peers } = this.#store;
     const known = peers.get(id);
     const { disk, version, isLegacy } = record;
     if (known !== undefined && known.disk === disk && known.version === version && known.isLegacy === isLegacy) return;
     if (id === this.#deps.id || this.#deps.members().removed.has(id)) return;
+    if (isGuess(record) && this.#deps.members().learners.has(id)) return;
     if (known === undefined && peers.size >= MAX_PEERS) return;
     peers.set(id, record);
     this.#store.save();
   }
+}
+
+/** Returns true if a member is presumed to be legacy, although nobody has heard from it. */
+function isGuess(record: PeerRecord | undefined): boolean {
+  return record?.isLegacy === true && record.disk === undefined;
 }

@@ -9,7 +9,7 @@ import { fromJson, toJson } from "../json.ts";
 import { checkedDigest } from "../machine-runner.ts";
 import type { StateMachine } from "../replica.ts";
 import { splitLength, withLength } from "../snapshot-data.ts";
-import { chunksOf } from "../state-stream.ts";
+import { chunksOf, restoreMachine } from "../state-stream.ts";
 import type { Generation, Observations } from "./observations.ts";
 import { realTurn } from "./world.ts";
 
@@ -251,14 +251,22 @@ async function beginSnapshot(machine: AnyMachine): Promise<() => Promise<Uint8Ar
   };
 }
 
-async function restoreInto(machine: AnyMachine, bytes: Uint8Array): Promise<void> {
-  await (machine.restoreStream === undefined ? machine.restore?.(bytes.slice()) : machine.restoreStream(thirds(bytes)));
+function restoreInto(machine: AnyMachine, bytes: Uint8Array): Promise<void> {
+  return restoreMachine(machine, thirds(bytes));
 }
 
-/** Splits the bytes into three chunks, because a real replica does not preserve the snapshot's chunk boundaries. */
+/**
+ * Splits the bytes into about three chunks, because a real replica does not preserve the snapshot's chunk boundaries.
+ * Where it can, it cuts inside a character of UTF-8, which a machine breaks if it decodes each chunk by itself.
+ */
 async function* thirds(bytes: Uint8Array): AsyncGenerator<OwnBytes> {
   const size = Math.ceil(bytes.length / 3);
-  for (let at = 0; at < bytes.length; at += size) yield bytes.slice(at, at + size);
+  for (let at = 0; at < bytes.length; ) {
+    const toContinuation = bytes.subarray(at + size).findIndex((byte) => byte >> 6 === 0b10);
+    const end = at + size + Math.max(0, toContinuation);
+    yield bytes.slice(at, end);
+    at = end;
+  }
 }
 
 async function stateOf(machine: AnyMachine): Promise<string> {

@@ -199,4 +199,21 @@ describe("replicate/simulate", () => {
     };
     assert.ok((await simulate({ seed: 1, commands: 40, machine, command: () => Uint8Array.of(1) })).restores > 0);
   });
+
+  it("finds a restore that decodes each chunk by itself", async () => {
+    const machine = () => {
+      let name = "";
+      return {
+        apply: () => {
+          name = "a name that ends in é";
+        },
+        snapshot: () => Buffer.from(name),
+        async restoreStream(chunks: AsyncIterable<Uint8Array>) {
+          name = "";
+          for await (const chunk of chunks) name += Buffer.from(chunk).toString();
+        },
+      };
+    };
+    await assert.rejects(simulate({ seed: 1, machine, command: () => new Uint8Array(1) }), { code: "BadMachine" });
+  });
 });

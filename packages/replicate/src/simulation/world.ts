@@ -2,8 +2,10 @@
  * Simulated time, disks and network for replicas. A replica can be killed between any two steps; the writes
  * that its disk had not acknowledged may then be lost.
  */
+
 import type { Cancel, Prng } from "@quorate/base";
 import type { Message } from "@quorate/proto";
+import { LIMITS } from "../limits.ts";
 import { type MemoryNetwork, memoryNetwork, memoryStorage } from "../memory.ts";
 import type { RecoverOptions, RecoveryReport, RestoreOptions } from "../offline.ts";
 import { openReplica } from "../open-replica.ts";
@@ -49,13 +51,11 @@ export class World {
   /** Replaces a message in transit, or drops it by returning undefined. */
   filter: (message: Message) => Message | undefined = (message) => message;
   readonly #prng: Prng;
-  readonly #createDisk: () => Disk;
   readonly #runs = new Map<number, Run>();
   readonly #exclusive: (() => Promise<void>)[] = [];
   #nowMs = 0;
 
-  constructor(prng: Prng, createDisk: () => Disk = () => new Disk()) {
-    this.#createDisk = createDisk;
+  constructor(prng: Prng) {
     this.#prng = prng;
   }
 
@@ -162,7 +162,7 @@ export class World {
   }
 
   #newDisk(id: number): Disk {
-    const disk = this.#createDisk();
+    const disk = new Disk();
     this.disks.set(id, disk);
     return disk;
   }
@@ -237,6 +237,7 @@ export class World {
       after: (ms, wake) => add(ms, undefined, wake),
       every: (ms, wake) => add(ms, ms, wake),
       newOrigin: () => Uint8Array.from({ length: 8 }, () => this.#prng.below(256)),
+      limits: LIMITS,
     };
   }
 }

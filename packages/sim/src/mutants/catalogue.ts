@@ -16,6 +16,7 @@ import { LIMIT_MUTANTS } from "./catalogue/limits.ts";
 import { MEMBERSHIP_MUTANTS } from "./catalogue/membership.ts";
 import { READ_MUTANTS } from "./catalogue/reads.ts";
 import { REPLICA_MUTANTS } from "./catalogue/replicas.ts";
+import { REPLICATE_MUTANTS } from "./catalogue/replicate.ts";
 import { RESTORE_FROM_MUTANTS } from "./catalogue/restore-from.ts";
 import { SERVICE_MUTANTS } from "./catalogue/services.ts";
 import { SERVING_MUTANTS } from "./catalogue/serving.ts";
@@ -45,6 +46,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...START_MUTANTS,
   ...RESTORE_FROM_MUTANTS,
   ...CONSENSUS_MUTANTS,
+  ...REPLICATE_MUTANTS,
 ];
 
 export function findMutant(name: string): Mutant | undefined {

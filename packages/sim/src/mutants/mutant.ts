@@ -13,8 +13,8 @@ export type Patch = {
   readonly replace: string;
 };
 
-/** What a mutant runs in: a whole cluster with disks, clients and network, or only testkit's raft members. */
-export type Arena = "cluster" | "raft";
+/** What a mutant runs in: a whole cluster of the server, only testkit's raft members, or the library's replicas. */
+export type Arena = "cluster" | "raft" | "replicate";
 
 /** Most mutants are one patch; `also` has any others. */
 export type Mutant = Patch & {

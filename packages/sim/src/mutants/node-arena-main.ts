@@ -13,7 +13,7 @@ if (mutant === undefined || !Number.isSafeInteger(from) || !Number.isSafeInteger
   throw new Error("name a mutant in MUTANT, and give the first seed and the number of seeds");
 
 for (let seed = from; seed < from + count; seed++) {
-  const finding = findingAt(seed, mutant);
+  const finding = await findingAt(seed, mutant);
   if (finding === undefined) continue;
   process.stdout.write(`${JSON.stringify(finding)}\n`);
   process.exitCode = EXIT_SEED_FAILED;

@@ -1,4 +1,4 @@
-/** Runs one seed in a mutant's arena: a whole cluster, or testkit's random schedules and raft-phases.ts. */
+/** Runs one seed in a mutant's arena: a whole cluster, or the random schedules of raft or of `quorate/replicate`. */
 import { RaftCluster } from "@quorate/testkit";
 import { runSealedSeed } from "../node-sim-job.ts";
 import { runPlan } from "../run/simulation.ts";
@@ -7,8 +7,13 @@ import type { Mutant } from "./mutant.ts";
 import { runPhases } from "./raft-phases.ts";
 import { drawRaftSchedule } from "./raft-schedules.ts";
 
+/** The library's schedules are test code of another package, so they are loaded by their path, as patches name it. */
+const REPLICATE_SCHEDULES = new URL("../../../replicate/dist/testing/schedules/schedule.js", import.meta.url);
+type Schedules = { readonly runSchedule: (seed: number) => Promise<Finding | undefined> };
+
 /** The mutant is active only if this process has registered it. */
-export function findingAt(seed: number, { arena, hint = {} }: Mutant): Finding | undefined {
+export async function findingAt(seed: number, { arena, hint = {} }: Mutant): Promise<Finding | undefined> {
+  if (arena === "replicate") return ((await import(REPLICATE_SCHEDULES.href)) as Schedules).runSchedule(seed);
   return arena === "raft" ? raftFindingAt(seed) : runSealedSeed(seed, hint, runPlan).failure;
 }
 

@@ -33,14 +33,14 @@ type Ended = { readonly code: number | null; readonly findings: readonly Finding
 export async function runMutant(mutant: Mutant, options: MutantRunOptions): Promise<MutantResult> {
   const startedMs = performance.now();
   const verdict = verdictOf(await runArena(mutant, options), options);
-  const problem = verdict.kind === "found" ? controlProblem(mutant, verdict.finding) : undefined;
+  const problem = verdict.kind === "found" ? await controlProblem(mutant, verdict.finding) : undefined;
   const seconds = (performance.now() - startedMs) / MS;
   return { verdict: problem === undefined ? verdict : { kind: "broken", problem }, seconds };
 }
 
 /** A seed counts only if it passes without the mutant, as in this process. No other suite runs it with this hint. */
-function controlProblem(mutant: Mutant, { seed }: Finding): string | undefined {
-  const finding = findingAt(seed, mutant);
+async function controlProblem(mutant: Mutant, { seed }: Finding): Promise<string | undefined> {
+  const finding = await findingAt(seed, mutant);
   return finding && `seed ${seed} also fails without the mutant: ${finding.sentence}`;
 }
 

@@ -2,7 +2,7 @@
  * Stores the backends that arrive with snapshots, as `<index>.snap.db` or `.snap.lmdb` in the snapshot directory. A
  * file has its name only when it is complete and durable. Chunks are written through the thread pool.
  */
-import { type FileHandle, open, readdir, rm } from "node:fs/promises";
+import { open, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { messageOf } from "@quorate/base";
 import { renameClosed, syncPath } from "@quorate/files";
@@ -38,6 +38,29 @@ export type SnapDbSink = {
   readonly abort: () => Promise<void>;
 };
 
+type SinkFile = {
+  readonly writev: (chunks: Uint8Array[], position: number) => Promise<{ readonly bytesWritten: number }>;
+  readonly utimes: (accessed: Date, modified: Date) => Promise<void>;
+  readonly datasync: () => Promise<void>;
+  readonly sync: () => Promise<void>;
+  readonly close: () => Promise<void>;
+};
+
+/** The operations that a sink makes. A simulation supplies its own, and can crash between any two. */
+export type SinkFiles = {
+  readonly create: (path: string) => Promise<SinkFile>;
+  readonly rename: (from: string, to: string) => Promise<void>;
+  readonly syncDir: (dir: string) => Promise<void>;
+  readonly remove: (path: string) => Promise<void>;
+};
+
+export const nodeSinkFiles: SinkFiles = {
+  create: (path) => open(path, "wx", FILE_MODE),
+  rename: renameClosed,
+  syncDir: syncPath,
+  remove: (path) => rm(path, { force: true }),
+};
+
 /** Sinks for received images, in the form in which rafthttp asks for them. */
 export function snapDbSink(dir: string): { readonly openSink: (index: number) => Promise<SnapDbSink> } {
   return { openSink: (index) => openImageSink(dir, snapDbName(index)) };
@@ -59,6 +82,10 @@ export function openFileSink(dir: string, name: string, release?: Release): Prom
   return openSink(dir, name, () => {}, release);
 }
 
+export function openFileSinkOn(files: SinkFiles, dir: string, name: string): Promise<SnapDbSink> {
+  return openSink(dir, name, () => {}, undefined, files);
+}
+
 /** Opens a sink for the LMDB file that comes with the snapshot at `index`. */
 export async function openNativeSink(dir: string, index: number, release?: Release): Promise<SnapDbSink> {
   let crc = 0;
@@ -76,17 +103,24 @@ export async function openNativeSink(dir: string, index: number, release?: Relea
 /** Throws if a fully received file is unusable. It runs before the transfer ends, so the sender sees the failure. */
 type ImageCheck = (path: string) => void | Promise<void>;
 
-async function openSink(dir: string, name: string, check: ImageCheck, release?: Release): Promise<SnapDbSink> {
+async function openSink(
+  dir: string,
+  name: string,
+  check: ImageCheck,
+  release?: Release,
+  files = nodeSinkFiles,
+): Promise<SnapDbSink> {
   const temporary = join(dir, `${TEMPORARY}${process.pid}-${++opened}-${name}`);
-  const file = await attempt(temporary, () => open(temporary, "wx", FILE_MODE));
-  return new Sink({ dir, path: join(dir, name), temporary }, file, check, release);
+  const file = await attempt(temporary, () => files.create(temporary));
+  return new Sink({ dir, path: join(dir, name), temporary }, file, check, release, files);
 }
 
 class Sink implements SnapDbSink {
   readonly #names: { readonly dir: string; readonly path: string; readonly temporary: string };
+  readonly #files: SinkFiles;
   readonly #check: ImageCheck;
   readonly #release: Release | undefined;
-  #file: FileHandle | undefined;
+  #file: SinkFile | undefined;
   #written = 0;
   #unsynced = 0;
   /** The chunks that are buffered for the next write. */
@@ -98,10 +132,12 @@ class Sink implements SnapDbSink {
 
   constructor(
     names: { readonly dir: string; readonly path: string; readonly temporary: string },
-    file: FileHandle,
+    file: SinkFile,
     check: ImageCheck,
     release: Release | undefined,
+    files: SinkFiles,
   ) {
+    this.#files = files;
     this.#release = release;
     this.#names = names;
     this.#check = check;
@@ -130,8 +166,8 @@ class Sink implements SnapDbSink {
       await attempt(temporary, () => file.sync());
       await checkImage(temporary, this.#check);
       await this.#close();
-      await attempt(path, () => renameClosed(temporary, path));
-      await attempt(dir, () => syncPath(dir));
+      await attempt(path, () => this.#files.rename(temporary, path));
+      await attempt(dir, () => this.#files.syncDir(dir));
     } catch (error) {
       await this.abort();
       throw error;
@@ -140,10 +176,10 @@ class Sink implements SnapDbSink {
 
   async abort(): Promise<void> {
     await this.#close();
-    await rm(this.#names.temporary, { force: true });
+    await this.#files.remove(this.#names.temporary);
   }
 
-  async #writeBatch(file: FileHandle): Promise<void> {
+  async #writeBatch(file: SinkFile): Promise<void> {
     const batch = this.#batch;
     const bytes = this.#batchBytes;
     this.#batch = [];
@@ -159,7 +195,7 @@ class Sink implements SnapDbSink {
     this.#syncing.catch(() => {});
   }
 
-  #open(): FileHandle {
+  #open(): SinkFile {
     if (this.#file === undefined)
       throw new StorageError("Poisoned", `${this.#names.path}: the sink is closed`, { path: this.#names.path });
     return this.#file;
@@ -173,7 +209,7 @@ class Sink implements SnapDbSink {
   }
 }
 
-async function writeFully(file: FileHandle, chunks: readonly Uint8Array[], position: number): Promise<void> {
+async function writeFully(file: SinkFile, chunks: readonly Uint8Array[], position: number): Promise<void> {
   let rest = chunks.filter(({ length }) => length > 0);
   for (let at = position; rest.length > 0; ) {
     const { bytesWritten } = await file.writev(rest, at);

@@ -1,0 +1,58 @@
+/** Refuses a folder whose other files show that its log is missing or old. Whatever a crash can leave is accepted. */
+import { hasCode } from "@quorate/base";
+import {
+  type DataDir,
+  decodeSnapshotFile,
+  type Restored,
+  StorageError,
+  snapFileName,
+  snapshotsBeyond,
+} from "@quorate/storage";
+import { type FileSystem, readWhole } from "./file-system.ts";
+import { REPLACE_REPLICA } from "./intact-storage.ts";
+import type { Identity } from "./ports.ts";
+
+/** Returns false for a new folder. The log is created first, so a folder that has only other files is not new. */
+export async function hasLog(files: FileSystem, { root, wal, snap }: DataDir): Promise<boolean> {
+  const others = await files.list(snap);
+  if ((await files.list(wal)).some((name) => name.endsWith(".wal"))) return true;
+  if (!others.some((name) => /^peers$|\.snap$|\.state$/.test(name))) return false;
+  const problem = `${root} is damaged: its log is missing, and with it all commands since its last snapshot`;
+  throw new StorageError("Corrupt", `${problem}; put ${wal} back, or ${REPLACE_REPLICA}`, { path: root });
+}
+
+/**
+ * Looks for snapshots beyond the end of the log. A follower leaves one if it crashes while it saves the leader's
+ * snapshot, and then gets it again. The only voter has no other leader, so its log must have lost its end.
+ */
+export async function checkLogEnd(
+  files: FileSystem,
+  dir: DataDir,
+  restored: Restored,
+  { id, logger }: Identity,
+): Promise<void> {
+  const end = (restored.entries.at(-1) ?? restored.snapshot?.metadata)?.index ?? 0;
+  for (const { term, index } of snapshotsBeyond(restored, await files.list(dir.snap)).reverse()) {
+    const problem = `the log in ${dir.root} ends at index ${end}, before its snapshot at index ${index}`;
+    const voters = await votersIn(files, `${dir.snap}/${snapFileName(term, index)}`);
+    if (voters.length === 1 && voters[0] === id) {
+      const advice =
+        "put the newest log back, or continue from that snapshot with recoverReplica, which loses any later commands";
+      throw new StorageError("Corrupt", `${problem}; ${advice}`, { path: dir.root });
+    }
+    logger.warn(
+      `${problem}, which is ignored; unless a crash interrupted the saving of that snapshot, the log has lost its end`,
+    );
+  }
+}
+
+/** Returns no voters if the file is damaged. */
+async function votersIn(files: FileSystem, path: string): Promise<readonly bigint[]> {
+  const bytes = await readWhole(files, path);
+  try {
+    return decodeSnapshotFile(path, bytes).metadata.confState.voters;
+  } catch (error) {
+    if (hasCode(error, "Corrupt")) return [];
+    throw error;
+  }
+}

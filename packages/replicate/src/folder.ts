@@ -1,0 +1,165 @@
+/** Opens a member's folder: takes its lock, checks its owner, and gives access to its log, states and peer info. */
+
+import { concatBytes, equalBytes, hasCode } from "@quorate/base";
+import { decodeWalMetadata, encodeWalMetadata, newWalMetadata } from "@quorate/proto";
+import { crc32, type DurableStorage, dataDir, parseSnapFileName, StorageError, withRemedy } from "@quorate/storage";
+import { ReplicaError } from "./errors.ts";
+import { type FileSystem, readWhole } from "./file-system.ts";
+import { checkLogEnd, hasLog } from "./folder-losses.ts";
+import { checkLog, REPLACE_REPLICA } from "./intact-storage.ts";
+import { restoreMarkOf } from "./peers/peer-store.ts";
+import type { Identity, ReplicaStorage } from "./ports.ts";
+import { isEmpty } from "./start-raft.ts";
+import { removeOldStates, stateFiles } from "./state-files.ts";
+
+/**
+ * The name of the file that stores what this replica knows about its peers. The file is in the snapshot directory. It
+ * holds a CRC-32 in hex, a space, and then the data.
+ */
+const PEER_INFO_NAME = "peers";
+const CHECKSUM_LENGTH = 9;
+
+/**
+ * Closing the result releases the folder.
+ * @throws StorageError, and ReplicaError `Foreign`.
+ */
+export async function openFolder(
+  files: FileSystem,
+  folder: string,
+  owner: Identity,
+): Promise<DurableStorage & ReplicaStorage> {
+  const { id: nodeId, clusterId, logger, snapshotBefore } = owner;
+  const dir = dataDir(folder);
+  const lock = await files.lock(folder);
+  let opened: DurableStorage | undefined;
+  try {
+    await hasLog(files, dir);
+    const metadata = encodeWalMetadata(newWalMetadata({ nodeId, clusterId }));
+    const storage = await files.openLog({ dir, metadata, logger, snapshotBefore });
+    opened = storage;
+    checkOwner(folder, owner, storage.restored.metadata);
+    checkLog(storage.restored, folder);
+    const names = await files.list(dir.snap);
+    for (const name of names) if (name.startsWith("tmp")) await files.remove(`${dir.snap}/${name}`);
+    // Extend the object instead of copying it, because `dropRestoredEntries` clears the entries of the original.
+    const restored = Object.assign(storage.restored, { peerInfo: await readPeerInfo(files, dir.snap) });
+    // An interrupted restore leaves a snapshot beside an empty log, and is simply repeated.
+    if (!isEmpty(restored) || restoreMarkOf(restored) === undefined) await checkLogEnd(files, dir, restored, owner);
+    return {
+      ...storage,
+      ...snapshotWriters(files, dir.snap, storage, names),
+      restored,
+      savePeerInfo: (bytes) => writePeerInfo(files, dir.snap, bytes),
+      release: (index) => storage.release(index).then(() => removeOldStates(files, dir.snap, index)),
+      close: async () => {
+        try {
+          await storage.close();
+        } finally {
+          await lock.release();
+        }
+      },
+    };
+  } catch (error) {
+    await opened?.close().catch(() => undefined);
+    await lock.release();
+    throw replicaError(error);
+  }
+}
+
+/** Like `openFolder`, but it changes no data, and works on a read-only mount. The result refuses writes. */
+export async function readFolder(files: FileSystem, folder: string, owner: Identity): Promise<ReplicaStorage> {
+  const { logger, snapshotBefore } = owner;
+  const dir = dataDir(folder);
+  if (!(await hasLog(files, dir))) throw new ReplicaError("BadOption", `${folder} is not the folder of a replica`);
+  const lock = await files.lockForReading(folder);
+  try {
+    const restored = await files.readLog({ dir, logger, snapshotBefore });
+    checkOwner(folder, owner, restored.metadata);
+    checkLog(restored, folder);
+    // This file holds no commands, so its damage must not prevent a recovery.
+    const peerInfo = await readPeerInfo(files, dir.snap).catch((error: unknown) =>
+      hasCode(error, "Corrupt") ? undefined : Promise.reject(error),
+    );
+    const refuse = (): Promise<never> =>
+      Promise.reject(new ReplicaError("Refused", `${folder} is open only for reading`));
+    const states = { ...stateFiles(files, dir.snap), create: refuse };
+    return {
+      restored: { ...restored, peerInfo },
+      states,
+      save: refuse,
+      saveSnapshot: refuse,
+      release: refuse,
+      close: lock.release,
+    };
+  } catch (error) {
+    await lock.release();
+    throw replicaError(error);
+  }
+}
+
+/**
+ * Returns the functions that write snapshots and their states. A crash or a damaged state can leave a snapshot file
+ * that is newer than the one in use. It is removed before its index is written again, because a later start could
+ * otherwise take the new state for that of the old snapshot.
+ */
+function snapshotWriters(
+  files: FileSystem,
+  dir: string,
+  storage: DurableStorage,
+  names: readonly string[],
+): Required<Pick<ReplicaStorage, "states" | "saveSnapshot">> {
+  const states = stateFiles(files, dir);
+  const removals = new Map<string, Promise<void>>();
+  const vacate = (index: number): Promise<void> | undefined => {
+    const name = names.find((found) => parseSnapFileName(found)?.index === index);
+    if (name === undefined || index <= (storage.restored.snapshot?.metadata.index ?? 0)) return undefined;
+    if (!removals.has(name))
+      removals.set(
+        name,
+        files.remove(`${dir}/${name}`).then(() => files.syncDir(dir)),
+      );
+    return removals.get(name);
+  };
+  const after = <T>(removal: Promise<void> | undefined, write: () => Promise<T>): Promise<T> =>
+    removal?.then(write) ?? write();
+  return {
+    states: { ...states, create: (index) => after(vacate(index), () => states.create(index)) },
+    saveSnapshot: (snapshot) => after(vacate(snapshot.metadata.index), () => storage.saveSnapshot(snapshot)),
+  };
+}
+
+/** Gives a storage's error the advice for a replica, and reports a lost snapshot like any other damage. */
+function replicaError(error: unknown): unknown {
+  const isLost = error instanceof StorageError && hasCode(error, "SnapshotNotFound");
+  return withRemedy(
+    isLost ? new StorageError("Corrupt", error.message, { path: error.detail.path }) : error,
+    REPLACE_REPLICA,
+  );
+}
+
+function checkOwner(folder: string, { id, clusterId }: Identity, metadata: Uint8Array): void {
+  const found = decodeWalMetadata(metadata);
+  if (found.nodeId === id && found.clusterId === clusterId) return;
+  const wanted = found.clusterId === clusterId ? "" : ` of cluster ${clusterId.toString(16)}`;
+  const whose = `member ${found.nodeId} of cluster ${found.clusterId.toString(16)}`;
+  throw new ReplicaError("Foreign", `${folder} is the data of ${whose}, not of member ${id}${wanted}`);
+}
+
+function checksumOf(peerInfo: Uint8Array): Uint8Array {
+  return new TextEncoder().encode(`${crc32(peerInfo, 0).toString(16)} `.padStart(CHECKSUM_LENGTH, "0"));
+}
+
+async function readPeerInfo(files: FileSystem, dir: string): Promise<Uint8Array | undefined> {
+  if (!(await files.list(dir)).includes(PEER_INFO_NAME)) return undefined;
+  const path = `${dir}/${PEER_INFO_NAME}`;
+  const bytes = await readWhole(files, path);
+  const peerInfo = bytes.subarray(CHECKSUM_LENGTH);
+  if (equalBytes(checksumOf(peerInfo), bytes.subarray(0, CHECKSUM_LENGTH))) return peerInfo;
+  throw new StorageError("Corrupt", `${path} is damaged; delete it, and the replica asks its peers again`, { path });
+}
+
+async function writePeerInfo(files: FileSystem, dir: string, peerInfo: Uint8Array): Promise<void> {
+  const sink = await files.create(dir, PEER_INFO_NAME);
+  await sink.write(concatBytes([checksumOf(peerInfo), peerInfo]));
+  await sink.commit();
+}

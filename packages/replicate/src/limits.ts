@@ -1,0 +1,55 @@
+/**
+ * The sizes at which a replica evicts, splits or refuses something. Programs cannot change them. They are a value so
+ * that the random schedules can make them tiny, and reach in a short run what takes days in production.
+ */
+
+export type Limits = {
+  /** The remembered command ids. This is part of the protocol: replicas with different numbers would diverge. */
+  readonly commandIds: number;
+  /** The remembered sessions, of which each start of a replica begins one. This is part of the protocol too. */
+  readonly sessions: number;
+  /** The length of one result that is kept for retries. `resultsLength` is that of all together. */
+  readonly resultLength: number;
+  readonly resultsLength: number;
+  /** The command ids that are serialized or parsed in one turn of the event loop. */
+  readonly idsPerTurn: number;
+  readonly pendingCommands: number;
+  /** The entries in one message. `probeBytes` applies instead while the end of the follower's log is unknown. */
+  readonly messageBytes: number;
+  readonly probeBytes: number;
+  readonly inflightMessages: number;
+  readonly uncommittedBytes: number;
+  /** The committed entries that raft hands out for applying at a time. */
+  readonly appliedBytes: number;
+  /** The entries that a leader keeps for a follower that is receiving a snapshot. */
+  readonly retainedEntries: number;
+  /** The remembered indexes at which `apply` threw, an even number. One status has up to `reportedIndexes` of them. */
+  readonly thrownIndexes: number;
+  readonly reportedIndexes: number;
+  /** The digests that are kept. A peer that lags further is not compared until it catches up. */
+  readonly digests: number;
+  /** A state of at least this size gets a file of its own. */
+  readonly stateFileBytes: number;
+  /** The data under one checksum, in a state file or a backup. Readers refuse more than the production value. */
+  readonly blockBytes: number;
+};
+
+export const LIMITS: Limits = {
+  commandIds: 100_000,
+  sessions: 1_024,
+  resultLength: 64 * 1024,
+  resultsLength: 16 * 1024 * 1024,
+  idsPerTurn: 2_000,
+  pendingCommands: 16_384,
+  messageBytes: 1024 * 1024,
+  probeBytes: 16 * 1024,
+  inflightMessages: 512,
+  uncommittedBytes: 1 << 30,
+  appliedBytes: 256 * 1024,
+  retainedEntries: 500_000,
+  thrownIndexes: 65_536,
+  reportedIndexes: 2_000,
+  digests: 64,
+  stateFileBytes: 1024 * 1024,
+  blockBytes: 256 * 1024,
+};

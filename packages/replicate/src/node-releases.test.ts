@@ -1,0 +1,71 @@
+/** Replicas of this code beside those of earlier releases, with real files and sockets. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { pathToFileURL } from "node:url";
+import { findInstalled, freePort, notInstalled, tempFolder } from "@quorate/testkit";
+import * as current from "./library.ts";
+import { Sentence, text } from "./testing/cluster.ts";
+
+/** Its state gets a file of its own, and its rejections are too long to be kept. */
+class Large extends Sentence {
+  override snapshot = () => text(JSON.stringify(this.words).padEnd(2 ** 20));
+  override apply(command: Uint8Array): string {
+    if (command.length === 0) throw new Error("no".repeat(40_000));
+    return super.apply(command);
+  }
+}
+
+describe("replicate/node-releases", () => {
+  const root = tempFolder();
+  for (const [version, commit] of [
+    ["0.5.0", "60cdd75"],
+    ["0.4.0", "3f41d84"],
+  ])
+    for (const leader of ["old", "new"]) {
+      const path = findInstalled(`quorate-${commit}/dist/replicate.js`);
+      const skip = path === undefined && notInstalled(`release ${version}`, "releases");
+      it(`shares snapshots, changes and folders with ${version}, under the ${leader} leader`, { skip }, async (t) => {
+        const released = (await import(pathToFileURL(path!).href)) as typeof current;
+        const [leading, following] = leader === "old" ? [released, current] : [current, released];
+        const urls: Record<number, string> = {};
+        for (const id of [1, 2, 3]) urls[id] = `http://127.0.0.1:${await freePort()}`;
+        const start = async (id: number, library: typeof current) => {
+          const replica = await library.startReplica({
+            id,
+            members: id === 1 ? { 1: urls[1] } : urls,
+            join: id > 1,
+            machine: new Large(),
+            storage: library.fileStorage(join(root, `${version}-${leader}-${id}`)),
+            transport: library.httpTransport(),
+            snapshotEvery: 4,
+            heartbeatMs: 50,
+            timeoutMs: 60_000,
+          });
+          t.after(() => replica.stop());
+          return replica;
+        };
+        const one = await start(1, leading);
+        await assert.rejects(one.propose(text(""), { id: "long" }));
+        for (const word of "abcde") await one.propose(text(word), { id: word });
+        await one.snapshot();
+        await one.addMember(2, urls[2]);
+        const two = await start(2, following);
+        await two.addMember(3, urls[3]);
+        const three = await start(3, following);
+        assert.equal(await three.propose(text("b"), { id: "b" }), "a b");
+        await assert.rejects(
+          three.propose(text(""), { id: "long" }),
+          leader === "new" ? /rejected earlier/ : /applied earlier/,
+        );
+        // Only a voter can take over, so this waits for both promotions.
+        for (const id of [2, 3, 1]) await one.transferLeadership(id);
+        await two.removeMember(3);
+        assert.deepEqual(await three.ended, { reason: "removed" });
+        await Promise.all([one.stop(), two.stop()]);
+        const [first, second] = await Promise.all([start(1, following), start(2, leading)]);
+        assert.equal(await first.propose(text("f")), "a b c d e f");
+        assert.equal(await second.propose(text("g")), "a b c d e f g");
+      });
+    }
+});

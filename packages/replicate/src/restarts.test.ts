@@ -1,0 +1,58 @@
+/** What a replica does while it restores a snapshot, and after it has lost some of its data. */
+
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { Disk } from "./simulation/world.ts";
+import { collect } from "./state-stream.ts";
+import { Cluster, Sentence, url } from "./testing/cluster.ts";
+
+describe("replicate/restarts", () => {
+  async function* generator() {}
+  for (const [name, methods, isBad] of [
+    ["a generator as restoreStream", { restoreStream: generator }, true],
+    ["a restoreStream that returns a generator", { restoreStream: () => generator() }, true],
+    ["a generator as restore", { restore: generator }, true],
+    ["a restoreStream that needs no data", { restoreStream: async () => undefined }, false],
+    ["a restore that keeps a generator", { restore: () => generator() }, false],
+  ] as const)
+    it(`${isBad ? "refuses" : "accepts"} ${name}`, async () => {
+      const cluster = await Cluster.of([1], { members: { 1: url(1) } });
+      await cluster.say(1, "a");
+      await cluster.world.until(cluster.at(1).snapshot());
+      const starting = cluster.restart(1, { make: () => Object.assign(new Sentence(), methods) });
+      await (isBad ? assert.rejects(starting, { code: "BadMachine" }) : starting);
+    });
+
+  it("takes no member that has never started for release 0.1.1", async () => {
+    const cluster = await Cluster.of([1, 2]);
+    const { world } = cluster;
+    await world.until(cluster.at(1).addMember(4, url(4)));
+    await cluster.wait(500);
+    const { open } = world.disks.get(1)!;
+    world.disks.set(
+      1,
+      new Disk((owner) =>
+        open(owner).then((storage) => ({ ...storage, restored: { ...storage.restored, peerInfo: undefined } })),
+      ),
+    );
+    await cluster.restart(1);
+    await cluster.wait(1_000);
+    for (const id of [1, 2]) assert.equal(await cluster.say(id, "a", { id: "once" }), "a");
+  });
+
+  it("ends the wiped founder of a restored cluster, and not the replica that has the data", async () => {
+    const place = { members: { 1: url(1) }, cluster: "restored" };
+    const old = await Cluster.of([1], { members: place.members });
+    await old.say(1, "a");
+    const cluster = new Cluster(place);
+    await cluster.world.restore({ ...place, id: 1, backup: await old.world.until(collect(old.at(1).backup())) });
+    await cluster.world.until((await cluster.start(1)).addMember(2, url(2)));
+    await cluster.join(2);
+    await cluster.wordsAt(2);
+    cluster.world.disks.delete(1);
+    await cluster.restart(1);
+    assert.equal((await cluster.ended(1)).error.code, "LostData");
+    await cluster.wait(500);
+    assert.notEqual(cluster.at(2).status(), undefined);
+  });
+});

@@ -1,0 +1,78 @@
+/** The sites and the network of one cluster. A restore or a recovery begins a new fleet. */
+import type { Replica } from "../../replica.ts";
+import { url } from "../cluster.ts";
+import type { Context } from "./context.ts";
+import type { Command } from "./journal.ts";
+import { Ledger } from "./ledger.ts";
+import { Losses } from "./losses.ts";
+import { Network } from "./network.ts";
+import { type Run, Site } from "./site.ts";
+
+/** A process whose program can make calls. */
+export type Serving = Run & { readonly replica: Replica<number, Command> };
+
+export function membersOf(ids: Iterable<number>): Record<number, string> {
+  return Object.fromEntries(Array.from(ids, (id) => [id, url(id)]));
+}
+
+export class Fleet {
+  readonly context: Context;
+  readonly name: string;
+  readonly founders: readonly number[];
+  readonly ledger: Ledger;
+  readonly network: Network;
+  readonly sites: Map<number, Site> = new Map();
+  /** When each replica sent the newest message that has reached another. */
+  readonly respondedMs: Map<number, number> = new Map();
+  readonly #losses: Losses;
+
+  constructor(context: Context, name: string, voters: number) {
+    this.context = context;
+    this.name = name;
+    this.founders = Array.from({ length: voters }, (_, i) => i + 1);
+    this.ledger = new Ledger(context);
+    this.#losses = new Losses(context, this.sites);
+    this.network = new Network(context, {
+      mayConnect: (from, to) => this.#losses.mayConnect(from, to),
+      onDelivered: (from, message, sentMs) => {
+        this.respondedMs.set(from, Math.max(sentMs, this.respondedMs.get(from) ?? 0));
+        this.#losses.delivered(from, message, sentMs);
+      },
+    });
+    for (const id of this.founders) this.add(id);
+  }
+
+  add(id: number): Site {
+    const { context, ledger, network, founders } = this;
+    const join = !founders.includes(id);
+    const site = new Site(id, {
+      context,
+      ledger,
+      network,
+      placeOf: () => ({ cluster: this.name, join, members: membersOf(join ? this.sites.keys() : founders) }),
+      onLoss: (run) => this.#losses.started(run, ledger),
+    });
+    this.sites.set(id, site);
+    return site;
+  }
+
+  get serving(): Serving[] {
+    return [...this.sites.values()]
+      .map(({ run }) => run)
+      .filter((run): run is Serving => run?.replica !== undefined && run.remains === undefined);
+  }
+
+  /** The process whose leader task is running. If there are several, it is the one with the highest term. */
+  get leading(): Serving | undefined {
+    return this.serving
+      .filter(({ task }) => task?.signal.aborted === false)
+      .sort((a, b) => b.task!.term - a.task!.term)[0];
+  }
+
+  describe(): string {
+    const lines = [...this.sites.values()].map(
+      ({ id, service, run }) => `${id} (${service}): ${JSON.stringify(run?.replica?.status())}`,
+    );
+    return [`the voters are ${this.ledger.voters}`, ...lines].join("\n");
+  }
+}

@@ -1,0 +1,76 @@
+/** Adds and removes members, starts the new ones, and checks each change against the calls that asked for it. */
+import { hasCode, messageOf } from "@quorate/base";
+import { type ConfChange, ConfChangeType } from "@quorate/proto";
+import type { CallOptions } from "../../replica.ts";
+import { url } from "../cluster.ts";
+import type { Fleet, Serving } from "./fleet.ts";
+
+type Change = { readonly kind: "adding" | "removing"; readonly id: number };
+
+/** `denial` is an error that said that the call has changed nothing. */
+type Request = Change & { readonly calledMs: number; denial?: string };
+
+export class MemberChanges {
+  readonly #fleet: Fleet;
+  readonly #requests: Request[] = [];
+  /** For each committed change, the calls that can have caused it. */
+  readonly #causes = new Map<Change, readonly Request[]>();
+
+  constructor(fleet: Fleet) {
+    this.#fleet = fleet;
+    fleet.ledger.onChange = (change, by) => this.#committed(change, by);
+  }
+
+  get unusedId(): number {
+    const { urls, removed } = this.#fleet.ledger.members;
+    return Math.max(...this.#fleet.founders, ...[...urls.keys(), ...removed].map(Number)) + 1;
+  }
+
+  async request({ replica, id: caller }: Serving, { kind, id }: Change, options: CallOptions = {}): Promise<void> {
+    const { context, ledger } = this.#fleet;
+    const request: Request = { kind, id, calledMs: context.clock.nowMs };
+    this.#requests.push(request);
+    context.print(`${kind} ${id} at ${caller}`);
+    try {
+      await (kind === "adding" ? replica.addMember(id, url(id), options) : replica.removeMember(id, options));
+      const { urls, removed } = ledger.members;
+      if (!removed.has(BigInt(id)) && (kind === "removing" || !urls.has(BigInt(id))))
+        context.fail("members", `${kind} member ${id} succeeds without effect`);
+    } catch (error) {
+      context.print(`${kind} ${id} at ${caller}: ${messageOf(error)}`);
+      if (!hasCode(error, "OutcomeUnknown")) request.denial = messageOf(error);
+    }
+  }
+
+  checkDenials(): void {
+    for (const [{ kind, id }, causes] of this.#causes)
+      if (causes.every(({ denial }) => denial !== undefined))
+        this.#fleet.context.fail(
+          "outcomes",
+          `${kind} member ${id} took effect, although its caller got: ${causes.at(-1)?.denial}`,
+        );
+  }
+
+  #committed({ type, nodeId, id: changeId }: ConfChange, by: number): void {
+    const { context, ledger, respondedMs, founders } = this.#fleet;
+    const id = Number(nodeId);
+    // Only the changes that a program has asked for have an id.
+    if (changeId === 0n) return founders.includes(id) ? undefined : context.note("promotion", id);
+    const kind = type === ConfChangeType.ConfChangeRemoveNode ? "removing" : "adding";
+    const causes = this.#requests.filter((request) => request.kind === kind && request.id === id && !request.denial);
+    this.#causes.set({ kind, id }, causes);
+    context.note(`${kind} a member`, id);
+    const { voters } = ledger;
+    const responders = voters.filter(
+      (voter) => voter === by || (respondedMs.get(voter) ?? -1) >= (causes[0]?.calledMs ?? 0),
+    );
+    if (responders.length <= voters.length / 2)
+      context.fail(
+        "members",
+        `${kind} member ${id} leaves the voters ${voters}, of which only [${responders}] responded`,
+      );
+    if (kind === "removing" || (!voters.includes(id) && context.goesWrong(context.plan.absentRate))) return;
+    const site = this.#fleet.add(id);
+    context.clock.at(context.clock.nowMs + context.delay(context.plan.faultMs), () => site.start());
+  }
+}

@@ -1,0 +1,174 @@
+/**
+ * The simulated network, which behaves like the HTTP transport. Each link has its own delay, and keeps the order of its
+ * messages. A snapshot has a connection of its own, so it can overlap with others and outlive its sender's leadership.
+ */
+import { type Message, MessageType } from "@quorate/proto";
+import type { OpenTransport, Receiver, StateSink } from "../../ports.ts";
+import type { EventLoop } from "./clock.ts";
+import type { Context } from "./context.ts";
+
+type Endpoint = {
+  readonly id: number;
+  readonly loop: EventLoop;
+  readonly receiver: Receiver;
+  /** The members that were added as peers, or have made contact. No others can be reached. */
+  readonly peers: Set<bigint>;
+  /** Fails the snapshots that are on their way to this endpoint. */
+  readonly incoming: Set<() => void>;
+};
+
+type Link = { readonly delayMs: number; lastArrivalMs: number; cutUntilMs: number };
+
+export type NetworkDeps = {
+  readonly mayConnect: (from: number, to: number) => boolean;
+  readonly onDelivered: (from: number, message: Message, sentMs: number) => void;
+};
+
+export class Network {
+  readonly #context: Context;
+  readonly #deps: NetworkDeps;
+  readonly #endpoints = new Map<number, Endpoint>();
+  readonly #links: Link[][] = [];
+
+  constructor(context: Context, deps: NetworkDeps) {
+    this.#context = context;
+    this.#deps = deps;
+  }
+
+  transport(loop: EventLoop, hasStreams: boolean): OpenTransport {
+    return async ({ id }, receiver) => {
+      const self: Endpoint = { id: Number(id), loop, receiver, peers: new Set(), incoming: new Set() };
+      this.#endpoints.set(self.id, self);
+      const sendSnapshot = (message: Message, state?: AsyncIterable<Uint8Array>): void =>
+        this.#sendSnapshot(self, message, state);
+      return {
+        send: (messages) => {
+          for (const message of messages)
+            if (message.type === MessageType.MsgSnap) sendSnapshot(message);
+            else this.#send(self, message);
+        },
+        ...(hasStreams ? { sendSnapshot } : {}),
+        addPeer: (peer) => void self.peers.add(peer),
+        removePeer: (peer) => void self.peers.delete(peer),
+        close: async () => this.close(self.id, true),
+      };
+    };
+  }
+
+  /** Closes a replica's connections. Its peers notice that if its machine is still up, and refuses new ones. */
+  close(id: number, isNoticed: boolean): void {
+    const closed = this.#endpoints.get(id);
+    if (closed === undefined) return;
+    this.#endpoints.delete(id);
+    for (const fail of closed.incoming) fail();
+    for (const peer of isNoticed ? this.#endpoints.values() : [])
+      if (this.#isUp(id, peer.id)) this.#carry(closed, peer, () => peer.receiver.reportDown?.(BigInt(id)));
+  }
+
+  cut(from: number, to: number, ms: number): void {
+    this.#link(from, to).cutUntilMs = this.#context.clock.nowMs + ms;
+  }
+
+  #link(from: number, to: number): Link {
+    const { plan, prng } = this.#context;
+    this.#links[from] ??= [];
+    this.#links[from][to] ??= { delayMs: prng.below(prng.pick([2, plan.linkMs])), lastArrivalMs: 0, cutUntilMs: 0 };
+    return this.#links[from][to];
+  }
+
+  #isUp(from: number, to: number): boolean {
+    const { clock, isCalm } = this.#context;
+    return (isCalm || this.#link(from, to).cutUntilMs <= clock.nowMs) && this.#deps.mayConnect(from, to);
+  }
+
+  #isOpen(endpoint: Endpoint): boolean {
+    return this.#endpoints.get(endpoint.id) === endpoint;
+  }
+
+  #dial(from: Endpoint, to: bigint): Endpoint | undefined {
+    const isReachable = this.#isOpen(from) && from.peers.has(to) && this.#isUp(from.id, Number(to));
+    return isReachable ? this.#endpoints.get(Number(to)) : undefined;
+  }
+
+  #carry(from: Endpoint, to: Endpoint, arrive: () => void): void {
+    const { clock, isCalm } = this.#context;
+    const link = this.#link(from.id, to.id);
+    link.lastArrivalMs = Math.max(link.lastArrivalMs, clock.nowMs + 1 + (isCalm ? 0 : link.delayMs));
+    clock.at(link.lastArrivalMs, () => to.loop.post(() => this.#isOpen(to) && arrive()));
+  }
+
+  #send(from: Endpoint, message: Message): void {
+    const to = this.#dial(from, message.to);
+    if (to === undefined) return from.receiver.reportUnreachable(message.to);
+    const {
+      clock: { nowMs },
+      plan,
+    } = this.#context;
+    if (!this.#context.goesWrong(plan.lossRate)) this.#carry(from, to, () => this.#deliver(from, to, message, nowMs));
+  }
+
+  #deliver(from: Endpoint, to: Endpoint, message: Message, sentMs: number): boolean {
+    if (to.receiver.isIdRemoved(BigInt(from.id))) {
+      this.#carry(to, from, () => from.receiver.removed());
+      return false;
+    }
+    to.peers.add(BigInt(from.id));
+    try {
+      to.receiver.process(message);
+    } catch (error) {
+      // A replica that is starting or stopping refuses messages with a coded error.
+      if (!("code" in (error as object))) throw error;
+      return false;
+    }
+    this.#deps.onDelivered(from.id, message, sentMs);
+    return true;
+  }
+
+  #sendSnapshot(from: Endpoint, message: Message, state: AsyncIterable<Uint8Array> | undefined): void {
+    const to = this.#dial(from, message.to);
+    const report = (isDelivered = false): void => {
+      to?.incoming.delete(report);
+      from.loop.after(1, () => from.receiver.reportSnapshot(message.to, isDelivered ? "finish" : "failure"));
+    };
+    if (to === undefined) return report();
+    if (to.incoming.size > 0) this.#context.note("overlapping transfers");
+    to.incoming.add(report);
+    void this.#transfer(from, to, message, state).then((isDelivered) => to.incoming.has(report) && report(isDelivered));
+  }
+
+  /** The sender reads ahead into the connection's buffers, so a transfer can also end after its sender has exited. */
+  async #transfer(from: Endpoint, to: Endpoint, message: Message, state?: AsyncIterable<Uint8Array>): Promise<boolean> {
+    const context = this.#context;
+    const sentMs = context.clock.nowMs;
+    const chunkMs = context.prng.below(context.plan.chunkMs);
+    const travel = async (): Promise<void> => {
+      await to.loop.sleep(context.isCalm ? 1 : chunkMs);
+      const isBroken = context.goesWrong(this.#isUp(from.id, to.id) ? context.plan.breakRate : 0.2);
+      if (isBroken || !this.#isOpen(to)) throw new Error("the connection broke");
+    };
+    let sink: StateSink | undefined;
+    try {
+      const chunks: Uint8Array[] = [];
+      for await (const chunk of state ?? []) chunks.push(chunk);
+      await travel();
+      for (const chunk of chunks) {
+        sink ??= await to.receiver.createState!(message.snapshot!.metadata.index);
+        await sink.write(chunk);
+        chunk.fill(0);
+        await travel();
+      }
+      await sink?.commit();
+      // A user's transport need not deliver the message at once.
+      if (context.goesWrong(context.plan.plainRate)) await travel();
+    } catch {
+      context.note("broken transfer");
+      await sink?.abort();
+      return false;
+    }
+    context.note(
+      sink ? "streamed snapshot" : "inline snapshot",
+      `${message.snapshot?.metadata.index} from ${from.id} to ${to.id}`,
+    );
+    return this.#isOpen(to) && this.#deliver(from, to, message, sentMs);
+  }
+}

@@ -1,0 +1,262 @@
+/** The computer of one replica, and its operator, who restarts the replica and follows the advice of its errors. */
+
+import { hasCode, type Logger, messageOf, silentLogger } from "@quorate/base";
+import { MemoryDisk } from "@quorate/testkit";
+import { jsonCodec } from "../../codec.ts";
+import { openFolder, readFolder } from "../../folder.ts";
+import { openReplica } from "../../open-replica.ts";
+import type { Host, OpenStorage } from "../../ports.ts";
+import type { LeaderTerm, Replica, ReplicaEnd, ReplicaOptions } from "../../replica.ts";
+import { EventLoop } from "./clock.ts";
+import type { Context } from "./context.ts";
+import {
+  damage,
+  FOLDER,
+  filesOn,
+  hasLost,
+  PEERS,
+  type Promised,
+  peersOn,
+  promisedIn,
+  withSnapshotsOf,
+} from "./damage.ts";
+import { type Command, Journal } from "./journal.ts";
+import type { Ledger } from "./ledger.ts";
+import type { Network } from "./network.ts";
+import { INJECTED, simulatedFiles } from "./simulated-files.ts";
+import { audited } from "./snapshot-audit.ts";
+
+/** One process, from its start until it exits. */
+export type Run = {
+  readonly id: number;
+  readonly loop: EventLoop;
+  readonly journal: Journal;
+  readonly startedMs: number;
+  /** The files that the process found at its start. */
+  readonly files: readonly string[];
+  /** Undefined while the replica is starting. */
+  replica?: Replica<number, Command>;
+  /** The newest leader task, also after it has ended. */
+  task?: LeaderTerm<number, Command>;
+  isStopping: boolean;
+  hasWritten?: true;
+  /** What the replica has left, if it has opened a folder that lacks some of its promises. */
+  remains?: Promised | undefined;
+};
+
+export type SiteDeps = {
+  readonly context: Context;
+  readonly ledger: Ledger;
+  readonly network: Network;
+  readonly placeOf: (id: number) => Pick<ReplicaOptions<number>, "members" | "join" | "cluster">;
+  /** Called when a replica has started although it has lost data. */
+  readonly onLoss: (run: Run) => void;
+};
+
+export class Site {
+  readonly id: number;
+  disk: MemoryDisk = new MemoryDisk({ keptOperations: 0 });
+  /** An earlier copy of the disk. */
+  older: MemoryDisk = this.disk.clone();
+  /** The disk before its damage. It is kept until the replica has started without a loss, and writes again. */
+  undamaged: MemoryDisk | undefined;
+  run: Run | undefined;
+  version: number;
+  /** A "refused" replica has reported its damage, and waits for the operator. A "retired" one never starts again. */
+  service: "wanted" | "refused" | "retired" = "wanted";
+  stalledUntilMs = 0;
+  readonly #deps: SiteDeps;
+  readonly #hasStates: boolean;
+
+  constructor(id: number, deps: SiteDeps) {
+    const { prng, plan } = deps.context;
+    this.id = id;
+    this.#deps = deps;
+    this.version = prng.chance(plan.newVersionRate) ? 2 : 1;
+    this.#hasStates = !prng.chance(plan.plainRate);
+  }
+
+  start(): void {
+    if (this.run !== undefined || this.service !== "wanted") return;
+    const { context, ledger, network, placeOf } = this.#deps;
+    const { id, version } = this;
+    const loop = new EventLoop(context.clock);
+    const onApply = (command: Command, index: number): unknown =>
+      run.remains ?? ledger.apply(id, run.journal, command, index);
+    const run: Run = {
+      id,
+      loop,
+      startedMs: loop.now(),
+      files: filesOn(this.disk),
+      journal: new Journal({ context, loop, version, onApply }),
+      isStopping: false,
+    };
+    this.run = run;
+    context.note("start", `${id} with version ${version}`);
+    const options: ReplicaOptions<number, Command> = {
+      id,
+      ...placeOf(id),
+      ...context.plan.options,
+      machine: run.journal.machine,
+      codec: jsonCodec(),
+      storage: this.#watchedStorage(run),
+      transport: (self, receiver) => {
+        if (run.remains !== undefined) loop.nextTurn(() => this.#deps.onLoss(run));
+        return network.transport(loop, !context.prng.chance(context.plan.plainRate))(self, receiver);
+      },
+      digestEvery: 5,
+      leaderTask: (task) => this.#lead(run, task),
+      logger: this.#logger(),
+    };
+    void openReplica(options, this.hostOn(loop))
+      .then((replica) => {
+        run.replica = replica;
+        return replica.ended;
+      })
+      .catch((error: Error): ReplicaEnd => ({ reason: "failed", error }))
+      .then((end) => loop.nextTurn(() => this.#ended(end)));
+  }
+
+  stop(): void {
+    const { run } = this;
+    if (run?.replica === undefined) return;
+    run.isStopping = true;
+    run.loop.post(() => void run.replica?.stop());
+  }
+
+  /** Ends the process, with or without a power cut. It is restarted after a while. */
+  crash(losesPower: boolean = this.#deps.context.prng.chance(0.5)): void {
+    const { context, network } = this.#deps;
+    this.disk = losesPower ? this.disk.afterPowerLoss(context.prng) : this.disk.afterKill();
+    if (this.run === undefined) return;
+    context.note(losesPower ? "power cut" : "exit", this.id);
+    this.run.loop.isAlive = false;
+    // A replica can append to its log before it notices a damaged state, so the old log must not be put back.
+    if (this.undamaged && this.run.hasWritten) this.undamaged = withSnapshotsOf(this.undamaged, this.disk);
+    if (this.run.remains !== undefined && this.service === "wanted") this.service = "refused";
+    this.run = undefined;
+    network.close(this.id, !losesPower);
+    context.clock.at(context.clock.nowMs + 1 + context.delay(context.plan.faultMs), () => this.start());
+  }
+
+  damage(): void {
+    const { context } = this.#deps;
+    this.crash();
+    this.undamaged ??= this.disk.clone();
+    const records = peersOn(this.disk);
+    do context.note("damaged", `${this.id}: ${damage(this.disk, this.older, context.prng)}`);
+    while (context.prng.chance(0.3));
+    if (peersOn(this.disk) !== records) this.#deps.ledger.lostRecords.add(this.id);
+    this.disk = this.disk.clone();
+  }
+
+  /** Puts the undamaged folder back. */
+  repair(): void {
+    if (this.undamaged === undefined) return;
+    this.#deps.context.note("repair", this.id);
+    this.crash();
+    this.disk = this.undamaged;
+    this.undamaged = undefined;
+    if (this.service === "refused") this.service = "wanted";
+    this.start();
+  }
+
+  retire(): void {
+    this.service = "retired";
+    this.crash();
+  }
+
+  hostOn({ now, nextTurn, after, every }: EventLoop): Host {
+    const { prng, plan } = this.#deps.context;
+    return {
+      now,
+      nextTurn,
+      after,
+      every,
+      limits: plan.limits,
+      newOrigin: () => Uint8Array.from({ length: 8 }, () => prng.below(256)),
+    };
+  }
+
+  storageOn(loop: EventLoop, onCrash: () => void = () => this.crash()): OpenStorage {
+    const { context } = this.#deps;
+    const delayMs = (): number => Math.max(context.delay(context.plan.diskMs), this.stalledUntilMs - loop.now());
+    const files = simulatedFiles(context, { disk: this.disk, loop, delayMs, onCrash });
+    return async (owner) => {
+      const storage = await (owner.mustExist ? readFolder : openFolder)(files, FOLDER, owner);
+      const { states: _, ...plain } = storage;
+      return this.#hasStates ? storage : plain;
+    };
+  }
+
+  #watchedStorage(run: Run): OpenStorage {
+    const open = this.storageOn(run.loop);
+    return async (owner) => {
+      const storage = await open(owner);
+      const found = promisedIn(storage.restored);
+      run.remains = this.undamaged && !run.hasWritten && hasLost(this.undamaged, storage.restored) ? found : undefined;
+      if (run.remains !== undefined) return storage;
+      const watched = this.#deps.ledger.watch(this.id, audited(storage, { ...this.#deps, disk: this.disk }));
+      const save: typeof watched.save = (...parts) => {
+        run.hasWritten = true;
+        if (run.replica !== undefined) this.undamaged = undefined;
+        return watched.save(...parts);
+      };
+      const savePeerInfo = async (bytes: Uint8Array): Promise<void> => {
+        // The storage gets its first id, which the folder from before the damage lacks.
+        if (this.undamaged?.exists(PEERS) === false) run.hasWritten = true;
+        await storage.savePeerInfo?.(bytes);
+      };
+      return { ...watched, save, savePeerInfo };
+    };
+  }
+
+  async #lead(run: Run, task: LeaderTerm<number, Command>): Promise<void> {
+    const { context, ledger } = this.#deps;
+    if (run.remains !== undefined) return;
+    run.task = task;
+    context.note("leader task", this.id);
+    ledger.checkServed(`the leader task of replica ${this.id}`, run.journal, ledger.countBeforeTerm(task.term));
+    await new Promise((aborted) => task.signal.addEventListener("abort", aborted));
+    await run.loop.sleep(context.delay(300));
+  }
+
+  #ended(end: ReplicaEnd): void {
+    const { context, ledger } = this.#deps;
+    if (end.reason === "failed") this.#failed(end.error);
+    if (end.reason === "removed") {
+      if (!ledger.members.removed.has(BigInt(this.id))) context.fail("members", `member ${this.id} ends as removed`);
+      this.service = "retired";
+    }
+    this.crash(false);
+  }
+
+  #failed(error: Error): void {
+    const { context, ledger } = this.#deps;
+    context.note(`ended with ${(error as { code?: string }).code}`, `${this.id}: ${error.message}`);
+    if (error.message.includes(INJECTED)) return;
+    if (hasCode(error, "Outdated") && this.run?.journal.machine.version === 1) this.version = 2;
+    else if (ledger.members.removed.has(BigInt(this.id)) && /was removed|join: true/.test(error.message))
+      this.service = "retired";
+    else if (this.#isMistaken(error)) this.disk.remove(PEERS);
+    else if (this.undamaged === undefined) context.fail("progress", `replica ${this.id} fails: ${messageOf(error)}`);
+    else if (!["Corrupt", "LostData", "Foreign", "BadOption"].some((code) => hasCode(error, code)))
+      context.fail("progress", `damaged replica ${this.id} fails without advice: ${messageOf(error)}`);
+    else if (error.message.includes("is damaged; delete it")) this.disk.remove(PEERS);
+    else this.service = "refused";
+  }
+
+  /** If two replicas have lost their records, one may know the other only by a temporary id, as the README says. */
+  #isMistaken({ message }: Error): boolean {
+    const { lostRecords } = this.#deps.ledger;
+    return (
+      !this.undamaged && message.includes("with another storage") && lostRecords.has(this.id) && lostRecords.size > 1
+    );
+  }
+
+  #logger(): Logger {
+    const { context } = this.#deps;
+    const print = (line: string): void => context.print(`  ${this.id}: ${line}`);
+    return context.watcher.print ? { ...silentLogger, info: print, warn: print, error: print } : silentLogger;
+  }
+}
