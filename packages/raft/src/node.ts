@@ -30,6 +30,7 @@ import { x } from "./raft.ts";
 import { type Peer, RawNode } from "./raw-node.ts";
 import type { Ready } from "./ready.ts";
 import type { Status } from "./status.ts";
+import type { Progress } from "./tracker/progress.ts";
 import { NONE, type NodeId, type SnapshotStatus } from "./types.ts";
 
 /** Limit on the ticks that wait for the next `Node.run`. Further ticks are dropped with a warning. */
@@ -202,6 +203,11 @@ export class Node {
     return this.#stopped ? undefined : this.#raw.status();
   }
 
+  /** Visits each member's progress, which is cheaper than `status`; see `RawNode.withProgress`. */
+  withProgress(visit: (id: NodeId, progress: Readonly<Progress>) => void): void {
+    this.#raw.withProgress(visit);
+  }
+
   /** Stops the node. Queued proposals fail with `Stopped`. Idempotent. */
   stop(): void {
     if (this.#stopped) return;
@@ -299,9 +305,7 @@ export class Node {
   }
 
   #tryPropose(batch: readonly Proposal[]): RaftError | undefined {
-    const only = batch.length === 1 ? batch[0]?.message : undefined;
-    const message =
-      only ?? newMessage({ type: MessageType.MsgProp, entries: batch.flatMap((proposal) => proposal.message.entries) });
+    const message = batch.length === 1 ? batch[0]!.message : combined(batch);
     message.from = this.#config.id;
     if (this.#config.trace?.active) this.#config.trace.emit("Node.run", this.#config.id, { note: `${batch.length}` });
     try {
@@ -372,6 +376,12 @@ export function restartNode(config: Config, deps: NodeDeps): Node {
 
 function proposalOf(entry: Entry): Message {
   return newMessage({ type: MessageType.MsgProp, entries: [entry] });
+}
+
+function combined(batch: readonly Proposal[]): Message {
+  const entries: Entry[] = [];
+  for (const { message } of batch) for (const entry of message.entries) entries.push(entry);
+  return newMessage({ type: MessageType.MsgProp, entries });
 }
 
 function stopped(): RaftError {

@@ -20,6 +20,9 @@ export type LoggedCommand = {
   readonly command: Uint8Array;
 };
 
+/** Each head is written here first, which is cheaper than a DataView for each command. */
+const headBytes = new Uint8Array(HEAD_BYTES);
+const head = new DataView(headBytes.buffer);
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
@@ -29,12 +32,13 @@ export function encodeCommand({ id, conditions, command }: LoggedCommand, slab: 
   const name = conditions && encoder.encode(conditions.id);
   const start = name === undefined ? HEAD_BYTES : HEAD_BYTES + CONDITIONS_BYTES + name.length;
   const data = slab.allocate(start + command.length);
-  const view = new DataView(data.buffer, data.byteOffset, start);
-  view.setBigUint64(0, origin);
-  view.setUint32(8, Math.floor(sequence / 2 ** 32) + (name === undefined ? 0 : HAS_CONDITIONS));
-  view.setUint32(12, sequence);
-  view.setUint32(16, sequence - oldest);
+  head.setBigUint64(0, origin);
+  head.setUint32(8, Math.floor(sequence / 2 ** 32) + (name === undefined ? 0 : HAS_CONDITIONS));
+  head.setUint32(12, sequence);
+  head.setUint32(16, sequence - oldest);
+  data.set(headBytes);
   if (name !== undefined) {
+    const view = new DataView(data.buffer, data.byteOffset, start);
     view.setUint32(HEAD_BYTES, conditions?.version ?? 0);
     view.setUint16(HEAD_BYTES + 4, name.length);
     data.set(name, HEAD_BYTES + CONDITIONS_BYTES);

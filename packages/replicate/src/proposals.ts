@@ -7,7 +7,7 @@
  *   (sessions.ts).
  * - A command from the user's `leaderTask` is appended at most once, and only in that task's term.
  */
-import { Slab } from "@quorate/base";
+import { SerialMap, Slab } from "@quorate/base";
 import type { Proposal, ProposalDone, RaftError } from "@quorate/raft";
 import { type Conditions, encodeCommand } from "./command-codec.ts";
 import { ReplicaError } from "./errors.ts";
@@ -25,6 +25,7 @@ const RESULT_MISSED = "the command was applied or rejected, but its outcome did 
 export type Outcome<Result> = { readonly value: Result } | { readonly thrown: unknown };
 
 type Waiter<Result> = {
+  readonly sequence: number;
   readonly resolve: (result: Result) => void;
   readonly reject: (error: unknown) => void;
   readonly requestedAt: number;
@@ -54,11 +55,9 @@ export type ProposalsOptions = {
 export class Proposals<Result> {
   readonly #options: ProposalsOptions;
   /** The pending commands by sequence number, oldest first. */
-  readonly #waiting = new Map<number, Waiter<Result>>();
+  readonly #waiting = new SerialMap<Waiter<Result>>();
   readonly #blocks = new Slab(BLOCK_BYTES);
   #sequence = 0;
-  /** A lower bound on the sequence numbers of the pending commands. */
-  #oldest = 1;
   /** The first command that waits for the members to be confirmed. Later ones wait too, so as not to overtake it. */
   #confirming: number | undefined;
 
@@ -82,10 +81,22 @@ export class Proposals<Result> {
     const sequence = ++this.#sequence;
     const result = new Promise<Result>((resolve, reject) => {
       const { origin, now } = this.#options;
-      while (this.#oldest < sequence && !this.#waiting.has(this.#oldest)) this.#oldest++;
-      const data = encodeCommand({ id: { origin, sequence, oldest: this.#oldest }, conditions, command }, this.#blocks);
-      const waiter = { resolve, reject, requestedAt: now(), data, term, conditions };
-      this.#send(sequence, { ...waiter, proposal: undefined, retryAt: undefined, mayBeInLog: false });
+      const oldest = this.#waiting.oldest?.sequence ?? sequence;
+      const data = encodeCommand({ id: { origin, sequence, oldest }, conditions, command }, this.#blocks);
+      const waiter = {
+        sequence,
+        resolve,
+        reject,
+        requestedAt: now(),
+        data,
+        term,
+        conditions,
+        proposal: undefined,
+        retryAt: undefined,
+        mayBeInLog: false,
+      };
+      this.#waiting.add(sequence, waiter);
+      this.#send(waiter);
     });
     return { result, giveUp: (why) => this.#giveUp(sequence, "Aborted", why) };
   }
@@ -104,31 +115,31 @@ export class Proposals<Result> {
 
   /** Proposes the pending commands again, because the old leader may have lost them. */
   leaderChanged(): void {
-    for (const [sequence, waiter] of this.#waiting) if (waiter.retryAt !== undefined) this.#send(sequence, waiter);
+    for (const waiter of this.#waiting.values()) if (waiter.retryAt !== undefined) this.#send(waiter);
   }
 
   /** Fails commands that have timed out, and retries those that are due. Called at each tick. */
   expire(): void {
     const now = this.#options.now();
     this.#confirming = undefined;
-    for (const [sequence, waiter] of this.#waiting) {
+    for (const waiter of this.#waiting.values()) {
       if (waiter.requestedAt + this.#options.timeoutMs <= now)
-        this.#giveUp(sequence, "TimedOut", "there was no result in time");
-      else if (waiter.retryAt !== undefined && waiter.retryAt <= now) this.#send(sequence, waiter);
+        this.#giveUp(waiter.sequence, "TimedOut", "there was no result in time");
+      else if (waiter.retryAt !== undefined && waiter.retryAt <= now) this.#send(waiter);
     }
   }
 
   endLeaderTask(): void {
-    for (const [sequence, { term }] of this.#waiting)
+    for (const { sequence, term } of this.#waiting.values())
       if (term !== undefined) this.#giveUp(sequence, "Aborted", "the leader task has ended");
   }
 
   stop(why: string): void {
-    for (const sequence of [...this.#waiting.keys()]) this.#giveUp(sequence, "Stopped", why);
+    for (const { sequence } of this.#waiting.values()) this.#giveUp(sequence, "Stopped", why);
   }
 
-  #send(sequence: number, waiter: Waiter<Result>): void {
-    this.#waiting.set(sequence, waiter);
+  #send(waiter: Waiter<Result>): void {
+    const { sequence } = waiter;
     const verdict = this.#verdictOn(sequence, waiter);
     if (verdict instanceof ReplicaError) return this.#fail(sequence, verdict);
     if (verdict === "confirming") this.#confirming ??= sequence;

@@ -5,7 +5,7 @@
  */
 import { type Cancel, EMPTY_BYTES, messageOf } from "@quorate/base";
 import { Succession } from "@quorate/member";
-import type { Message } from "@quorate/proto";
+import { type Message, MessageType } from "@quorate/proto";
 import { type MemoryStorage, NONE, type Node, RaftError, type Ready, type Status } from "@quorate/raft";
 import { ChangeGate } from "./change-gate.ts";
 import { Changes } from "./changes.ts";
@@ -37,9 +37,9 @@ export type RaftMemberOptions = RaftOptions & {
   readonly catchUpEntries?: number;
 };
 
-/** The loop that handles raft's Readys. Only a loop that overlaps several Readys needs `takesReady` and `tick`. */
+/** The loop that handles raft's Readys. Only a loop that overlaps several Readys needs the optional parts. */
 type Loop = Pick<ReadyLoop, "serveReady" | "isLeader" | "appliedIndex" | "stop"> &
-  Partial<Pick<ReadyLoop, "takesReady" | "tick">>;
+  Partial<Pick<ReadyLoop, "takesReady" | "tick" | "proposedBy">>;
 
 /** The state machine on top of the log. */
 export type Application = {
@@ -213,7 +213,9 @@ export class RaftMember {
 
   /** Handles a message from the transport. Throws to reject it. */
   receive(message: Message): void {
-    const rest = this.peers.receive(message) ? this.#gate.filter(message) : undefined;
+    if (!this.peers.receive(message)) return;
+    if (message.type === MessageType.MsgProp) this.#loop.proposedBy?.(message.from);
+    const rest = this.#gate.filter(message);
     if (rest !== undefined) this.node.step(rest);
   }
 

@@ -5,6 +5,7 @@
  * It overlaps the steps that raftexample/src/raft-node.ts does one after another.
  */
 import { type Logger, messageOf, type TracePoints } from "@quorate/base";
+import { RepeatedAcks } from "@quorate/member";
 import {
   type ConfState,
   type Entry,
@@ -25,7 +26,9 @@ import {
   splitReady,
 } from "@quorate/raft";
 import { withCallbacks } from "@quorate/storage";
-import { ApplyQueue, type ApplyQueueDeps } from "./apply-queue.ts";
+import { ApplyQueue } from "./apply-queue.ts";
+import { Pacing } from "./pacing.ts";
+import type { Host } from "./ports.ts";
 import { Publisher, type PublisherDeps } from "./publisher.ts";
 import { Snapshots, type SnapshotsDeps } from "./snapshots.ts";
 import { ELECTION_TICKS } from "./start-raft.ts";
@@ -75,11 +78,14 @@ export class ReadyLoop {
   readonly #appends: AppendLine;
   readonly #publisher: Publisher;
   readonly #applies: ApplyQueue;
+  readonly #pacing: Pacing;
+  readonly #acks = new RepeatedAcks();
+  #commitIndex = 0;
   #isLeader = false;
   readonly #backlog = new LogBacklog(ELECTION_TICKS);
   #stopped = false;
 
-  constructor(deps: ReadyLoopDeps, start: StartPoint, host: ApplyQueueDeps["host"]) {
+  constructor(deps: ReadyLoopDeps, start: StartPoint, host: Pick<Host, "now" | "nextTurn" | "after">) {
     this.#deps = deps;
     this.#publisher = new Publisher(deps, start);
     this.snapshots = new Snapshots(deps, start, {
@@ -97,6 +103,8 @@ export class ReadyLoop {
       },
       start.restoring,
     );
+    const { memberId, node, peers } = deps;
+    this.#pacing = new Pacing({ memberId, node, host, send: peers.send, onFailed: (error) => this.#fatal(error) });
     const log = withCallbacks(deps.log, (error) => this.#fatal(error));
     this.#appends = new AppendLine(
       {
@@ -128,6 +136,10 @@ export class ReadyLoop {
     return this.#deps.node.status();
   }
 
+  proposedBy(follower: bigint): void {
+    this.#pacing.proposedBy(follower);
+  }
+
   tick(): void {
     this.#backlog.tick();
     this.snapshots.tick();
@@ -155,6 +167,7 @@ export class ReadyLoop {
   /** Stops taking Readys; resolves once no snapshot is being saved or restored. */
   async stop(): Promise<void> {
     this.#stopped = true;
+    this.#pacing.stop();
     this.#deps.node.stop();
     await Promise.all([this.snapshots.settled(), this.#applies.stop()]);
   }
@@ -162,15 +175,27 @@ export class ReadyLoop {
   #serve(ready: Ready): void {
     if (ready.softState !== undefined) {
       this.#isLeader = ready.softState.raftState === StateType.Leader;
+      this.#pacing.leaderChanged();
       this.#deps.onLeader?.(ready.softState.lead);
     }
     const { append, apply, messages } = splitReady(ready);
-    if (append !== undefined) this.#append(append);
+    const commit = ready.hardState?.commit ?? 0;
+    const isCommitAdvanced = commit > this.#commitIndex;
+    if (isCommitAdvanced) this.#committed(commit);
+    if (append !== undefined) this.#append(this.#acks.omit(append, isCommitAdvanced));
     // Send without waiting for the disk. This is safe because a leader counts itself towards an entry's quorum only
     // once that entry is on its disk (raft thesis 10.2.1).
     this.#send(messages);
-    if (apply !== undefined) this.#applies.add(apply);
+    if (apply !== undefined) {
+      this.#deps.storage.evict(apply.entries.at(-1)!.index);
+      this.#applies.add(apply);
+    }
     for (const { requestCtx, index } of ready.readStates) this.#deps.onReadState(requestCtx, index);
+  }
+
+  #committed(index: number): void {
+    this.#commitIndex = index;
+    if (this.#isLeader) this.#pacing.committed(index, this.#publisher.confState.voters.length);
   }
 
   #append(append: Append): void {
@@ -209,7 +234,7 @@ export class ReadyLoop {
     }
     if (plain.length === 0) return;
     this.#traceSend(plain);
-    this.#deps.peers.send(plain);
+    this.#pacing.send(plain);
   }
 
   #sendSnapshot(m: Message): void {
@@ -221,6 +246,7 @@ export class ReadyLoop {
   #fatal(error: unknown): void {
     if (this.#stopped) return;
     this.#stopped = true;
+    this.#pacing.stop();
     void this.#applies.stop();
     this.#deps.logger.error(`raft node stops: ${messageOf(error)}`);
     this.#deps.onFatal(error);

@@ -15,7 +15,14 @@ export type CommandId = {
   readonly oldest: number;
 };
 
-type Session = { readonly origin: bigint; oldest: number; readonly applied: Set<number> };
+type Session = {
+  readonly origin: bigint;
+  oldest: number;
+  /** All commands from `oldest` up to this one, exclusive, are applied. Commands usually arrive in order. */
+  next: number;
+  /** The applied commands that arrived before their turn. */
+  readonly early: Set<number>;
+};
 
 export class Sessions {
   /** Ordered from least to most recently used. */
@@ -32,15 +39,19 @@ export class Sessions {
   admit({ origin, sequence, oldest }: CommandId): boolean {
     // Skip the lookup if the previous command came from the same replica, as it usually has.
     const session = this.#last?.origin === origin ? this.#last : this.#find(origin, oldest);
-    if (sequence < session.oldest || session.applied.has(sequence)) return false;
-    session.applied.add(sequence);
-    if (oldest > session.oldest) advance(session, oldest);
+    if (sequence < session.next || session.early.has(sequence)) return false;
+    if (sequence === session.next) session.next++;
+    else session.early.add(sequence);
+    advance(session, oldest);
     return true;
   }
 
   /** Returns the sessions as JSON data, for a snapshot. */
   list(): unknown[] {
-    return [...this.#sessions].map(([origin, { oldest, applied }]) => [`${origin}`, oldest, ...applied]);
+    return [...this.#sessions.values()].map(({ origin, oldest, next, early }) => {
+      const inOrder = Array.from({ length: next - oldest }, (_, i) => oldest + i);
+      return [`${origin}`, oldest, ...inOrder, ...early];
+    });
   }
 
   /** Replaces all sessions by what `list` returned. */
@@ -48,13 +59,13 @@ export class Sessions {
     this.#sessions.clear();
     this.#last = undefined;
     for (const [origin, oldest, ...applied] of list as [string, number, ...number[]][]) {
-      this.#sessions.set(BigInt(origin), { origin: BigInt(origin), oldest, applied: new Set(applied) });
+      this.#sessions.set(BigInt(origin), { origin: BigInt(origin), oldest, next: oldest, early: new Set(applied) });
     }
   }
 
   /** Finds or creates a session, and marks it as most recently used. */
   #find(origin: bigint, oldest: number): Session {
-    const session = this.#sessions.get(origin) ?? { origin, oldest, applied: new Set() };
+    const session = this.#sessions.get(origin) ?? { origin, oldest, next: oldest, early: new Set() };
     this.#sessions.delete(origin);
     this.#sessions.set(origin, session);
     const [first = origin] = this.#sessions.keys();
@@ -65,13 +76,16 @@ export class Sessions {
 }
 
 /**
- * Drops the applied sequence numbers below `oldest`. It stops at the first number that must stay, so any numbers that
- * were applied out of order are left for a later call.
+ * Moves `next` past the commands that are applied or given up. Dropping early commands stops at the first one that must
+ * stay, so some are left for a later call.
  */
 function advance(session: Session, oldest: number): void {
-  session.oldest = oldest;
-  for (const sequence of session.applied) {
-    if (sequence >= oldest) return;
-    session.applied.delete(sequence);
+  session.oldest = Math.max(session.oldest, oldest);
+  session.next = Math.max(session.next, oldest);
+  if (session.early.size === 0) return;
+  while (session.early.delete(session.next)) session.next++;
+  for (const sequence of session.early) {
+    if (sequence >= session.next) return;
+    session.early.delete(sequence);
   }
 }

@@ -1,14 +1,8 @@
 /** The log in memory, which also knows how many bytes of payload each range of entries has. */
-import { type Entry, newEntry, type Snapshot } from "@quorate/proto";
-import { MemoryStorage } from "@quorate/raft";
+import { PackedLog } from "@quorate/member";
+import type { Entry, Snapshot } from "@quorate/proto";
 
-/**
- * A payload above this size is copied into its own buffer. A received payload is a view of the buffer of a socket read,
- * and would keep that whole buffer in memory even when no other entry uses it.
- */
-const MAX_SHARED_BYTES = 16 * 1024;
-
-export class SizedLog extends MemoryStorage {
+export class SizedLog extends PackedLog {
   /** The cumulative payload size in bytes at each log index. Element 0 belongs to the last compacted entry. */
   #totals = [0];
 
@@ -22,7 +16,7 @@ export class SizedLog extends MemoryStorage {
   }
 
   override append(entries: readonly Entry[]): void {
-    super.append(entries.map(detached));
+    super.append(entries);
     const offset = this.firstIndex() - 1;
     const totals = this.#totals;
     for (const { index, data } of entries)
@@ -44,16 +38,4 @@ export class SizedLog extends MemoryStorage {
   #totalAt(index: number): number {
     return this.#totals[Math.max(0, Math.min(index, this.lastIndex()) - this.firstIndex() + 1)]!;
   }
-}
-
-/**
- * Copies an entry for the log. The original refers to the encoded message in which it was sent or received, so keeping
- * it would double the entry's memory use.
- */
-function detached(entry: Entry): Entry {
-  const copy = newEntry(entry);
-  const { data } = entry;
-  if (data !== undefined && data.length > MAX_SHARED_BYTES && data.length < data.buffer.byteLength)
-    copy.data = new Uint8Array(data);
-  return copy;
 }
