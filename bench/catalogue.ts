@@ -40,6 +40,12 @@ export const BENCHMARKS: Catalogue = {
       takes: "2 min",
       run: ["keys-main.js"],
     },
+    library: {
+      does: "runs the same service on quorate/replicate and on hashicorp/raft",
+      needs: "Linux, and Go",
+      takes: "2 min",
+      run: ["library/main.js"],
+    },
     micro: {
       does: "measures single packages; a pattern such as raft selects some",
       takes: "90 s",
