@@ -23,6 +23,12 @@ export type Limits = {
   readonly appliedBytes: number;
   /** The entries that a leader keeps for a follower that is receiving a snapshot. */
   readonly retainedEntries: number;
+  /** The default of `snapshotEvery` for a small state. */
+  readonly snapshotEntries: number;
+  /** A larger state raises that default to one entry for this many bytes, within the two limits of a long log. */
+  readonly stateBytesPerEntry: number;
+  readonly longLogEntries: number;
+  readonly longLogBytes: number;
   /** The remembered indexes at which `apply` threw, an even number. One status has up to `reportedIndexes` of them. */
   readonly thrownIndexes: number;
   readonly reportedIndexes: number;
@@ -47,6 +53,10 @@ export const LIMITS: Limits = {
   uncommittedBytes: 1 << 30,
   appliedBytes: 256 * 1024,
   retainedEntries: 500_000,
+  snapshotEntries: 10_000,
+  stateBytesPerEntry: 1024,
+  longLogEntries: 500_000,
+  longLogBytes: 128 * 1024 * 1024,
   thrownIndexes: 65_536,
   reportedIndexes: 2_000,
   digests: 64,

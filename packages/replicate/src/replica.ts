@@ -72,7 +72,10 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
   readonly transport: OpenTransport;
   /** Replicas of a cluster with another name are refused. Default: `replicate`. */
   readonly cluster?: string | undefined;
-  /** Commands between two snapshots. Default: 10,000. */
+  /**
+   * Commands between two snapshots. The default is one for each KiB of the last snapshot's state, but no more than
+   * 500,000 or than fit into 128 MiB, and no fewer than 10,000.
+   */
   readonly snapshotEvery?: number | undefined;
   /**
    * A snapshot is also taken after this many bytes of commands. If the state is larger than this number, the state's

@@ -11,6 +11,7 @@ import { ReplicaError } from "./errors.ts";
 import { DEFAULT_CLUSTER } from "./identity.ts";
 import { Leadership } from "./leadership.ts";
 import type { ReadError } from "./linearizable-reads.ts";
+import { type LogStretch, longLogFor } from "./long-log.ts";
 import { checkedDigest, MachineRunner } from "./machine-runner.ts";
 import { memberStatus } from "./member-status.ts";
 import { type Members, newMembers } from "./members.ts";
@@ -35,7 +36,6 @@ import { continued, forAnySize, oneChunk } from "./state-stream.ts";
 import { checkConditions } from "./version-gate.ts";
 
 const DEFAULTS = {
-  snapshotEvery: 10_000,
   snapshotEveryBytes: 64 * 1024 * 1024,
   timeoutMs: 7_000,
   heartbeatMs: 100,
@@ -68,7 +68,7 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
 
   constructor(options: ReplicaOptions<Result, Command>, parts: Parts) {
     const { machine, codec } = options;
-    const snapshotEvery = options.snapshotEvery ?? DEFAULTS.snapshotEvery;
+    const snapshotEvery = options.snapshotEvery ?? parts.host.limits.snapshotEntries;
     const timeoutMs = options.timeoutMs ?? DEFAULTS.timeoutMs;
     const tickMs = options.heartbeatMs ?? DEFAULTS.heartbeatMs;
     const { host } = parts;
@@ -311,6 +311,7 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
 
   #createLoop(deps: Omit<ReadyLoopDeps, "publish">, start: StartPoint): ReadyLoop {
     const minBytes = this.#options.snapshotEveryBytes ?? DEFAULTS.snapshotEveryBytes;
+    const longLog = (): LogStretch => longLogFor(this.#runner.stateBytes, this.#parts.host.limits);
     const all: ReadyLoopDeps = {
       ...deps,
       publish: (entries) => this.#publish(entries),
@@ -321,6 +322,7 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
       },
       // Wait until the log has grown by the size of the state, so that snapshots do not dominate the disk writes.
       snapshotBytes: () => Math.max(minBytes, this.#runner.stateBytes),
+      longLog: this.#options.snapshotEvery === undefined ? longLog : undefined,
       isTransient: (error) => !hasCode(error, "BadMachine") && !this.member.isStopping,
     };
     this.#loop = new ReadyLoop(all, start, this.#parts.host);

@@ -15,6 +15,17 @@ export class SizedLog extends PackedLog {
     return this.#totalAt(upTo) - this.#totalAt(after);
   }
 
+  /** Returns the lowest index after which the log has at most these entries and bytes up to `upTo`. */
+  startWithin(upTo: number, entries: number, bytes: number): number {
+    let low = Math.max(upTo - entries, this.firstIndex() - 1);
+    for (let high = upTo; low < high; ) {
+      const middle = Math.floor((low + high) / 2);
+      if (this.bytesBetween(middle, upTo) > bytes) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
   override append(entries: readonly Entry[]): void {
     super.append(entries);
     const offset = this.firstIndex() - 1;

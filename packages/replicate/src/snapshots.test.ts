@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { LIMITS } from "./limits.ts";
 import { collect } from "./state-stream.ts";
 import { Cluster, Sentence, text, url } from "./testing/cluster.ts";
 
@@ -52,6 +53,32 @@ describe("replicate/snapshots", () => {
       }
       assert.equal(machine.snapshots, snapshots);
       assert.ok(Math.max(...sizes) > maxLogBytes / 2 && Math.max(...sizes) <= maxLogBytes, sizes.join());
+    }
+  });
+
+  it("lets only the default count follow the state, within the limits of a long log", async () => {
+    const limits = { ...LIMITS, snapshotEntries: 10, stateBytesPerEntry: 100, longLogEntries: 40, longLogBytes: 6_000 };
+    for (const [stateBytes, entryBytes, options, distance] of [
+      [4, 100, {}, 10],
+      [2_400, 100, {}, 24],
+      [90_000, 100, {}, 40],
+      [90_000, 300, {}, 20],
+      [90_000, 3_000, {}, 10],
+      [90_000, 100, { snapshotEvery: 10 }, 10],
+      [2_400, 200, { snapshotEveryBytes: 2_800 }, 14],
+    ]) {
+      const cluster = new Cluster({ ...ALONE, ...options, machine: sized(stateBytes) });
+      cluster.world.limits = limits;
+      const replica = await cluster.start(1);
+      const logBytesAt = new Map();
+      while (logBytesAt.size < 3) {
+        await cluster.say(1, "x".repeat(entryBytes - 20));
+        await cluster.wait(100);
+        const { snapshot, applied, logBytes } = replica.status();
+        if (snapshot?.index === applied) logBytesAt.set(applied, logBytes);
+      }
+      const [, second, third] = logBytesAt.keys();
+      assert.deepEqual([third - second, logBytesAt.get(third)], [distance, (distance / 2) * entryBytes]);
     }
   });
 

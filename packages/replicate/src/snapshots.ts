@@ -11,6 +11,7 @@ import type { ConfState, Message, Snapshot } from "@quorate/proto";
 import type { Status } from "@quorate/raft";
 import { ReplicaError } from "./errors.ts";
 import { LIMITS } from "./limits.ts";
+import type { LogStretch } from "./long-log.ts";
 import type { SizedLog } from "./sized-log.ts";
 
 /** Compaction keeps this many entries before the snapshot, so that a slightly lagging follower needs no snapshot. */
@@ -36,6 +37,8 @@ export type SnapshotsDeps = {
    * are limited to half this size. Default: no limit.
    */
   readonly snapshotBytes?: () => number;
+  /** While the log is within this stretch, `snapshotCount` causes no snapshot. Compaction keeps half of it. */
+  readonly longLog?: (() => LogStretch) | undefined;
   /** Whether to retry after this error from `getSnapshot`. Retries require that `tick` is called. Default: never. */
   readonly isTransient?: (error: unknown) => boolean;
   /** The number of entries that are kept before a snapshot. Default: SNAPSHOT_CATCH_UP_ENTRIES. */
@@ -212,7 +215,13 @@ export class Snapshots {
     for (const request of this.#requests) if (request.index <= index) return true;
     if (this.#retryTicks > 0) return false;
     if (this.#failures > 0 || (this.#isUnreadable && this.#repairTicks === 0)) return true;
-    return index - this.#savedIndex >= snapshotCount || storage.bytesBetween(this.#savedIndex, index) >= this.#maxBytes;
+    const [entries, bytes] = [index - this.#savedIndex, storage.bytesBetween(this.#savedIndex, index)];
+    if (bytes >= this.#maxBytes) return true;
+    return entries >= snapshotCount && (entries >= this.#longLog.entries || bytes >= this.#longLog.bytes);
+  }
+
+  get #longLog(): LogStretch {
+    return this.#deps.longLog?.() ?? { entries: 0, bytes: 0 };
   }
 
   get #maxBytes(): number {
@@ -251,10 +260,11 @@ export class Snapshots {
   /** Returns the index up to which the log may be compacted. Some entries before `index` stay for lagging followers. */
   #catchUpStart(index: number): number {
     const { storage, catchUpEntries = SNAPSHOT_CATCH_UP_ENTRIES } = this.#deps;
-    const maxBytes = this.#maxBytes / 2;
-    let start = Math.max(index - catchUpEntries, storage.firstIndex() - 1);
-    while (storage.bytesBetween(start, index) > maxBytes) start++;
-    return start;
+    const { entries, bytes } = this.#longLog;
+    return Math.min(
+      storage.startWithin(index, catchUpEntries, this.#maxBytes / 2),
+      storage.startWithin(index, Math.floor(entries / 2), Math.min(bytes, this.#maxBytes) / 2),
+    );
   }
 
   /** Lowers the compaction index `wanted` if a follower was sent a snapshot and still needs the entries after it. */

@@ -5,7 +5,7 @@
 
 import type { Cancel, Prng } from "@quorate/base";
 import type { Message } from "@quorate/proto";
-import { LIMITS } from "../limits.ts";
+import { LIMITS, type Limits } from "../limits.ts";
 import { type MemoryNetwork, memoryNetwork, memoryStorage } from "../memory.ts";
 import type { RecoverOptions, RecoveryReport, RestoreOptions } from "../offline.ts";
 import { openReplica } from "../open-replica.ts";
@@ -50,6 +50,7 @@ export class World {
   readonly disks: Map<number, Disk> = new Map();
   /** Replaces a message in transit, or drops it by returning undefined. */
   filter: (message: Message) => Message | undefined = (message) => message;
+  limits: Limits = LIMITS;
   readonly #prng: Prng;
   readonly #runs = new Map<number, Run>();
   readonly #exclusive: (() => Promise<void>)[] = [];
@@ -237,7 +238,7 @@ export class World {
       after: (ms, wake) => add(ms, undefined, wake),
       every: (ms, wake) => add(ms, ms, wake),
       newOrigin: () => Uint8Array.from({ length: 8 }, () => this.#prng.below(256)),
-      limits: LIMITS,
+      limits: this.limits,
     };
   }
 }

@@ -48,7 +48,11 @@ export type Plan = {
   readonly absentRate: number;
   readonly hasDisaster: boolean;
   readonly limits: Limits;
-  readonly options: { readonly snapshotEvery: number; readonly snapshotEveryBytes: number; readonly timeoutMs: number };
+  readonly options: {
+    readonly snapshotEvery: number | undefined;
+    readonly snapshotEveryBytes: number;
+    readonly timeoutMs: number;
+  };
   readonly log: { readonly segmentSizeBytes: number; readonly keepSegments: number; readonly keepSnapshots: number };
   readonly diskMs: number;
   readonly linkMs: number;
@@ -88,7 +92,7 @@ export function drawPlan(prng: Prng): Plan {
     hasDisaster: prng.chance(0.2),
     limits: drawLimits(prng),
     options: {
-      snapshotEvery: prng.pick([2, 4, 4, 10, 40]),
+      snapshotEvery: prng.pick([2, 4, 4, 10, 40, undefined, undefined]),
       snapshotEveryBytes: prng.pick([300, 1 << 26, 1 << 26]),
       timeoutMs: prng.pick([1_500, 7_000, 7_000]),
     },
@@ -124,6 +128,10 @@ function drawLimits(prng: Prng): Limits {
     uncommittedBytes: [300, 1_000],
     appliedBytes: [1, 100, 300],
     retainedEntries: [1, 5, 20],
+    snapshotEntries: [2, 2, 4, 4],
+    stateBytesPerEntry: [5, 40],
+    longLogEntries: [5, 12],
+    longLogBytes: [200, 600],
     thrownIndexes: [2, 4],
     reportedIndexes: [1, 2],
     digests: [1, 3],
