@@ -21,7 +21,7 @@ export type ApplyQueueDeps = {
   /** Reports to raft that a batch is done. */
   readonly respond: (responses: readonly Message[]) => void;
   /** Called whenever the queue stops applying entries and yields to the event loop. */
-  readonly afterSlice: () => void;
+  readonly afterSlice: (sliceMs: number) => void;
   readonly onFailed: (error: unknown) => void;
 };
 
@@ -82,7 +82,7 @@ export class ApplyQueue {
 
   #applySlice(): void {
     const { publisher, host, respond, afterSlice } = this.#deps;
-    const endMs = host.now() + SLICE_MS;
+    const startMs = host.now();
     for (let batch = this.#batches[0]; batch !== undefined; batch = this.#batches[0]) {
       publisher.publishEntry(batch.entries[this.#position++]!);
       if (this.#isStopped) return;
@@ -94,10 +94,10 @@ export class ApplyQueue {
       // Yield when the time is up, but never before a membership change. The log begins with one such change for each
       // initial member, and a replica that had applied only some of them would refuse the other members.
       const next = this.#batches[0]?.entries[this.#position];
-      if (host.now() >= endMs && next?.type === EntryType.EntryNormal) break;
+      if (host.now() >= startMs + SLICE_MS && next?.type === EntryType.EntryNormal) break;
     }
     if (this.#batches.length > 0) this.wake();
-    afterSlice();
+    afterSlice(host.now() - startMs);
   }
 
   #pauseFor(restoring: Promise<void> | undefined): void {

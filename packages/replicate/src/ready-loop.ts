@@ -98,7 +98,10 @@ export class ReadyLoop {
         publisher: this.#publisher,
         host,
         respond: (responses) => this.#respond(responses),
-        afterSlice: () => this.snapshots.maybeSave(),
+        afterSlice: (sliceMs) => {
+          this.#pacing.applied(sliceMs);
+          this.snapshots.maybeSave();
+        },
         onFailed: (error) => this.#fatal(error),
       },
       start.restoring,
