@@ -31,7 +31,7 @@ const MARKERS: readonly Markers[] = [
   [RAFT_NODE, "// Step 4:", "node.propose(", "});"],
   [NODE, "  propose(data: Uint8Array", "proposalOf(", "}"],
   [NODE, "  #queueProposal(proposal: Proposal)", "this.#propc.push(", "}"],
-  [NODE, "const only = batch.length", "this.#raw.step("],
+  [NODE, "const message = batch.length", "this.#raw.step("],
   ["raft/src/step.ts", "function checkTerm(", "m.term === r.term", "}"],
   ["raft/src/step.ts", "function stepByRole(", "stepLeader(r, m)", "stepCandidate(r, m)"],
   ["raft/src/step-leader.ts", "function handlePropose(", "progress.has(r.id)"],
