@@ -82,6 +82,7 @@ const tableCodec: Plugin = {
         : { path: fileOf("protojson/table-proto/index", "js") },
     );
     bundler.onResolve({ filter: /\/utf8\.js$/ }, () => ({ path: fileOf("protojson/web-utf8/index", "js") }));
+    bundler.onLoad({ filter: /[\\/]own-paths\.js$/ }, () => ({ contents: "export const OWN_PATHS = [];" }));
     bundler.onLoad({ filter: /[\\/]gen[\\/]fields\.js$/ }, () => ({ contents: clientFields(PACKAGES), loader: "ts" }));
   },
 };

@@ -1,15 +1,8 @@
 /** Lists the paths of the JSON gateway that the client and the dashboard need. Only these are bundled for browsers. */
-import {
-  AuthService,
-  ClusterService,
-  KVService,
-  LeaseService,
-  MaintenanceService,
-  type Method,
-  WatchService,
-} from "@quorate/proto";
+import { AuthService, ClusterService, KVService, LeaseService, MaintenanceService, WatchService } from "@quorate/proto";
+import { type JsonMethod, OWN_PATHS } from "./own-paths.ts";
 
-export type JsonMethod = Pick<Method<never, never>, "path" | "isClientStreaming" | "isServerStreaming">;
+export type { JsonMethod };
 
 export const CLIENT_PATHS: ReadonlyMap<string, JsonMethod> = new Map<string, JsonMethod>([
   ["/v3/kv/range", KVService.range],
@@ -53,17 +46,5 @@ export const CLIENT_PATHS: ReadonlyMap<string, JsonMethod> = new Map<string, Jso
   ["/v3/auth/role/delete", AuthService.roleDelete],
   ["/v3/auth/role/grant", AuthService.roleGrantPermission],
   ["/v3/auth/role/revoke", AuthService.roleRevokePermission],
-  // The following paths exist only in Quorate, not in etcd.
-  ["/v3/dashboard/report", byPath("/quoratepb.Dashboard/Report")],
-  ["/v3/dashboard/report-by-password", byPath("/quoratepb.Dashboard/ReportByPassword")],
-  ["/v3/dashboard/trace-write", byPath("/quoratepb.Dashboard/TraceWrite")],
-  ["/v3/dashboard/move-leader", byPath("/quoratepb.Dashboard/MoveLeader")],
-  ["/v3/dashboard/defragment", byPath("/quoratepb.Dashboard/Defragment")],
-  ["/v3/load/report", byPath("/quoratepb.Load/Report")],
-  ["/v3/warnings/report", byPath("/quoratepb.Warnings/Report")],
+  ...OWN_PATHS,
 ]);
-
-/** Describes a unary method without importing its service, which would add unused codecs to the client's bundle. */
-function byPath(path: string): JsonMethod {
-  return { path, isClientStreaming: false, isServerStreaming: false };
-}

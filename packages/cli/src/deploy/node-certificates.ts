@@ -83,7 +83,7 @@ export class Certificates {
     return new Ca(pair);
   }
 
-  /** Extends the CA that belongs to ca.key. Everything else in ca.crt stays. Returns true if its serial number is new. */
+  /** Extends the CA that belongs to ca.key, and nothing else in ca.crt. Returns true if its serial number is new. */
   async renewCa(owners: readonly Owner[]): Promise<boolean> {
     const path = join(this.#dir, "ca.crt");
     const pair = requirePair(join(this.#dir, "ca"));
