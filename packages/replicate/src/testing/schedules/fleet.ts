@@ -2,6 +2,7 @@
 import type { Replica } from "../../replica.ts";
 import { url } from "../cluster.ts";
 import type { Context } from "./context.ts";
+import { hasOnRecord } from "./damage.ts";
 import type { Command } from "./journal.ts";
 import { Ledger } from "./ledger.ts";
 import { Losses } from "./losses.ts";
@@ -49,6 +50,8 @@ export class Fleet {
       context,
       ledger,
       network,
+      strangers: () =>
+        [...this.sites.values()].filter((other) => !hasOnRecord(other.disk, id)).map((other) => other.id),
       placeOf: () => ({ cluster: this.name, join, members: membersOf(join ? this.sites.keys() : founders) }),
       onLoss: (run) => this.#losses.started(run, ledger),
     });

@@ -19,7 +19,7 @@ export class Ledger {
   /** The number of commands up to the last one whose outcome a caller has received. */
   acknowledged = 0;
   committed = 0;
-  /** The replicas whose file `peers` was damaged at some time. */
+  /** The replicas whose file `peers` was damaged at some time, or did not yet name such a replica. */
   readonly lostRecords: Set<number> = new Set();
   /** Called when replica `by` has committed a valid change, which `members` already has. */
   onChange: (change: ConfChange, by: number) => void = () => {};

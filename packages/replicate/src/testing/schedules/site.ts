@@ -49,6 +49,8 @@ export type SiteDeps = {
   readonly ledger: Ledger;
   readonly network: Network;
   readonly placeOf: (id: number) => Pick<ReplicaOptions<number>, "members" | "join" | "cluster">;
+  /** Returns the replicas that have not saved which storage this one has. */
+  readonly strangers: () => number[];
   /** Called when a replica has started although it has lost data. */
   readonly onLoss: (run: Run) => void;
 };
@@ -146,7 +148,8 @@ export class Site {
     const records = peersOn(this.disk);
     do context.note("damaged", `${this.id}: ${damage(this.disk, this.older, context.prng)}`);
     while (context.prng.chance(0.3));
-    if (peersOn(this.disk) !== records) this.#deps.ledger.lostRecords.add(this.id);
+    if (peersOn(this.disk) !== records)
+      for (const id of [this.id, ...this.#deps.strangers()]) this.#deps.ledger.lostRecords.add(id);
     this.disk = this.disk.clone();
   }
 
@@ -246,7 +249,7 @@ export class Site {
     else this.service = "refused";
   }
 
-  /** If two replicas have lost their records, one may know the other only by a temporary id, as the README says. */
+  /** If two replicas lack their records, one may know the other only by a temporary id, as the README says. */
   #isMistaken({ message }: Error): boolean {
     const { lostRecords } = this.#deps.ledger;
     return (
