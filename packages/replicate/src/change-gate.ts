@@ -25,6 +25,8 @@ import type { Host } from "./ports.ts";
 const MAX_HELD = 256;
 /** The caller's replica repeats a change while it still wants it. Otherwise it is dropped after this long. */
 const HOLD_MS = 1_500;
+/** Changes are repeated and checked only at ticks, so with a long heartbeat they are held for this many instead. */
+const HOLD_TICKS = 3;
 
 /** No entry from `probeIndex` on had been sent when the change arrived. */
 type Held = { readonly change: ConfChange; readonly probeIndex: number; readonly untilMs: number };
@@ -32,6 +34,7 @@ type Held = { readonly change: ConfChange; readonly probeIndex: number; readonly
 export type ChangeGateDeps = {
   readonly node: Node;
   readonly members: Members;
+  readonly tickMs: number;
   readonly appliedTerm: () => number;
   readonly send: (message: Message) => void;
   readonly host: Pick<Host, "now" | "nextTurn">;
@@ -91,12 +94,12 @@ export class ChangeGate {
   }
 
   #hold(change: ConfChange): void {
-    const { node, host } = this.#deps;
+    const { node, host, tickMs } = this.#deps;
     const status = node.status();
     const known = this.#held.get(change.id);
     if (status === undefined || status.lead !== status.id || (!known && this.#held.size >= MAX_HELD)) return;
     const probeIndex = known?.probeIndex ?? this.#lastIndex + 1;
-    this.#held.set(change.id, { change, probeIndex, untilMs: host.now() + HOLD_MS });
+    this.#held.set(change.id, { change, probeIndex, untilMs: host.now() + Math.max(HOLD_MS, HOLD_TICKS * tickMs) });
     if (this.#removesVoter(change) && probeIndex > this.#lastIndex)
       node.proposeAsLeader(EMPTY_BYTES, status.hardState.term);
     host.nextTurn(() => this.advance());

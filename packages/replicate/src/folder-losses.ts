@@ -1,5 +1,6 @@
 /** Refuses a folder whose other files show that its log is missing or old. Whatever a crash can leave is accepted. */
 import { hasCode } from "@quorate/base";
+import { confChangeOfEntry } from "@quorate/raft";
 import {
   type DataDir,
   decodeSnapshotFile,
@@ -10,6 +11,7 @@ import {
 } from "@quorate/storage";
 import { type FileSystem, readWhole } from "./file-system.ts";
 import { REPLACE_REPLICA } from "./intact-storage.ts";
+import { applyChange, changeProblem, newMembers, votersOf } from "./members.ts";
 import type { Identity } from "./ports.ts";
 
 /** Returns false for a new folder. The log is created first, so a folder that has only other files is not new. */
@@ -40,10 +42,28 @@ export async function checkLogEnd(
         "put the newest log back, or continue from that snapshot with recoverReplica, which loses any later commands";
       throw new StorageError("Corrupt", `${problem}; ${advice}`, { path: dir.root });
     }
+    // On this log the replica would elect itself, beside the voters that were added later.
+    if (isOnlyVoter(id, restored, restored.hardState.commit) && isOnlyVoter(id, restored, end))
+      throw new StorageError("Corrupt", `${problem}; put the newest log back, or ${REPLACE_REPLICA}`, {
+        path: dir.root,
+      });
     logger.warn(
       `${problem}, which is ignored; unless a crash interrupted the saving of that snapshot, the log has lost its end`,
     );
   }
+}
+
+/** Returns true if the log up to `index` leaves this replica as the only voter. */
+function isOnlyVoter(id: bigint, { snapshot, entries }: Restored, index: number): boolean {
+  const members = newMembers();
+  const { voters = [], learners = [] } = snapshot?.metadata.confState ?? {};
+  for (const member of [...voters, ...learners]) members.urls.set(member, `${member}`);
+  for (const learner of learners) members.learners.add(learner);
+  for (const entry of entries) {
+    const any = entry.index <= index ? confChangeOfEntry(entry) : undefined;
+    if (any?.kind === "v1" && changeProblem(members, any.change) === undefined) applyChange(members, any.change);
+  }
+  return votersOf(members).join() === `${id}`;
 }
 
 /** Returns no voters if the file is damaged. */

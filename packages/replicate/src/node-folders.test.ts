@@ -123,6 +123,17 @@ describe("replicate/node-folders", () => {
     assert.equal(await recover("cut"), "a cut-here b c d");
   });
 
+  it("does not start on a log from the time when it was the only voter, beside a later snapshot", async () => {
+    const first = await start("grown");
+    await first.propose(text("a"));
+    await first.stop();
+    const storage = await stored("grown").storage(identityOf(ALONE));
+    const metadata = newSnapshotMetadata({ index: 65, term: 2, confState: newConfState({ voters: [1n, 2n, 3n] }) });
+    await storage.saveSnapshot(newSnapshot({ metadata, data: new Uint8Array(99) }));
+    await storage.close();
+    await assert.rejects(start("grown"), { code: "Corrupt", message: /index 65; put the newest log back, or remove/ });
+  });
+
   it("ignores a snapshot whose saving a crash has interrupted, and removes it before its state is replaced", async () => {
     const first = await stored("crash").storage(identityOf(ALONE));
     await first.save(newHardState({ term: 2, commit: 5 }), entries(1, 5, 2), true);

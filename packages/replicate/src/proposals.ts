@@ -16,6 +16,8 @@ import type { Verdict } from "./version-gate.ts";
 
 /** A command without a result is proposed again after this delay. A shorter delay would add load to a slow disk. */
 const RETRY_MS = 2_000;
+/** A large command gets the time that it needs at this rate, which is 2 Mbit/s, or its copies would fill a slow link. */
+const SLOW_BYTES_PER_MS = 250;
 /** Commands are encoded into shared blocks of this size. That wastes little, because the log frees entries in order. */
 const BLOCK_BYTES = 64 * 1024;
 
@@ -152,9 +154,17 @@ export class Proposals<Result> {
     waiter.proposal = this.#options.propose(waiter.data, waiter.term, (error) => {
       waiter.retryAt = this.#options.now();
       if (error !== undefined) return this.#refused(sequence, waiter, error);
-      waiter.retryAt = waiter.term === undefined ? waiter.retryAt + RETRY_MS : undefined;
+      waiter.retryAt = waiter.term === undefined ? waiter.retryAt + this.#retryMs(waiter) : undefined;
       waiter.mayBeInLog = true;
     });
+  }
+
+  /** Even the largest command is repeated once before it times out. */
+  #retryMs({ data }: Waiter<Result>): number {
+    return (
+      RETRY_MS +
+      Math.min(Math.floor(data.length / SLOW_BYTES_PER_MS), Math.max(0, this.#options.timeoutMs - 2 * RETRY_MS))
+    );
   }
 
   #verdictOn(sequence: number, { conditions, requestedAt }: Waiter<Result>): Verdict {

@@ -245,6 +245,7 @@ export class RaftMember {
     return new ChangeGate({
       node: this.node,
       members: this.members,
+      tickMs: this.#options.tickMs,
       appliedTerm: () => this.appliedTerm,
       send: (message) => transport.send([message]),
       host: { now: host.now, nextTurn: (work) => host.nextTurn(() => this.#guard(work)) },

@@ -64,8 +64,9 @@ function blockSink({ limits, nextTurn }: FileSystem, file: StateSink): StateSink
 }
 
 const REMEDY =
-  "if the replica cannot start, put the file back from a copy, or remove this replica, move its folder aside, " +
-  "and add it again under a new id; keep the old folder until the new replica has caught up";
+  "if the replica cannot start, put the file back from a copy of its own folder, never from another replica; " +
+  "or remove this replica, move its folder aside, and add it again under a new id; " +
+  "keep the old folder until the new replica has caught up";
 
 async function* readBlocks(files: FileSystem, path: string): AsyncGenerator<Uint8Array> {
   const damaged = (problem: string, cause?: unknown): StorageError =>

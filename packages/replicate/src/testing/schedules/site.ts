@@ -18,6 +18,7 @@ import {
   type Promised,
   peersOn,
   promisedIn,
+  snapshotIndexOf,
   withSnapshotsOf,
 } from "./damage.ts";
 import { type Command, Journal } from "./journal.ts";
@@ -216,7 +217,11 @@ export class Site {
 
   async #lead(run: Run, task: LeaderTerm<number, Command>): Promise<void> {
     const { context, ledger } = this.#deps;
-    if (run.remains !== undefined) return;
+    if (run.remains !== undefined) {
+      if (run.files.some((path) => snapshotIndexOf(path) > run.remains!.lastIndex))
+        context.fail("states", `replica ${this.id} leads with a log that ends before its own snapshot`);
+      return;
+    }
     run.task = task;
     context.note("leader task", this.id);
     ledger.checkServed(`the leader task of replica ${this.id}`, run.journal, ledger.countBeforeTerm(task.term));
