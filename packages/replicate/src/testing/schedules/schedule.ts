@@ -51,6 +51,8 @@ class Schedule {
     for (const site of sites.values()) site.start();
     if (context.prng.chance(0.8)) await context.clock.within(3_000, () => this.fleet.leading !== undefined);
     await this.takeSteps(steps);
+    // Pauses add up, and the time for the recovery begins only when the last fault has ended.
+    await context.clock.sleep(Math.max(0, this.#hangsUntilMs - context.clock.nowMs));
     await checkRecovery(this.fleet, this.callers);
   }
 
