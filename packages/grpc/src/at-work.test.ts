@@ -146,13 +146,18 @@ describe("grpc/at-work", () => {
     client.tick(1_000);
     client.deadlines.advance(1_000);
     assert.deepEqual([begun.isCancelled, waiting.isCancelled], [true, true]);
-    client.deadlines.advance(1_900);
-    assert.deepEqual(
-      client.frames().map(({ id }) => id),
-      [3],
-    );
-    client.deadlines.advance(2_000);
-    assert.deepEqual(resets(client.frames()), [`1:${ErrorCode.Cancel}`]);
+    const frames = client.frames();
+    assert.deepEqual(frames.map(({ id }) => id).sort(), [0, 3]);
+    const resetsAfter = (ms) => {
+      client.tick(ms);
+      client.deadlines.advance(client.nowMs);
+      return resets(client.frames());
+    };
+    // The client is paused, and its timer with it.
+    for (let second = 0; second < 5; second++) assert.deepEqual(resetsAfter(1_000), []);
+    client.tick(500);
+    client.send(frame(FrameType.Ping, Flag.Ack, 0, frames.find(({ type }) => type === FrameType.Ping).payload));
+    assert.deepEqual([resetsAfter(500), resetsAfter(400), resetsAfter(120)], [[], [], [`1:${ErrorCode.Cancel}`]]);
   });
 
   it("stops counting a call that becomes cancellable after its handler has returned", () => {

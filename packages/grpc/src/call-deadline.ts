@@ -4,7 +4,8 @@
  *
  * The call ends at the deadline. Its stream stays open if the status waits behind unread data, or if half a message
  * has been sent. Only a reset frees such a stream, but grpc-go reports a reset inside a message as "unexpected EOF".
- * So the reset waits until the client's own timer has had time to report DeadlineExceeded.
+ * So the reset waits until the client's own timer has had time to report DeadlineExceeded. That timer cannot run while
+ * the client's process is paused, so the wait begins only when the client has responded to a ping.
  */
 import type { CallContext, Exchange } from "./call-context.ts";
 import type { Deadline } from "./deadlines.ts";
@@ -12,6 +13,8 @@ import { ErrorCode } from "./http2/frame.ts";
 import type { Stream } from "./http2/stream.ts";
 
 export const RESET_DELAY_MS = 1_000;
+/** The stream of a client that stays silent for this long after the deadline is reset anyway. */
+export const MAX_SILENCE_MS = 30_000;
 
 type Expiring = { expire(): void };
 
@@ -22,6 +25,8 @@ export class CallDeadline implements Deadline {
   slot = -1;
   /** It is undefined once the call has expired, and only the reset remains. */
   #call: Expiring | undefined;
+  /** When the call expired. It is set only while the client has sent nothing since then. */
+  #silentSinceMs: number | undefined = undefined;
   readonly #stream: Stream<Exchange>;
   readonly #context: CallContext;
 
@@ -34,12 +39,30 @@ export class CallDeadline implements Deadline {
   }
 
   onDue(): void {
-    const { connection, deadlines, now } = this.#context;
-    if (this.#call === undefined) return connection.cancel(this.#stream, ErrorCode.Cancel);
-    this.#call.expire();
+    if (this.#call !== undefined) this.#expire(this.#call);
+    else if (this.#silentSinceMs !== undefined) this.#awaitClient(this.#silentSinceMs);
+    else this.#context.connection.cancel(this.#stream, ErrorCode.Cancel);
+  }
+
+  #expire(call: Expiring): void {
+    const { connection, now } = this.#context;
+    call.expire();
     this.#call = undefined;
     if (this.#stream.isClosed) return;
-    this.dueAtMs = now() + RESET_DELAY_MS;
-    deadlines.add(this);
+    this.#silentSinceMs = now();
+    connection.askForSignOfLife();
+    this.#continueAfter(now());
+  }
+
+  #awaitClient(silentSinceMs: number): void {
+    const { connection, now } = this.#context;
+    const hasResponded = connection.lastReadAtMs >= silentSinceMs;
+    if (hasResponded || now() - silentSinceMs >= MAX_SILENCE_MS) this.#silentSinceMs = undefined;
+    this.#continueAfter(hasResponded ? connection.lastReadAtMs : now());
+  }
+
+  #continueAfter(fromMs: number): void {
+    this.dueAtMs = fromMs + RESET_DELAY_MS;
+    this.#context.deadlines.add(this);
   }
 }

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { Prng } from "@quorate/base";
 import { withSeed } from "@quorate/testkit";
-import { RESET_DELAY_MS } from "./call-deadline.ts";
+import { MAX_SILENCE_MS, RESET_DELAY_MS } from "./call-deadline.ts";
 import { HeaderField } from "./hpack/header-field.ts";
 import { ErrorCode, Flag, FrameType } from "./http2/frame.ts";
 import { newSharedUsage } from "./http2/limits.ts";
@@ -128,7 +128,11 @@ class World {
 const ENDINGS: Record<string, (world: World) => void> = {
   "their deadlines pass": (world) => {
     world.pass(2 * MAX_TIMEOUT_MS);
-    world.pass(2 * RESET_DELAY_MS);
+    world.client.send(frame(FrameType.Ping, Flag.Ack, 0, new Uint8Array(8)));
+    for (let i = 0; i < 2; i++) world.pass(RESET_DELAY_MS + 10);
+  },
+  "their client stays silent": (world) => {
+    for (const ms of [2 * MAX_TIMEOUT_MS, MAX_SILENCE_MS, 2 * RESET_DELAY_MS]) world.pass(ms);
   },
   "the client cancels them": (world) => {
     for (const id of world.openIds) world.cancel(id);

@@ -83,6 +83,8 @@ export class Connection<C, H> implements FrameEvents {
   readonly #decoder: HpackDecoder<H>;
   readonly #closed = new ClosedStreams();
   readonly #pings: PingPolicy;
+  /** The value of `#chunks` at the last `askForSignOfLife`. */
+  #askedAtChunk = -1;
   readonly #meter: LinkMeter;
   readonly #startedAtMs: number;
   /** The highest stream ID that the peer has used. */
@@ -217,6 +219,16 @@ export class Connection<C, H> implements FrameEvents {
     this.sender.goaway(MAX_STREAM_ID, ErrorCode.NoError, "");
     // Once the peer acknowledges this ping, every request that it sent before the GOAWAY has arrived.
     this.sender.ping(DRAIN_PING, 0, false);
+  }
+
+  get lastReadAtMs(): number {
+    return this.#pings.lastReadAtMs;
+  }
+
+  /** Makes a running peer send something. One ping is enough until more bytes have arrived. */
+  askForSignOfLife(): void {
+    if (this.#askedAtChunk !== this.#chunks) this.sender.ping(KEEPALIVE_PING, 0, false);
+    this.#askedAtChunk = this.#chunks;
   }
 
   /** Ends the connection with a GOAWAY, and calls `onReset` for every open stream. */

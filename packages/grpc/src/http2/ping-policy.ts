@@ -48,6 +48,10 @@ export class PingPolicy {
     this.#lastReadAtMs = nowMs;
   }
 
+  get lastReadAtMs(): number {
+    return this.#lastReadAtMs;
+  }
+
   /** Clears the count of the peer's too-early pings. Call it when we have sent headers or data. */
   resetStrikes(): void {
     this.#strikes = 0;
