@@ -41,14 +41,31 @@ export function variablesOf(file: string): Map<string, string> {
 
 /** Returns the first line that would make systemd lose a setting. It quotes no value, since that can be a secret. */
 export function lostSetting(file: string): string | undefined {
+  return firstFinding(file, problemOf);
+}
+
+/** Returns the first line that systemd probably reads differently than its author meant. */
+export function doubtfulSetting(file: string): string | undefined {
+  return firstFinding(file, doubtOf);
+}
+
+function firstFinding(file: string, find: typeof problemOf): string | undefined {
   const statements = statementsOf(file);
   let line = 1;
   for (const [i, statement] of statements.entries()) {
-    const problem = problemOf(statement, statements[i + 1]);
-    if (problem !== undefined) return `line ${line} ${problem}`;
+    const finding = find(statement, statements[i + 1]);
+    if (finding !== undefined) return `line ${line} ${finding}`;
     line += statement.text.split("\n").length - 1;
   }
   return undefined;
+}
+
+function doubtOf({ text, name }: Statement): string | undefined {
+  if (name === undefined)
+    return /^\s*[^\s#;]/.test(text) ? "is not of the form NAME=VALUE, so systemd ignores it" : undefined;
+  return /[ \t]#/.test(text.replaceAll(QUOTED, ""))
+    ? `has a #, which systemd keeps in the value of ${name}: put a comment on a line of its own, or quote the value`
+    : undefined;
 }
 
 export function problemOf({ text, name, isOpen }: Statement, next?: Statement): string | undefined {

@@ -14,7 +14,7 @@ import { lockDataDir } from "@quorate/storage";
 import { certificatesIn } from "@quorate/tls";
 import { Failure, usageError } from "../ctl/failure.ts";
 import type { Output } from "../ctl/output.ts";
-import { lostSetting } from "./env-file.ts";
+import { doubtfulSetting, lostSetting } from "./env-file.ts";
 import { type Merge, mergeVariables, mergeWhole } from "./merge.ts";
 import { Certificates, CRL, type Identity, type IssueOptions } from "./node-certificates.ts";
 import { namesIn, PRIVATE, PUBLIC, readText, requireText, update, write } from "./node-files.ts";
@@ -161,9 +161,10 @@ export class ClusterFolder {
   /** A faulty line gets only a warning here, because it must not hold up a revocation. */
   #sharedSettings(): string {
     const text = readText(this.path(SHARED_SETTINGS)) ?? "";
-    const problem = lostSetting(text);
+    const problem = lostSetting(text) ?? doubtfulSetting(text);
     if (problem !== undefined) this.#out.note(`Warning: ${this.path(SHARED_SETTINGS)}: ${problem}`);
-    return text.trim();
+    // A blank line after a backslash ends the value, so it must stay.
+    return text.trim() + (/\\\n[ \t]*\n\s*$/.test(text) ? "\n" : "");
   }
 
   #update(file: string, text: string, merge: Merge = mergeWhole, mode = PUBLIC): Promise<void> {

@@ -9,7 +9,7 @@ import { usageError } from "../ctl/failure.ts";
 import type { Output } from "../ctl/output.ts";
 import { option } from "../ctl/values.ts";
 import { driftNotes, localEditWarning } from "./drift.ts";
-import { variablesOf } from "./env-file.ts";
+import { doubtfulSetting, variablesOf } from "./env-file.ts";
 import { notEmpty } from "./flags.ts";
 import { CLUSTER_STATE, decideJoinOnly } from "./join-only.ts";
 import { changedVariables, type Merge, mergeVariables, mergeWhole } from "./merge.ts";
@@ -119,6 +119,8 @@ async function installFiles(
     folder: folder.settings,
   }))
     out.note(note);
+  const doubt = doubtfulSetting(settings);
+  if (doubt !== undefined) out.note(`Warning: ${paths.settings}: ${doubt}`);
   if (readText(paths.unit) !== folder.unit) out.note(localEditWarning(paths.unit));
   const changed = changedVariables(oldSettings, settings);
   return oldUnit !== unitText(paths) || changed.some((variable) => !FOR_EMPTY_MEMBER.test(variable));

@@ -109,7 +109,8 @@ function settingsProblem({ dir, service, name, settings }: MachineFolder, paths:
 function syntaxProblem({ dir, service, settings }: MachineFolder, paths: InstalledPaths): string | undefined {
   const file = join(dir, `${service}.env`);
   const inFolder = lostSetting(settings);
-  if (inFolder !== undefined) return `${file}: ${inFolder}`;
+  if (inFolder !== undefined)
+    return `${file}: ${inFolder}\nIf members.env has that setting, copy all of its lines from there instead.`;
   if (!pathExists(paths.settings)) return undefined;
   // Unlike the folder's file, the installed one reaches systemd with its line ends unchanged.
   if (readFileSync(paths.settings).includes("\\\r"))

@@ -477,6 +477,19 @@ describe("cli/process-deploy", { skip }, () => {
     await refuses(/CRLF/, install, m1);
   });
 
+  it("warns of a comment after a value and of a line without a name, but installs them", async () => {
+    const { ok, path, install, m1 } = released();
+    for (const [shared, isDoubtful] of [
+      ["A=8 # GiB\n", true],
+      ["A: 8\n", true],
+      ['A="8 # 9"\nB=a#b\\\n\n', false],
+    ]) {
+      writeFileSync(path("members.env"), shared);
+      assert.equal(/Warning: .*members.env: line 1/.test(await ok("init")), isDoubtful, shared);
+      assert.equal(/Warning: .*default.quorate: line/.test(await ok(install, m1)), isDoubtful, shared);
+    }
+  });
+
   it("leaves /tmp writable if the backup needs the machine's /var/tmp", async () => {
     const { ok, path, root, install } = released();
     for (const place of ["/var/tmp/backup", "/var/tmp", "/var//tmp/backup"]) {
