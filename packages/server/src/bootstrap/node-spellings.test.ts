@@ -50,6 +50,12 @@ describe("server/spellings", () => {
     assert.deepEqual(config.log.outputs.toSorted(), ["/c", "/d", "/log/a b", "C:/e", "f%20", "file:g"]);
     for (const url of ["file://log/a", "file:///a?b", "file:///a#b", "file:///a%", "file://"])
       assert.match(read(`--log-outputs=${url}`).message, /is not a URL of a local file/, url);
-    assert.match(read("--log-outputs=file:///a", "--audit-log=/a").message, /must not be one of --log-outputs/);
+    for (const [log, audit] of [
+      ["file:///a", "/a"],
+      ["/a", "file:///a"],
+      ["./a//b", "a/./b"],
+    ])
+      assert.match(read(`--log-outputs=${log}`, `--audit-log=${audit}`).message, /must not be one of --log-outputs/);
+    assert.equal(read("--audit-log=file:///a").config.audit.path, "/a");
   });
 });
