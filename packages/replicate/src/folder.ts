@@ -1,6 +1,6 @@
 /** Opens a member's folder: takes its lock, checks its owner, and gives access to its log, states and peer info. */
 
-import { concatBytes, equalBytes, hasCode } from "@quorate/base";
+import { concatBytes, equalBytes, hasCode, messageOf } from "@quorate/base";
 import { decodeWalMetadata, encodeWalMetadata, newWalMetadata } from "@quorate/proto";
 import { crc32, type DurableStorage, dataDir, parseSnapFileName, StorageError, withRemedy } from "@quorate/storage";
 import { ReplicaError } from "./errors.ts";
@@ -76,10 +76,13 @@ export async function readFolder(files: FileSystem, folder: string, owner: Ident
     const restored = await files.readLog({ dir, logger, snapshotBefore });
     checkOwner(folder, owner, restored.metadata);
     checkLog(restored, folder);
-    // This file holds no commands, so its damage must not prevent a recovery.
-    const peerInfo = await readPeerInfo(files, dir.snap).catch((error: unknown) =>
-      hasCode(error, "Corrupt") ? undefined : Promise.reject(error),
-    );
+    // This file holds no commands, so it must not prevent a recovery, even if a dying disk cannot read it.
+    const peerInfo = await readPeerInfo(files, dir.snap).catch((error: unknown) => {
+      logger.warn(
+        `continuing without ${dir.snap}/${PEER_INFO_NAME}, so a missing codec is not noticed: ${messageOf(error)}`,
+      );
+      return undefined;
+    });
     const refuse = (): Promise<never> =>
       Promise.reject(new ReplicaError("Refused", `${folder} is open only for reading`));
     const states = { ...stateFiles(files, dir.snap), create: refuse };

@@ -212,7 +212,9 @@ describe("replicate/node-folders", () => {
       const link = join(root, name, "member", path);
       rmSync(link, { recursive: true });
       symlinkSync(link, link);
-      for (const use of [recover, start]) await assert.rejects(use(name), { code, message: /ELOOP/ });
+      await assert.rejects(start(name), { code, message: /ELOOP/ });
+      if (path === "snap/peers") await recover(name);
+      else await assert.rejects(recover(name), { code, message: /ELOOP/ });
     });
 
   it("does not start empty on a folder that has snapshots but no log", async () => {
