@@ -486,7 +486,7 @@ describe("cli/process-deploy", { skip }, () => {
     ]) {
       writeFileSync(path("members.env"), shared);
       assert.equal(/Warning: .*members.env: line 1/.test(await ok("init")), isDoubtful, shared);
-      assert.equal(/Warning: .*default.quorate: line/.test(await ok(install, m1)), isDoubtful, shared);
+      assert.equal(/Warning: .*default.quorate: line/.test(await ok(install, m1)), shared.startsWith("A=8"), shared);
     }
   });
 
