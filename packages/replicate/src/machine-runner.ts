@@ -42,6 +42,7 @@ export class MachineRunner<Result, Command> {
   #restoreId: string | undefined;
   #stateBytes = 0;
   #isStopped = false;
+  #hasFailed = false;
 
   constructor(deps: MachineRunnerDeps<Result, Command>) {
     this.#deps = deps;
@@ -52,6 +53,11 @@ export class MachineRunner<Result, Command> {
   /** The size of the machine's state when it was last saved or restored. */
   get stateBytes(): number {
     return this.#stateBytes;
+  }
+
+  /** True once `apply` has failed, which can leave a command half applied. */
+  get hasFailed(): boolean {
+    return this.#hasFailed;
   }
 
   /** The highest version that any applied command has required. */
@@ -162,6 +168,7 @@ export class MachineRunner<Result, Command> {
       value = machine.apply((codec === undefined ? copy : codec.decode(copy)) as Applied<Command>, index);
     } catch (thrown) {
       if (machine.version !== undefined && !(thrown instanceof Rejection)) {
+        this.#hasFailed = true;
         const message = `apply() threw something other than a Rejection for command ${index}: ${messageOf(thrown)}`;
         throw new ReplicaError("BadMachine", message, thrown);
       }
@@ -169,6 +176,7 @@ export class MachineRunner<Result, Command> {
     }
     if (!(value instanceof Promise)) return { value };
     value.catch(() => undefined);
+    this.#hasFailed = true;
     throw new ReplicaError("BadMachine", "apply() returned a promise: the next command would not wait for it");
   }
 

@@ -17,6 +17,8 @@ import { type Members, newMembers, votersOf } from "./members.ts";
 import { MembershipBarrier } from "./membership-barrier.ts";
 import { MembershipPolicy } from "./membership-policy.ts";
 import { Addresses } from "./peers/addresses.ts";
+import { firstMembersIn, listOf } from "./peers/first-members.ts";
+import { savedFirstMembersOf } from "./peers/peer-store.ts";
 import { PeerView } from "./peers/peer-view.ts";
 import { mark } from "./peers/status.ts";
 import type { Host, ReplicaStorage, ReplicaTransport } from "./ports.ts";
@@ -256,6 +258,9 @@ export class RaftMember {
     const { id, origin, firstMembers, isJoining, logger } = this.#options;
     const { storage, transport, application, host } = this.#parts;
     const bootstraps = isEmpty(storage.restored) && !isJoining;
+    const isBlank = log.lastIndex() === 0 && !bootstraps;
+    const stored = isBlank ? undefined : (firstMembersIn(log) ?? savedFirstMembersOf(storage.restored));
+    const began = bootstraps ? listOf(firstMembers.keys()) : stored;
     return new PeerView({
       id,
       origin,
@@ -264,7 +269,7 @@ export class RaftMember {
       configured: [...firstMembers.keys()],
       acceptsStreams: storage.states !== undefined && transport.sendSnapshot !== undefined,
       isFounding: bootstraps && firstMembers.size > 1,
-      lineage: { restoreId: application.restoreId?.(), isBlank: log.lastIndex() === 0 && !bootstraps },
+      lineage: { restoreId: application.restoreId?.(), firstMembers: began, isBlank },
       storage,
       log,
       members: () => this.knownMembers,

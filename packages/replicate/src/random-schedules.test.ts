@@ -21,6 +21,7 @@ const RARE_EVENTS = [
   "overlapping transfers",
   "broken transfer",
   "handover",
+  "wrong members",
   "ended with Corrupt",
   "ended with LostData",
   "ended with Outdated",

@@ -139,6 +139,8 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
         ? this.#stopped(error.message)
         : new ReplicaError(error.code, error.message, error);
     });
+    // A later command may have failed halfway since the read was confirmed.
+    if (this.#runner.hasFailed) throw this.#stopped("this replica has ended");
   }
 
   async addMember(id: number, url: string, options?: CallOptions): Promise<void> {

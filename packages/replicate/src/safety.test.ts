@@ -362,6 +362,26 @@ describe("replicate/membership changes", () => {
     }
   });
 
+  it("fails a read if a later command fails halfway before its caller continues", async () => {
+    class Failing extends Sentence {
+      version = 1;
+      override apply(command: Uint8Array): string {
+        const result = super.apply(command);
+        if (textOf(command) === "half") throw new TypeError("a bug");
+        return result;
+      }
+    }
+    const cluster = await Cluster.of(ALL, { make: (id) => (id === 3 ? new Failing() : new Sentence()) });
+    await cluster.lead(1);
+    cluster.world.filter = (m) => (m.to === 3n && m.type === MessageType.MsgApp ? undefined : m);
+    await cluster.say(1, "a");
+    const read = assert.rejects(cluster.at(3).read(), { code: "Stopped", message: /a bug/ });
+    await cluster.wait(100);
+    await cluster.say(1, "half");
+    cluster.world.filter = (m) => m;
+    await cluster.world.until(read);
+  });
+
   it("ends a replica whose log begins with other first members than the leader's", async () => {
     const members = { ...MEMBERS, 4: url(4) };
     const other = await Cluster.of([2, 3, 4], { members });
@@ -396,7 +416,7 @@ describe("replicate/lost data", () => {
     await cluster.start(3);
     for (const join of [false, false, true]) {
       await cluster.start(2, { join });
-      await assertFails(cluster, 2, { code: "LostData", message: /^replica 2 has lost its data: .* under a new id$/ });
+      await assertFails(cluster, 2, { code: "LostData", message: /^replica 2 has lost its data: .* under a new id\. If .* recoverReplica$/ });
     }
     await cluster.start(1);
     assert.equal(await cluster.wordsAt(3), "a b");

@@ -42,6 +42,8 @@ function problemOf(id: bigint, version: number, { members, records }: VersionGat
   const record = records.of(id);
   if (record === undefined)
     return version > 0 && !members.learners.has(id) ? "has not reported its version yet" : undefined;
+  if (record.isLegacy && record.disk === undefined)
+    return "must respond once, because nobody has a record that its release supports command ids and versions";
   if (record.isLegacy) return "runs a release of quorate without command ids and versions";
   return record.version < version ? `has version ${record.version}, not ${version}` : undefined;
 }

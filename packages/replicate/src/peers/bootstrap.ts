@@ -6,12 +6,13 @@
  * peer may have been added later, or may have started late with the current members.
  */
 import type { Logger } from "@quorate/base";
-import type { Message } from "@quorate/proto";
+import { type Message, MessageType } from "@quorate/proto";
 import type { MemoryStorage } from "@quorate/raft";
 import { bad } from "../check-options.ts";
 import type { ReplicaError } from "../errors.ts";
 import type { Members } from "../members.ts";
-import { contradictsFirstMembers, firstMembersIn, listOf } from "./first-members.ts";
+import { contradictsFirstMembers, isBootstrapEntry } from "./first-members.ts";
+import type { Lineage } from "./lineage.ts";
 import { REPLACE_IT } from "./lost-data.ts";
 import type { PeerStatus, StartCheck } from "./status.ts";
 
@@ -26,24 +27,19 @@ type BootstrapDeps = {
 /** Each method that returns an error does so if this replica must end. */
 export class Bootstrap {
   readonly #deps: BootstrapDeps;
-  /** The ids of the cluster's initial members. It is set only if this replica started empty and without `join`. */
-  readonly #configured: string | undefined;
+  readonly #lineage: Lineage;
   /** The peers for which a mismatch of the initial members has been logged. */
   readonly #warned = new Set<bigint>();
   #isFounding: boolean;
 
-  constructor(deps: BootstrapDeps) {
+  constructor(deps: BootstrapDeps, lineage: Lineage) {
     this.#deps = deps;
     this.#isFounding = deps.isFounding;
-    this.#configured = deps.isFounding ? listOf(deps.members().urls.keys()) : undefined;
+    this.#lineage = lineage;
   }
 
   get isFounding(): boolean {
     return this.#isFounding;
-  }
-
-  get firstMembers(): string | undefined {
-    return this.#configured ?? firstMembersIn(this.#deps.log);
   }
 
   /** Stops waiting for an agreement, which a peer of release 0.1.1 never gives. */
@@ -57,8 +53,13 @@ export class Bootstrap {
     return bad(`replica ${this.#deps.id} is not among the first members of replica ${id}'s cluster; ${advice}`);
   }
 
-  checkAppend(message: Message): ReplicaError | undefined {
-    if (!contradictsFirstMembers(message, this.#deps.log)) return undefined;
+  /** A replica that has only its own list in its log, and finds that a leader has another, can never follow. */
+  checkAppend(message: Message, sender: PeerStatus | undefined): ReplicaError | undefined {
+    const { log } = this.#deps;
+    const isFromLeader = message.type === MessageType.MsgApp || message.type === MessageType.MsgHeartbeat;
+    const differs =
+      isFromLeader && this.#lineage.hasOtherFirstMembers(sender) && isBootstrapEntry(log, log.lastIndex());
+    if (!differs && !contradictsFirstMembers(message, log)) return undefined;
     const problem = `began with other first members than the cluster that replica ${message.from} leads`;
     return bad(`replica ${this.#deps.id} ${problem}; ${REPLACE_IT}, with join: true`);
   }
@@ -72,7 +73,7 @@ export class Bootstrap {
     { isFounding, firstMembers }: PeerStatus,
     accepting: readonly (PeerStatus | undefined)[],
   ): ReplicaError | undefined {
-    const own = this.firstMembers;
+    const own = this.#lineage.own.firstMembers;
     if (firstMembers === undefined || firstMembers === own) {
       const agreeing = accepting.filter((status) => (status?.firstMembers ?? own) === own);
       this.#isFounding = isFounding && 2 * (agreeing.length + 1) <= this.#deps.members().urls.size;

@@ -14,15 +14,19 @@ export function listOf(ids: Iterable<bigint>): string {
   return [...ids].sort((a, b) => Number(a - b)).join(", ");
 }
 
-/** Returns the initial members, formatted by `listOf`, or undefined if the log no longer has its first entries. */
+/**
+ * Returns the initial members, formatted by `listOf`. Returns undefined if the log no longer has its first entries, or if
+ * it has no later entry. A crash or a small message may then have cut the list short.
+ */
 export function firstMembersIn(log: MemoryStorage): string | undefined {
   const ids: bigint[] = [];
-  for (let index = 1; isBootstrapEntry(log, index); index++) {
+  let index = 1;
+  for (; isBootstrapEntry(log, index); index++) {
     const [entry] = log.entries(index, index + 1, Number.POSITIVE_INFINITY);
     const change = entry && confChangeOfEntry(entry);
     if (change?.kind === "v1") ids.push(change.change.nodeId);
   }
-  return ids.length === 0 ? undefined : listOf(ids);
+  return ids.length === 0 || index > log.lastIndex() ? undefined : listOf(ids);
 }
 
 /**

@@ -10,6 +10,7 @@ import { type Members, votersOf } from "../members.ts";
 import type { PeerRecord, PeerStatus } from "./status.ts";
 
 export const REPLACE_IT = "remove it from the cluster, and add it again under a new id";
+const WITHOUT_QUORUM = "If the others have no quorum, continue from one of them with recoverReplica";
 
 type Self = {
   readonly id: bigint;
@@ -28,7 +29,7 @@ export function isWiped(
 
 export function wipedError(id: bigint, witness: bigint): ReplicaError {
   const problem = `replica ${id} has lost its data: replica ${witness} knows it with another storage`;
-  return new ReplicaError("LostData", `${problem}; put its storage back, or ${REPLACE_IT}`);
+  return new ReplicaError("LostData", `${problem}; put its storage back, or ${REPLACE_IT}. ${WITHOUT_QUORUM}`);
 }
 
 /**
@@ -49,7 +50,7 @@ export function regressionError(self: Self, peer: bigint, text: string): Replica
   if (missing === undefined) return undefined;
   return new ReplicaError(
     "LostData",
-    `replica ${id} has lost data: ${missing}; put its newest data back, or ${REPLACE_IT}`,
+    `replica ${id} has lost data: ${missing}; put its newest data back, or ${REPLACE_IT}. ${WITHOUT_QUORUM}`,
   );
 }
 

@@ -16,6 +16,8 @@ type Stored = {
   readonly restoreMark?: string;
   /** True if the replica last ran with the option `codec`. Releases before 0.5.0 do not record that. */
   readonly usesCodec?: boolean | undefined;
+  /** Releases before 0.6.0 do not record the first members, and drop them when they save this file. */
+  readonly firstMembers?: string | undefined;
 };
 
 function storedIn({ isNew, peerInfo }: Restored): Stored | undefined {
@@ -24,6 +26,10 @@ function storedIn({ isNew, peerInfo }: Restored): Stored | undefined {
 
 export function restoreMarkOf(restored: Restored): string | undefined {
   return storedIn(restored)?.restoreMark;
+}
+
+export function savedFirstMembersOf(restored: Restored): string | undefined {
+  return storedIn(restored)?.firstMembers;
 }
 
 /** Returns what a stopped replica has recorded about itself. */
@@ -44,6 +50,7 @@ export async function markRestore(storage: ReplicaStorage, disk: string, restore
 type PeerStoreDeps = {
   readonly storage: ReplicaStorage;
   readonly usesCodec: boolean;
+  readonly lineage: { readonly firstMembers?: string | undefined };
   readonly onFailed: (error: unknown) => void;
 };
 
@@ -59,13 +66,14 @@ export class PeerStore {
   readonly #usesCodec: boolean;
   readonly #onSaved: () => void;
   readonly #onFailed: (error: unknown) => void;
+  #firstMembers: string | undefined;
   #saving: Promise<void> | undefined;
   #hasChanged = false;
 
   /**
    * @param run A random string, which becomes the storage's id if it has none.
    */
-  constructor({ storage, usesCodec, onFailed }: PeerStoreDeps, run: string, onSaved: () => void) {
+  constructor({ storage, usesCodec, lineage, onFailed }: PeerStoreDeps, run: string, onSaved: () => void) {
     const { restored } = storage;
     const stored = storedIn(restored);
     this.#storage = storage;
@@ -77,7 +85,14 @@ export class PeerStore {
     this.isUpgraded = this.isPersistent && stored === undefined && !this.startedEmpty;
     this.peers = new Map(stored?.peers.map(([id, record]) => [BigInt(id), record]));
     this.differences = new Map(stored?.differences.map(([id, difference]) => [BigInt(id), difference]));
-    if (stored === undefined || (stored.usesCodec ?? false) !== usesCodec) this.save();
+    this.#firstMembers = lineage.firstMembers;
+    const { usesCodec: usedCodec = false, firstMembers } = stored ?? {};
+    if (stored === undefined || usedCodec !== usesCodec || firstMembers !== this.#firstMembers) this.save();
+  }
+
+  saveFirstMembers(firstMembers: string): void {
+    this.#firstMembers = firstMembers;
+    this.save();
   }
 
   /** False for a storage without `savePeerInfo`: nothing then survives a restart. */
@@ -107,6 +122,7 @@ export class PeerStore {
         disk,
         startedEmpty,
         usesCodec: this.#usesCodec,
+        firstMembers: this.#firstMembers,
         peers: withStringKeys(this.peers),
         differences: withStringKeys(this.differences),
       };

@@ -15,10 +15,10 @@ import { type Members, votersOf } from "../members.ts";
 import type { Host, ReplicaStorage } from "../ports.ts";
 import { Bootstrap } from "./bootstrap.ts";
 import { Divergences } from "./divergences.ts";
-import { isBootstrapEntry } from "./first-members.ts";
+import { firstMembersIn, isBootstrapEntry } from "./first-members.ts";
 import { Lineage, type LineageStatus } from "./lineage.ts";
 import { Liveness } from "./liveness.ts";
-import { isWiped, regressionError, wipedError } from "./lost-data.ts";
+import { isWiped, REPLACE_IT, regressionError, wipedError } from "./lost-data.ts";
 import { PeerStore } from "./peer-store.ts";
 import { MAX_PEERS, Records } from "./records.ts";
 import { isFromLegacy, type PeerStatus, type StartCheck, statusIn, statusMessage } from "./status.ts";
@@ -75,12 +75,12 @@ export class PeerView {
 
   constructor(deps: PeerViewDeps) {
     this.#deps = deps;
-    this.#lineage = new Lineage(deps.lineage);
+    this.#lineage = new Lineage(deps.lineage, (list) => this.#store.saveFirstMembers(list));
     this.#run = toHex(deps.origin);
     this.#store = new PeerStore(deps, this.#run, () => this.#sendDue());
     this.#acks = new PeerAckTracker(deps.log);
     this.#startCommit = deps.storage.restored.hardState.commit;
-    this.#bootstrap = new Bootstrap(deps);
+    this.#bootstrap = new Bootstrap(deps, this.#lineage);
     this.liveness = new Liveness(deps.id, deps.host.now);
     this.records = new Records(deps, this.#store);
     this.divergences = new Divergences(deps, this.#store);
@@ -106,9 +106,9 @@ export class PeerView {
       return false;
     }
     if (isFromLegacy(message)) this.#noteLegacy(from, peer);
-    if (peer.hasAccepted && !this.#lineage.admit(message, peer.status)) return false;
-    if (peer.hasAccepted) this.#fail(this.#bootstrap.checkAppend(message));
-    if (this.#isStopped) return false;
+    if (peer.hasAccepted ? !this.#lineage.isForeign(peer.status) : this.#isOfOtherFounding(peer.status))
+      this.#fail(this.#bootstrap.checkAppend(message, peer.status));
+    if (this.#isStopped || (peer.hasAccepted && !this.#lineage.admit(message, peer.status))) return false;
     this.#acks.note(message);
     // A request for a transfer names its target as the sender, whoever has sent it.
     if (peer.hasAccepted && message.type !== MessageType.MsgTransferLeader) this.liveness.received(from);
@@ -126,6 +126,7 @@ export class PeerView {
       const peer = this.#peerOf(id);
       if (peer !== undefined) peer.isStatusDue = true;
     }
+    if (this.#lineage.own.firstMembers === undefined) this.#lineage.learnFirstMembers(firstMembersIn(this.#deps.log));
     this.records.presumeLegacy(this.#deps.appliedIndex() >= this.#startCommit);
     this.#sendDue();
   }
@@ -151,7 +152,8 @@ export class PeerView {
     // Reply at once to a peer that has just started. Other senders get a reply at the next tick, even non-members.
     peer.isStatusDue = true;
     if (isNewRun) this.#deps.host.nextTurn(() => this.#sendDue(peer));
-    if (this.#lineage.isForeign(status)) return this.#refuseForeign(id, peer, isNewRun);
+    if (this.#lineage.isForeign(status) || this.#isOfOtherFounding(status))
+      return this.#refuseForeign(id, peer, isNewRun);
     if (isNewRun || peer.startCheck === undefined) peer.startCheck = this.#checkStart(id, status);
     if (!peer.hasAccepted && status.startCheck?.run === this.#run) this.#applyStartCheck(id, peer, status.startCheck);
     if (this.isFounding && peer.hasAccepted && !this.#isStopped) this.#checkBootstrap(id, status);
@@ -162,8 +164,13 @@ export class PeerView {
     this.divergences.compare(id, status);
   }
 
+  /** While either replica is still founding, `Bootstrap` handles a difference, and no log needs to be discarded. */
+  #isOfOtherFounding(status: PeerStatus | undefined): boolean {
+    return !this.isFounding && status?.isFounding === false && this.#lineage.hasOtherFirstMembers(status);
+  }
+
   /**
-   * Handles a peer that was not restored from the same backup as this replica. The peer's storage id is deliberately
+   * Handles a peer that has other first members, or was not restored from the same backup as this replica. The peer's storage id is deliberately
    * not recorded. Restoring the right backup will give the peer a new storage id, which must not look like a wipe.
    */
   #refuseForeign(id: bigint, peer: Peer, isNewRun: boolean): void {
@@ -174,13 +181,22 @@ export class PeerView {
     if (this.#lineage.own.restoreId === undefined && isWiped(this.#store, record))
       return this.#fail(wipedError(self, id));
     if (peer.status && peer.status.restoreId === undefined && isWiped(peer.status, this.records.of(id))) return;
+    if (!this.#lineage.isForeign(peer.status)) {
+      const lists = `${this.#lineage.own.firstMembers} and ${peer.status?.firstMembers}`;
+      const advice = `stop the one whose list is wrong, ${REPLACE_IT}, with join: true`;
+      if (isNewRun)
+        logger.error(
+          `replicas ${self} and ${id} began with the first members ${lists}, so they ignore each other; ${advice}`,
+        );
+      return;
+    }
     const problem = `replicas ${self} and ${id} were not restored from the same backup with the same members`;
     const voters = votersOf(members());
     const foreign = voters.filter((voter) => this.#lineage.isForeign(this.statusOf(voter)));
     const fail = (advice: string): void => this.#fail(new ReplicaError("Foreign", `${problem}; ${advice}`));
     if (this.isFounding) fail(`restore replica ${self} too, or start it with join: true`);
     else if (2 * foreign.length > voters.length && !foreign.some((voter) => this.statusOf(voter)?.isFounding))
-      fail("restore all replicas from one backup");
+      fail(`restore replica ${self} from the same backup as the others, into an empty storage`);
     else if (isNewRun) logger.error(`${problem}, so they ignore each other; ${ONE_CLUSTER}`);
   }
 
@@ -254,7 +270,6 @@ export class PeerView {
       startedEmpty,
       isDurable: isPersistent || log.lastIndex() > 0,
       isFounding: this.isFounding,
-      firstMembers: this.isFounding || status?.isFounding ? this.#bootstrap.firstMembers : undefined,
       version,
       applied: appliedIndex(),
       acceptsStreams,

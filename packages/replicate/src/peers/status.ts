@@ -58,8 +58,6 @@ export type PeerStatus = LineageStatus & {
   readonly isDurable: boolean;
   /** The sender is bootstrapping: it is about to write the first entries of a new cluster. */
   readonly isFounding: boolean;
-  /** The sender's list of initial members, formatted by `listOf`. Missing if unknown. */
-  readonly firstMembers?: string | undefined;
   readonly version: number;
   readonly applied: number;
   readonly acceptsStreams: boolean;

@@ -45,7 +45,7 @@ export async function beginAgain(old: Fleet, { backup, commands }: Callers): Pro
 async function recoverAny(old: Fleet, fleet: Fleet, held: ReadonlyMap<number, number>): Promise<Beginning> {
   const { context, ledger } = old;
   const survivors: (LogEnd & { readonly site: Site })[] = [];
-  for (const site of old.sites.values())
+  for (const site of [...old.sites.values()].filter(({ wrongMembers }) => wrongMembers === undefined))
     await inspectReplica(stored(old, site)).then(
       (end) => survivors.push({ ...end, site }),
       (error: unknown) => hasCode(error, "BadOption") || Promise.reject(error),

@@ -62,7 +62,7 @@ export class Fleet {
   get serving(): Serving[] {
     return [...this.sites.values()]
       .map(({ run }) => run)
-      .filter((run): run is Serving => run?.replica !== undefined && run.remains === undefined);
+      .filter((run): run is Serving => run?.replica !== undefined && run.remains === undefined && !run.isMisconfigured);
   }
 
   /** The process whose leader task is running. If there are several, it is the one with the highest term. */

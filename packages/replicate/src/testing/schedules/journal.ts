@@ -60,6 +60,10 @@ export class Journal {
     const { context, loop, version, onApply } = this.#deps;
     this.#checkWhole("apply");
     if ((command.version ?? 1) > version) throw new Error("an unknown kind of command");
+    if (context.goesWrong(context.plan.applyFailRate)) {
+      this.state.push(Number.NaN);
+      throw new Error(INJECTED);
+    }
     onApply?.(command, index);
     loop.block(context.delay(context.plan.applyMs));
     const position = this.state.push(command.n) - 1;

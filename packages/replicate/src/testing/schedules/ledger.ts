@@ -21,6 +21,8 @@ export class Ledger {
   committed = 0;
   /** The replicas whose file `peers` was damaged at some time, or did not yet name such a replica. */
   readonly lostRecords: Set<number> = new Set();
+  /** A replica has started with a wrong list. Until the others have written theirs, either side may end. */
+  hasMetWrongMembers = false;
   /** Called when replica `by` has committed a valid change, which `members` already has. */
   onChange: (change: ConfChange, by: number) => void = () => {};
   readonly #context: Context;

@@ -66,6 +66,12 @@ export type Plan = {
   readonly applyMs: number;
   readonly snapshotMs: number;
   readonly restoreMs: number;
+  /** How often `apply` fails halfway, which must end the replica. */
+  readonly applyFailRate: number;
+  /** The step before which the last of the first members starts. */
+  readonly lateStep: number;
+  /** The late member's operator lists other first members. */
+  readonly hasWrongMembers: boolean;
 };
 
 export function drawPlan(prng: Prng): Plan {
@@ -111,6 +117,9 @@ export function drawPlan(prng: Prng): Plan {
     applyMs: prng.pick([0, 0, 8, 30]),
     snapshotMs: prng.pick([0, 30, 500]),
     restoreMs: prng.pick([0, 100, 700, 2_000, 5_000]),
+    applyFailRate: prng.pick([0, 0, 0, 0.05]),
+    lateStep: prng.pick([0, 0, 0, prng.below(60)]),
+    hasWrongMembers: prng.chance(0.6),
   };
 }
 

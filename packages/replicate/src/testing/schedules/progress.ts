@@ -31,7 +31,8 @@ export async function checkRecovery(fleet: Fleet, callers: Callers): Promise<voi
 async function attend(fleet: Fleet, { changes }: Callers, site: Site): Promise<void> {
   const { context, ledger, leading } = fleet;
   site.start();
-  if (site.service !== "refused" && site.run?.remains === undefined) return;
+  if (site.service === "retired") return;
+  if (site.service !== "refused" && site.run?.remains === undefined && site.wrongMembers === undefined) return;
   if (leading !== undefined && context.prng.chance(0.5)) {
     await unlessExited(fleet, leading, changes.request(leading, { kind: "removing", id: site.id }));
     if (ledger.members.removed.has(BigInt(site.id))) {
@@ -90,7 +91,7 @@ export async function checkHandover(fleet: Fleet, callers: Callers): Promise<voi
   const { voters, committed } = ledger;
   // A replica that is still starting votes too.
   const staying = [...fleet.sites.values()]
-    .flatMap(({ run, undamaged }) => (run && !undamaged ? [run] : []))
+    .flatMap(({ run, undamaged }) => (run && !undamaged && !run.isMisconfigured ? [run] : []))
     .filter(({ id, isStopping }) => voters.includes(id) && !isStopping);
   const hasCurrent = staying.some(({ replica }) => replica?.status()?.applied === committed);
   const isChanging = callers.pending.some((call) => call === "removeMember" || call === "transferLeadership");

@@ -6,7 +6,7 @@
 import { Callers } from "./callers.ts";
 import { Context, type Finding, type Watcher } from "./context.ts";
 import { beginAgain } from "./disaster.ts";
-import { Fleet } from "./fleet.ts";
+import { Fleet, membersOf } from "./fleet.ts";
 import type { Fault } from "./plan.ts";
 import { checkHandover, checkRecovery } from "./progress.ts";
 import type { Site } from "./site.ts";
@@ -48,9 +48,14 @@ class Schedule {
 
   async run(steps: number): Promise<void> {
     const { context, sites } = this.fleet;
+    const { lateStep } = context.plan;
+    const late = lateStep > 0 && sites.size >= 3 ? sites.get(sites.size) : undefined;
+    if (late !== undefined) late.service = "retired";
     for (const site of sites.values()) site.start();
     if (context.prng.chance(0.8)) await context.clock.within(3_000, () => this.fleet.leading !== undefined);
-    await this.takeSteps(steps);
+    await this.takeSteps(Math.min(lateStep, steps));
+    if (late !== undefined) this.#startLate(late);
+    await this.takeSteps(steps - lateStep);
     // Pauses add up, and the time for the recovery begins only when the last fault has ended.
     await context.clock.sleep(Math.max(0, this.#hangsUntilMs - context.clock.nowMs));
     await checkRecovery(this.fleet, this.callers);
@@ -67,6 +72,20 @@ class Schedule {
         site.older = site.disk.clone();
       await clock.sleep(prng.below(plan.stepMs));
     }
+  }
+
+  /** A wrong list is not combined with damage or a restore, which remove the evidence against it. */
+  #startLate(site: Site): void {
+    const { context, founders, ledger, name } = this.fleet;
+    const { plan, prng } = context;
+    const listed = [...founders, founders.length + 1].filter((id) => id === site.id || prng.chance(0.5));
+    if (plan.hasWrongMembers && name === "first" && !plan.faults.includes("damage") && `${listed}` !== `${founders}`) {
+      context.note("wrong members", `${site.id}: ${listed}`);
+      site.wrongMembers = membersOf(listed);
+      ledger.hasMetWrongMembers = true;
+    }
+    site.service = "wanted";
+    site.start();
   }
 
   #makeCalls(): void {

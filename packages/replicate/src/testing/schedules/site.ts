@@ -18,6 +18,7 @@ import {
   type Promised,
   peersOn,
   promisedIn,
+  promisedOn,
   snapshotIndexOf,
   withSnapshotsOf,
 } from "./damage.ts";
@@ -40,6 +41,8 @@ export type Run = {
   /** The newest leader task, also after it has ended. */
   task?: LeaderTerm<number, Command>;
   isStopping: boolean;
+  /** The process has other first members than its cluster, so it must never take part. */
+  readonly isMisconfigured: boolean;
   hasWritten?: true;
   /** What the replica has left, if it has opened a folder that lacks some of its promises. */
   remains?: Promised | undefined;
@@ -68,6 +71,8 @@ export class Site {
   /** A "refused" replica has reported its damage, and waits for the operator. A "retired" one never starts again. */
   service: "wanted" | "refused" | "retired" = "wanted";
   stalledUntilMs = 0;
+  /** The option `members`, until the operator has corrected it. */
+  wrongMembers: Record<number, string> | undefined;
   readonly #deps: SiteDeps;
   readonly #hasStates: boolean;
 
@@ -82,10 +87,12 @@ export class Site {
   start(): void {
     if (this.run !== undefined || this.service !== "wanted") return;
     const { context, ledger, network, placeOf } = this.#deps;
-    const { id, version } = this;
+    const { id, version, wrongMembers } = this;
     const loop = new EventLoop(context.clock);
     const onApply = (command: Command, index: number): unknown =>
-      run.remains ?? ledger.apply(id, run.journal, command, index);
+      run.isMisconfigured
+        ? context.fail("states", `replica ${id} applies a command, although it began with other first members`)
+        : (run.remains ?? ledger.apply(id, run.journal, command, index));
     const run: Run = {
       id,
       loop,
@@ -93,12 +100,14 @@ export class Site {
       files: filesOn(this.disk),
       journal: new Journal({ context, loop, version, onApply }),
       isStopping: false,
+      isMisconfigured: wrongMembers !== undefined,
     };
     this.run = run;
     context.note("start", `${id} with version ${version}`);
     const options: ReplicaOptions<number, Command> = {
       id,
       ...placeOf(id),
+      ...(wrongMembers && { members: wrongMembers }),
       ...context.plan.options,
       machine: run.journal.machine,
       codec: jsonCodec(),
@@ -199,7 +208,7 @@ export class Site {
       const storage = await open(owner);
       const found = promisedIn(storage.restored);
       run.remains = this.undamaged && !run.hasWritten && hasLost(this.undamaged, storage.restored) ? found : undefined;
-      if (run.remains !== undefined) return storage;
+      if (run.remains !== undefined || run.isMisconfigured) return storage;
       const watched = this.#deps.ledger.watch(this.id, audited(storage, { ...this.#deps, disk: this.disk }));
       const save: typeof watched.save = (...parts) => {
         run.hasWritten = true;
@@ -217,6 +226,7 @@ export class Site {
 
   async #lead(run: Run, task: LeaderTerm<number, Command>): Promise<void> {
     const { context, ledger } = this.#deps;
+    if (run.isMisconfigured) return;
     if (run.remains !== undefined) {
       if (run.files.some((path) => snapshotIndexOf(path) > run.remains!.lastIndex))
         context.fail("states", `replica ${this.id} leads with a log that ends before its own snapshot`);
@@ -246,12 +256,19 @@ export class Site {
     if (hasCode(error, "Outdated") && this.run?.journal.machine.version === 1) this.version = 2;
     else if (ledger.members.removed.has(BigInt(this.id)) && /was removed|join: true/.test(error.message))
       this.service = "retired";
+    else if (ledger.hasMetWrongMembers && error.message.includes("first members")) this.#correctMembers(error);
     else if (this.#isMistaken(error)) this.disk.remove(PEERS);
     else if (this.undamaged === undefined) context.fail("progress", `replica ${this.id} fails: ${messageOf(error)}`);
     else if (!["Corrupt", "LostData", "Foreign", "BadOption"].some((code) => hasCode(error, code)))
       context.fail("progress", `damaged replica ${this.id} fails without advice: ${messageOf(error)}`);
     else if (error.message.includes("is damaged; delete it")) this.disk.remove(PEERS);
     else this.service = "refused";
+  }
+
+  /** A replica that has written the wrong members to its log must be replaced. Otherwise the right list is enough. */
+  #correctMembers({ message }: Error): void {
+    if (this.wrongMembers !== undefined && message.includes("under a new id")) this.service = "refused";
+    else if (promisedOn(this.disk).lastIndex === 0) this.wrongMembers = undefined;
   }
 
   /** If two replicas lack their records, one may know the other only by a temporary id, as the README says. */
