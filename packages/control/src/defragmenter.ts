@@ -139,7 +139,7 @@ export class Defragmenter {
     else {
       this.#deps.cluster.requestStatus(id, (response) => {
         const status = parseStatus(response);
-        if (status === undefined) this.#postpone(`member ${idToHex(id)} does not respond`);
+        if (status?.claimsDefrag === undefined) this.#postpone(`member ${idToHex(id)} does not respond`);
         else if (status.claimsDefrag) this.#postpone("waiting for another member");
         else this.#checkPeers([...asked, id]);
       });

@@ -3,9 +3,8 @@
  * never receive it.
  */
 import { latin1FromBytes } from "@quorate/base";
-import type { LeadershipReport } from "./leadership/report.ts";
+import { isLeadershipReport, type LeadershipReport } from "./leadership/report.ts";
 import type { PeerResponse } from "./ports.ts";
-import type { ServingReport } from "./serving/majority.ts";
 
 export const STATUS_PATH = "/quorate/status";
 
@@ -15,12 +14,16 @@ export const STATUS_PATH = "/quorate/status";
 export const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;
 export type MemoryLevel = (typeof MEMORY_LEVELS)[number];
 
+/** Tells peers whether a member can take their clients. A `lagging` member is behind, but still responds in time. */
+const SERVING_REPORTS = ["current", "lagging", "unavailable"] as const;
+export type ServingReport = (typeof SERVING_REPORTS)[number];
+
 /** The JSON body of a response from `STATUS_PATH`. */
 export type MemberStatus = {
   readonly memory: MemoryLevel;
   /** The member is defragmenting, or is checking whether it may. */
   readonly claimsDefrag: boolean;
-  /** The member's fitness to lead, which `parseReport` reads. Older releases omit it. */
+  /** The member's fitness to lead. Older releases omit it. */
   readonly leadership?: LeadershipReport;
   /** Whether the member can take over the clients of a lagging member. Older releases omit this field. */
   readonly serving?: ServingReport;
@@ -28,17 +31,31 @@ export type MemberStatus = {
   readonly replicaFormat?: number;
 };
 
-/** The status assumed for a peer that lacks this endpoint. Such a peer never defragments automatically. */
-export const UNSUPPORTED: MemberStatus = { memory: "ok", claimsDefrag: false };
+/** What a peer's response says. A field is undefined if the peer has omitted it, or if it is malformed. */
+export type PeerStatus = {
+  readonly memory: MemoryLevel | undefined;
+  readonly claimsDefrag: boolean | undefined;
+  readonly leadership: LeadershipReport | undefined;
+  /** etcd and earlier releases send no report, and never refuse clients because of lag. So they count as "current". */
+  readonly serving: ServingReport;
+};
 
-/** Returns undefined if the response does not tell the peer's status. */
-export function parseStatus(response: PeerResponse | undefined): MemberStatus | undefined {
+/** The status assumed for a peer that lacks this endpoint. Such a peer never defragments automatically. */
+export const UNSUPPORTED: PeerStatus = { memory: "ok", claimsDefrag: false, leadership: undefined, serving: "current" };
+
+/** Returns undefined if the request has failed, or if the body is not JSON. */
+export function parseStatus(response: PeerResponse | undefined): PeerStatus | undefined {
   if (response?.status === 404) return UNSUPPORTED;
   if (response?.status !== 200) return undefined;
   try {
-    const { memory: name, claimsDefrag } = JSON.parse(latin1FromBytes(response.body)) as Record<string, unknown>;
-    const memory = MEMORY_LEVELS.find((level) => level === name);
-    return memory === undefined || typeof claimsDefrag !== "boolean" ? undefined : { memory, claimsDefrag };
+    const fields = JSON.parse(latin1FromBytes(response.body)) as Record<string, unknown>;
+    const { memory, claimsDefrag, leadership, serving = "current" } = fields;
+    return {
+      memory: MEMORY_LEVELS.find((level) => level === memory),
+      claimsDefrag: typeof claimsDefrag === "boolean" ? claimsDefrag : undefined,
+      leadership: isLeadershipReport(leadership) ? leadership : undefined,
+      serving: SERVING_REPORTS.find((report) => report === serving) ?? "unavailable",
+    };
   } catch {
     return undefined;
   }

@@ -3,7 +3,7 @@
  * sets the limit for all. Learners do not count: adding one that is too small must not stop the cluster.
  */
 import { idToHex } from "@quorate/base";
-import { type MemberStatus, type MemoryLevel, parseStatus, UNSUPPORTED } from "./member-status.ts";
+import { type MemoryLevel, type PeerStatus, parseStatus, UNSUPPORTED } from "./member-status.ts";
 import type { ClusterPort, Runtime } from "./ports.ts";
 
 const POLL_MS: Readonly<Record<MemoryLevel, number>> = { ok: 1_000, high: 250, exhausted: 1_000 };
@@ -70,10 +70,10 @@ export class PeerMemory {
     this.#votersIndex = index;
   }
 
-  #record(id: bigint, peer: PeerState, status: MemberStatus | undefined): void {
+  #record(id: bigint, peer: PeerState, status: PeerStatus | undefined): void {
     const { now, logger } = this.#runtime;
     const wasExhausted = peer.level === "exhausted";
-    if (status !== undefined) {
+    if (status?.memory !== undefined) {
       peer.level = status.memory;
       peer.respondedAtMs = now();
     } else if (now() - peer.respondedAtMs >= EXPIRY_MS) peer.level = "ok";

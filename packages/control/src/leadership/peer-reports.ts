@@ -1,7 +1,8 @@
 /** Polls the other voters for their delays and their fitness to lead, and keeps each voter's last response. */
 import { assert } from "@quorate/base";
+import { parseStatus } from "../member-status.ts";
 import type { LeaderPolicyDeps } from "./ports.ts";
-import { type LeadershipReport, parseReport } from "./report.ts";
+import type { LeadershipReport } from "./report.ts";
 
 /** A peer's report is used in decisions for this many polling intervals (`slotMs`). */
 const FRESH_SLOTS = 3;
@@ -95,9 +96,9 @@ export class PeerReports {
     const requestedMs = member.now();
     requestStatus(id, (response) => {
       peer.requestedMs = undefined;
-      const parsed = parseReport(response);
-      const report = parsed === "unsupported" ? undefined : parsed;
-      if (parsed !== undefined) peer.last = { report, receivedMs: member.now(), term, activeSince };
+      const status = parseStatus(response);
+      const report = status?.leadership;
+      if (status !== undefined) peer.last = { report, receivedMs: member.now(), term, activeSince };
       onResponse(report, requestedMs);
     });
   }

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1, silentLogger } from "@quorate/base";
+import { parseStatus } from "../member-status.ts";
 import type { PeerResponse } from "../ports.ts";
 import { DEFAULT_LEADER_TUNING } from "./options.ts";
 import { LeaderPolicy } from "./policy.ts";
-import { parseReport } from "./report.ts";
 
 const TICK_MS = 100;
 const MINUTE = 60;
@@ -368,7 +368,7 @@ describe("control/leadership: priority", () => {
 describe("control/leadership: reports", () => {
   it("takes a malformed report for none", () => {
     const report = settled().policy(2).report();
-    assert.deepEqual(parseReport(statusOf({ leadership: report })), report);
+    assert.deepEqual(parseStatus(statusOf({ leadership: report })).leadership, report);
     const changes = [
       { priority: "1" },
       { reaches: 1 },
@@ -377,8 +377,8 @@ describe("control/leadership: reports", () => {
       { transfers: { slow: 1 } },
     ];
     for (const change of changes)
-      assert.equal(parseReport(statusOf({ leadership: { ...report, ...change } })), "unsupported");
-    assert.equal(parseReport({ status: 200, body: bytesFromLatin1("{") }), undefined);
+      assert.equal(parseStatus(statusOf({ leadership: { ...report, ...change } })).leadership, undefined);
+    assert.equal(parseStatus({ status: 200, body: bytesFromLatin1("{") }), undefined);
   });
 });
 

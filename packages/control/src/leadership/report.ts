@@ -1,6 +1,4 @@
 /** What a member tells its peers about its fitness to lead: the field `leadership` of its status. */
-import { latin1FromBytes } from "@quorate/base";
-import type { PeerResponse } from "../ports.ts";
 import { type Delays, SIGNALS } from "./options.ts";
 import { type RecentTransfers, TRANSFER_KINDS } from "./transfer-history.ts";
 
@@ -21,19 +19,7 @@ export type LeadershipReport = {
   readonly isStarved?: boolean;
 };
 
-/** Returns "unsupported" for etcd and older releases, and undefined if the request failed or the body is not JSON. */
-export function parseReport(response: PeerResponse | undefined): LeadershipReport | "unsupported" | undefined {
-  if (response?.status === 404) return "unsupported";
-  if (response?.status !== 200) return undefined;
-  try {
-    const { leadership } = fieldsOf(JSON.parse(latin1FromBytes(response.body)));
-    return isReport(leadership) ? leadership : "unsupported";
-  } catch {
-    return undefined;
-  }
-}
-
-function isReport(value: unknown): value is LeadershipReport {
+export function isLeadershipReport(value: unknown): value is LeadershipReport {
   const { priority, canLead, appliedIndex, reaches, delaysMs, transfers } = fieldsOf(value);
   return (
     isCount(priority) &&

@@ -5,12 +5,8 @@
  * Waiting for all responses would let one dead voter delay the result until the request times out. So the survey ends
  * as soon as a majority is either reached or impossible.
  */
-import { latin1FromBytes } from "@quorate/base";
-import type { ClusterPort, PeerResponse } from "../ports.ts";
-import { fieldsOf } from "../repair/json-fields.ts";
-
-/** Tells peers whether a member can take their clients. A `lagging` member is behind, but still responds in time. */
-export type ServingReport = "current" | "lagging" | "unavailable";
+import { parseStatus, type ServingReport } from "../member-status.ts";
+import type { ClusterPort } from "../ports.ts";
 
 export type MajorityQuery = {
   readonly memberId: bigint;
@@ -32,20 +28,9 @@ export function askMajority(query: MajorityQuery, done: (hasMajority: boolean) =
   if (spare < 0) return done(false);
   for (const id of others) {
     requestStatus(id, (response) => {
-      const report = reportIn(response);
-      if (accepted.some((one) => one === report)) {
+      if (accepted.includes(parseStatus(response)?.serving ?? "unavailable")) {
         if (--needed === 0) done(true);
       } else if (--spare === -1) done(false);
     });
   }
-}
-
-/**
- * Extracts a peer's serving report. etcd and earlier releases send none and never refuse clients because of lag, so
- * they count as "current" if they respond.
- */
-function reportIn(response: PeerResponse | undefined): unknown {
-  if (response?.status === 404) return "current";
-  if (response?.status !== 200) return "unavailable";
-  return fieldsOf(latin1FromBytes(response.body))["serving"] ?? "current";
 }

@@ -45,9 +45,10 @@ import { type ClusterMember, isStarted } from "@quorate/machine";
 import { requestTimeoutMs } from "@quorate/member";
 import type { ConfState } from "@quorate/proto";
 import type { HistoryRecord } from "../history/record.ts";
+import type { ServingReport } from "../member-status.ts";
 import type { ClusterPort, Log } from "../ports.ts";
 import { type LagLimits, LagMeter } from "./lag-meter.ts";
-import { askMajority, type ServingReport } from "./majority.ts";
+import { askMajority } from "./majority.ts";
 
 /**
  * After this many election timeouts without a leader, a starting member accepts clients although its data may be old.
