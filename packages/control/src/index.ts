@@ -13,7 +13,6 @@ export {
   standingOf,
 } from "./backup/lineage.ts";
 export { beginAfter, type ObservedCluster, WriterAdmission, type WriterVerdict } from "./backup/writer-admission.ts";
-export { Controller } from "./controller.ts";
 export { CorruptionChecker } from "./corruption/checker.ts";
 export { DIGESTS_PATH, type DigestReport, digestReportOf } from "./corruption/digest-report.ts";
 export { type InitialCheck, type InitialMismatch, initialCheck } from "./corruption/initial-check.ts";
@@ -107,6 +106,7 @@ export {
   withPending,
 } from "./repair/record.ts";
 export { peerUrlsInLog } from "./repair/stored-log.ts";
+export { ResourcePolicies } from "./resource-policies.ts";
 export { RestoreAgreement, type RestoreDeps, type RestoreVerdict } from "./restore/agreement.ts";
 export { untilClusterIsGone } from "./restore/join-guard.ts";
 export { type BackupPoint, type RestorePlan, type Staged, startRevisionOf } from "./restore/plan.ts";

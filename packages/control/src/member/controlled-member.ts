@@ -17,7 +17,6 @@ import type { Confirmed, EtcdServer, Failed, ImageExport, LeaderRequest, Service
 import { assert, type Cancel, type HostBackend, idToHex, type Timers } from "@quorate/base";
 import { type HostEvents, type MemberHost, ServedMember } from "@quorate/host";
 import { REPLICA_FORMAT } from "@quorate/machine";
-import { Controller } from "../controller.ts";
 import { CorruptionChecker } from "../corruption/checker.ts";
 import { DiskGuard } from "../disk/guard.ts";
 import { handOver } from "../hand-over.ts";
@@ -31,6 +30,7 @@ import { type AddressedRequest, requestPeer } from "../peer-request.ts";
 import type { BackendSize, ClusterPort, PeerResponse } from "../ports.ts";
 import { ProgressMonitor } from "../progress/monitor.ts";
 import { RepairMonitor } from "../repair/monitor.ts";
+import { ResourcePolicies } from "../resource-policies.ts";
 import { ServingPolicy } from "../serving/policy.ts";
 import type { ControlOptions, ControlPorts, OptionalPolicy } from "./ports.ts";
 import { TickTimers } from "./tick-timers.ts";
@@ -62,7 +62,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
   /** The same object as `historyKeeper`, or undefined if its checks are turned off. */
   readonly history: HistoryKeeper | undefined;
   /** Refuses writes when memory is low, defragments automatically, and warns if nothing compacts old revisions. */
-  readonly controller: Controller;
+  readonly resources: ResourcePolicies;
   /** Detects stalls in storing, committing and applying entries. */
   readonly progress: ProgressMonitor;
   /** Moves the leadership to a better member. */
@@ -98,7 +98,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
     this.diskGuard = this.#newDiskGuard();
     this.historyKeeper = new HistoryKeeper(options.history, { ...ports.history, ...common });
     this.history = this.#runs("history") ? this.historyKeeper : undefined;
-    this.controller = this.#newController();
+    this.resources = this.#newResourcePolicies();
     this.progress = this.#newProgressMonitor();
     this.leadership = this.#newLeaderPolicy();
     this.serving = this.#newServingPolicy();
@@ -138,7 +138,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
       },
     });
     if (this.#runs("disk")) this.diskGuard.start();
-    if (this.#runs("controller")) this.controller.start();
+    if (this.#runs("resources")) this.resources.start();
     if (this.#runs("history")) this.historyKeeper.start();
     if (this.#runs("noSpace")) this.noSpace.start();
     this.#hastenElection();
@@ -180,7 +180,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
   }
 
   protected stopPolicies(): void {
-    for (const policy of [this.controller, this.repairMonitor, this.noSpace, this.historyKeeper]) policy.stop();
+    for (const policy of [this.resources, this.repairMonitor, this.noSpace, this.historyKeeper]) policy.stop();
   }
 
   protected stopHost(done: () => void): void {
@@ -203,14 +203,14 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
   }
 
   get isMemoryLow(): boolean {
-    return this.controller.isMemoryLow;
+    return this.resources.isMemoryLow;
   }
 
   /** The status that this member returns to a peer's `requestStatus`. */
   get status(): MemberStatus {
     // The simulator turns the leader policy off to model older releases, which send neither of these fields.
     const own = this.#runs("leadership") && { leadership: this.leadership.report(), replicaFormat: REPLICA_FORMAT };
-    return { ...this.controller.status, serving: this.serving.report, ...own };
+    return { ...this.resources.status, serving: this.serving.report, ...own };
   }
 
   /** Requests a peer's status. If the peer is not connected, calls back with undefined at once. */
@@ -224,7 +224,7 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
   }
 
   defragment(done: () => void, failed: Failed): void {
-    this.controller.defragmenter.runManually(done, failed);
+    this.resources.defragmenter.runManually(done, failed);
   }
 
   /** Transfers leadership at an operator's request. The leader policy respects that choice for a while. */
@@ -303,10 +303,10 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
     });
   }
 
-  #newController(): Controller {
+  #newResourcePolicies(): ResourcePolicies {
     const { backend, disk, random, logger, memory } = this.#ports;
     const { retentionQuotaBytes: quota } = this.#options;
-    return new Controller(this.#options, {
+    return new ResourcePolicies(this.#options, {
       ...{ random, logger, memory, timers: this.housekeeping, now: () => this.now() },
       retention: quota === undefined ? undefined : { store: () => this.machine.parts.store, quotaBytes: () => quota },
       cluster: {

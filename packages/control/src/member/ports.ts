@@ -1,7 +1,6 @@
 /** What the server and the simulator each give a `ControlledMember`: their settings, and their I/O. */
 import type { EtcdServer, Services, ServingState } from "@quorate/api";
 import type { Random } from "@quorate/base";
-import type { ControllerOptions } from "../controller.ts";
 import type { CorruptionCheckerOptions } from "../corruption/checker.ts";
 import type { DiskGuardDeps } from "../disk/guard.ts";
 import type { HistoryKeeperDeps } from "../history/keeper.ts";
@@ -9,13 +8,14 @@ import type { BackendPort, Log, MemoryPort, PeerGet } from "../ports.ts";
 import type { ProgressDeps } from "../progress/ports.ts";
 import type { RepairMonitorDeps } from "../repair/monitor.ts";
 import type { RepairMode } from "../repair/record.ts";
+import type { ResourcePolicyOptions } from "../resource-policies.ts";
 import type { ServingOptions } from "../serving/policy.ts";
 
-export type OptionalPolicy = "controller" | "disk" | "history" | "leadership" | "noSpace" | "corruption";
+export type OptionalPolicy = "resources" | "disk" | "history" | "leadership" | "noSpace" | "corruption";
 
 export type ControlOptions = Pick<EtcdServer, "clusterId" | "version" | "limits"> &
   ServingOptions &
-  ControllerOptions & {
+  ResourcePolicyOptions & {
     /** This start creates a cluster of one member. */
     readonly foundsAlone: boolean;
     /** The flag --initial-election-tick-advance. */

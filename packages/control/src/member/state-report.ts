@@ -15,9 +15,9 @@ import {
   type RaftReport,
   type StoreReport,
 } from "@quorate/proto";
-import type { Controller } from "../controller.ts";
 import type { LeaderPolicy } from "../leadership/policy.ts";
 import type { ProgressMonitor } from "../progress/monitor.ts";
+import type { ResourcePolicies } from "../resource-policies.ts";
 import type { ServingPolicy } from "../serving/policy.ts";
 
 /** The endpoint of the client port that serves this report, inside a `ReportedMember`. */
@@ -28,7 +28,7 @@ const NEGLIGIBLE_PART = 0.02;
 
 export type ReportingMember = EtcdServer & {
   readonly raft: Member<Waiter>;
-  readonly controller: Pick<Controller, "status" | "needsRetention">;
+  readonly resources: Pick<ResourcePolicies, "status" | "needsRetention">;
   readonly leadership: Pick<LeaderPolicy, "slowness" | "priority" | "hasSteppedDown">;
   readonly serving: Pick<ServingPolicy, "state" | "isCatchingUp">;
   readonly progress: Pick<ProgressMonitor, "report" | "checkReads">;
@@ -63,7 +63,7 @@ function raftOf(raft: Member<Waiter>): RaftReport {
 }
 
 function storeOf(member: ReportingMember): StoreReport {
-  const { machine, watchable, backendSize, limits, controller } = member;
+  const { machine, watchable, backendSize, limits, resources } = member;
   const { store } = machine.parts;
   return {
     revision: store.currentRev,
@@ -73,8 +73,8 @@ function storeOf(member: ReportingMember): StoreReport {
     dbSize: backendSize.sizeBytes,
     dbSizeInUse: backendSize.sizeInUseBytes,
     quota: Number.isFinite(limits.quotaBytes) ? limits.quotaBytes : 0,
-    memory: controller.status.memory,
-    needsRetention: controller.needsRetention,
+    memory: resources.status.memory,
+    needsRetention: resources.needsRetention,
     hasFewOldRevisions: isFullOfCurrentKeys(member),
   };
 }

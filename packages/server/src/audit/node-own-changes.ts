@@ -11,7 +11,7 @@ export function auditOwnChanges(member: MemberServer, audit: AuditLog): void {
   recordRestore(member, audit);
   member.host.ownWaiter = (proposal) => audit.waiterFor(proposal, member.machine.parts.lessor);
   member.onTransferred = (target) => audit.recordOwn("Member.TransferLeadership", { target: idToHex(target) });
-  member.controller.defragmenter.onDefragmented = () => audit.recordOwn("Member.AutoDefragment");
+  member.resources.defragmenter.onDefragmented = () => audit.recordOwn("Member.AutoDefragment");
 }
 
 function hasUser({ machine }: MemberServer, name: string): boolean {

@@ -84,7 +84,7 @@ export class MemberProblems {
   /** Returns for each kind whether the member has that problem, with which peers, or its amount (0 for none). */
   #ask(): Record<ProblemKind, boolean | bigint[] | number> {
     const { tlsFiles, limitsFile, auditPolicy, isTracingFailing, uncleanStops } = this.#deps;
-    const { machine, transport, repairMonitor, controller, etcdCopy, unwrittenFiles, leadership } = this.#member;
+    const { machine, transport, repairMonitor, resources, etcdCopy, unwrittenFiles, leadership } = this.#member;
     const connected = [...machine.parts.cluster.members.keys()].filter((id) => transport.activeSince(id) !== undefined);
     // While a peer's name does not resolve here, its address matches no certificate, not even the right one.
     const unmatched = this.denials.deniedFor("address");
@@ -104,7 +104,7 @@ export class MemberProblems {
       peer_name: this.denials.deniedFor("name"),
       peer_lookup: unmatched.filter(isUnresolved),
       clock: connected.filter((id) => transport.stats(id)?.hasClockDrift),
-      defrag: controller.defragmenter.isFailing,
+      defrag: resources.defragmenter.isFailing,
       checkpoint: unwrittenFiles.checkpoint,
       etcd_copy: etcdCopy.isFailing,
       history_file: unwrittenFiles.history,

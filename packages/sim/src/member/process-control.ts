@@ -67,7 +67,7 @@ export function controlOptionsOf({ settings, host }: Process, deps: ControlDeps)
     corruption: { intervalMs: corruptCheckMs, compactionIntervalMs: 0.7 * corruptCheckMs, alwaysHashedBytes: 0 },
     repair: settings.autoRepair === true && !isEtcd ? "all" : "off",
     off: {
-      controller: settings.memoryBytes === undefined,
+      resources: settings.memoryBytes === undefined,
       disk: settings.guardsDisk !== true,
       history: settings.keepsHistory !== true || isEtcd,
       leadership: isEtcd,

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1, silentLogger } from "@quorate/base";
-import { Controller } from "./controller.ts";
 import { DEFAULT_DEFRAG_OPTIONS } from "./defrag-policy.ts";
 import type { MemberStatus } from "./member-status.ts";
 import type { PeerResponse } from "./ports.ts";
+import { ResourcePolicies } from "./resource-policies.ts";
 
 const GIB = 2 ** 30;
 
@@ -12,7 +12,7 @@ function responseOf(status: Partial<MemberStatus>): PeerResponse {
   return { status: 200, body: bytesFromLatin1(JSON.stringify({ memory: "ok", claimsDefrag: false, ...status })) };
 }
 
-/** A controller with one peer and a half-empty file. Memory is in percent of the heap. */
+/** The policies of a member with one peer and a half-empty file. Memory is in percent of the heap. */
 class Scene {
   data = 0;
   other = 5;
@@ -32,7 +32,7 @@ class Scene {
   readonly runs: (() => void)[] = [];
   #nowMs = 0;
   #tick = (): void => {};
-  readonly controller: Controller = new Controller(
+  readonly resources: ResourcePolicies = new ResourcePolicies(
     { guardsMemory: true, autoDefrag: DEFAULT_DEFRAG_OPTIONS },
     {
       now: () => this.#nowMs,
@@ -75,21 +75,21 @@ class Scene {
 
   constructor(initial: Partial<Scene> = {}) {
     Object.assign(this, initial);
-    this.controller.start();
+    this.resources.start();
   }
 
-  after(seconds: number, change: Partial<Scene> = {}): Controller {
+  after(seconds: number, change: Partial<Scene> = {}): ResourcePolicies {
     Object.assign(this, change);
     for (let i = 0; i < 10 * seconds; i++) {
       this.#nowMs += 100;
       this.#appliedIndex += this.entriesPerTick;
       this.#tick();
     }
-    return this.controller;
+    return this.resources;
   }
 }
 
-describe("control/controller: memory", () => {
+describe("control/resource-policies: memory", () => {
   it("warns, refuses, and recovers only clearly below the threshold", () => {
     const scene = new Scene();
     const levels = [20, 36, 46, 42, 39, 20].map((data) => scene.after(1, { data }).status.memory);
@@ -110,7 +110,7 @@ describe("control/controller: memory", () => {
   });
 
   it("refuses from the start if the stored data is at the limit", () => {
-    assert.ok(new Scene({ data: 50 }).controller.isMemoryLow);
+    assert.ok(new Scene({ data: 50 }).resources.isMemoryLow);
   });
 
   it("neither refuses nor keeps collecting because of garbage", () => {
@@ -148,13 +148,13 @@ describe("control/controller: memory", () => {
     const peerResponse = responseOf({ memory: "exhausted" });
     const scene = new Scene({ peerResponse });
     assert.equal(scene.after(10, { peerResponse: undefined }).isMemoryLow, true);
-    assert.equal(scene.controller.status.memory, "ok");
+    assert.equal(scene.resources.status.memory, "ok");
     assert.equal(scene.after(10).isMemoryLow, false);
     assert.equal(scene.after(2, { peerResponse, isPeerLearner: true }).isMemoryLow, false);
   });
 });
 
-describe("control/controller: defragmentation", () => {
+describe("control/resource-policies: defragmentation", () => {
   const etcd = { peerResponse: { status: 404, body: new Uint8Array(0) } };
   const obstacles: readonly (readonly [string, Partial<Scene>, Partial<Scene>])[] = [
     ["a compaction", { isCompacting: true }, { isCompacting: false }],
@@ -175,18 +175,18 @@ describe("control/controller: defragmentation", () => {
   }
 
   it("serves the requests that arrive during a run by one later run, and refuses more than 1,024", () => {
-    const { controller, runs } = new Scene();
+    const { resources, runs } = new Scene();
     let [served, refused] = [0, 0];
     for (let i = 0; i < 1_030; i++)
-      controller.defragmenter.runManually(
+      resources.defragmenter.runManually(
         () => served++,
         () => refused++,
       );
     assert.deepEqual([runs.length, served, refused], [1, 0, 5]);
     runs[0]();
-    assert.deepEqual([runs.length, served, controller.status.claimsDefrag], [2, 1, true]);
+    assert.deepEqual([runs.length, served, resources.status.claimsDefrag], [2, 1, true]);
     runs[1]();
-    assert.deepEqual([runs.length, served, controller.status.claimsDefrag], [2, 1_025, false]);
+    assert.deepEqual([runs.length, served, resources.status.claimsDefrag], [2, 1_025, false]);
   });
 
   it("runs a manual request after the automatic run, and starts none beside it", () => {
@@ -197,6 +197,6 @@ describe("control/controller: defragmentation", () => {
     scene.runs[0]?.();
     assert.deepEqual([scene.after(60).status.claimsDefrag, scene.runs.length, responses], [true, 2, 0]);
     scene.runs[1]?.();
-    assert.deepEqual([scene.controller.status.claimsDefrag, responses], [false, 1]);
+    assert.deepEqual([scene.resources.status.claimsDefrag, responses], [false, 1]);
   });
 });

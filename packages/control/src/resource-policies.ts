@@ -15,26 +15,26 @@ const TICK_MS = 100;
 /** While no entries are applied and there is enough memory, memory usage is sampled only once in this many ticks. */
 const IDLE_SAMPLE_TICKS = 10;
 
-export type ControllerOptions = {
+export type ResourcePolicyOptions = {
   /** If false, this member never refuses requests because its own memory is low. */
   readonly guardsMemory: boolean;
   /** Undefined turns automatic defragmentation off. */
   readonly autoDefrag: DefragOptions | undefined;
 };
 
-export type ControllerDeps = DefragmenterDeps & {
+export type ResourcePolicyDeps = DefragmenterDeps & {
   readonly memory: MemoryPort;
   /** The inputs for the warning that old revisions fill the database. Undefined if auto-compaction is on. */
   readonly retention: RetentionPort | undefined;
 };
 
-export class Controller {
+export class ResourcePolicies {
   readonly defragmenter: Defragmenter;
   readonly #guard: MemoryGuard | undefined;
   readonly #retention: RetentionAdvisor | undefined;
   readonly #peers: PeerMemory;
-  readonly #timers: ControllerDeps["timers"];
-  readonly #cluster: ControllerDeps["cluster"];
+  readonly #timers: ResourcePolicyDeps["timers"];
+  readonly #cluster: ResourcePolicyDeps["cluster"];
   /** At the last tick, this member or another voter had exhausted its memory. */
   #isMemoryLow = false;
   /** The applied index at the last regular sample of the memory, or -1 before the first. */
@@ -44,7 +44,7 @@ export class Controller {
   /** Cancels the timer. It is undefined before `start`. */
   #cancel: Cancel | undefined;
 
-  constructor({ guardsMemory, autoDefrag }: ControllerOptions, deps: ControllerDeps) {
+  constructor({ guardsMemory, autoDefrag }: ResourcePolicyOptions, deps: ResourcePolicyDeps) {
     this.defragmenter = new Defragmenter(autoDefrag, deps);
     this.#guard = guardsMemory ? new MemoryGuard(deps.memory, deps) : undefined;
     this.#retention = deps.retention && new RetentionAdvisor(deps.retention, deps);
