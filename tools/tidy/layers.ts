@@ -38,6 +38,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   decode: ["base", "proto"],
   http: ["base", "proto", "files", "protojson", "tls", "grpc", "flags", "telemetry"],
   client: ["base", "proto", "protojson", "tls", "grpc"],
+  diagnosis: ["base", "proto", "client"],
   fronts: [
     "base",
     "proto",
@@ -78,7 +79,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "inspect",
   ],
   proxy: ["base", "proto", "client", "tls", "grpc", "flags", "telemetry", "http", "fronts"],
-  dashboard: ["base", "proto", "protojson", "decode", "raft", "flags", "client"],
+  dashboard: ["base", "proto", "protojson", "decode", "raft", "flags", "client", "diagnosis"],
   backup: ["base", "files", "proto", "mvcc", "control", "storage", "telemetry", "client"],
   cli: [
     "base",
@@ -97,6 +98,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "decode",
     "http",
     "client",
+    "diagnosis",
     "fronts",
     "server",
     "proxy",
@@ -117,6 +119,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "rafthttp",
     "grpc",
     "client",
+    "diagnosis",
     "fronts",
     "testkit",
   ],
@@ -127,7 +130,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 /** What the tests of a package may import in addition. All tests may import testkit and harness. */
 export const TESTS_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   fronts: ["storage"],
-  server: ["protojson"],
+  server: ["protojson", "diagnosis"],
 };
 
 /** Matches a path in any package except those for development, whose tests run whole simulated or real clusters. */

@@ -1,6 +1,6 @@
 /** Public surface of client: the API of `quorate/client`, and the core for the proxy and the simulator. */
 
-export { refusedCertificate } from "./connect-problems.ts";
+export { refusedCertificate, timeOf } from "./connect-problems.ts";
 export { Batches } from "./core/batches.ts";
 export { type Caller, ClientCore } from "./core/client-core.ts";
 export { type Increment, incrementStep } from "./core/counter.ts";
@@ -51,19 +51,6 @@ export {
 } from "./core/task.ts";
 export { parseEndpoint } from "./core/urls.ts";
 export type { StreamControl, WatchControl } from "./core/watch.ts";
-export { observationsOf, reportedCertificatesOf, reportedStateOf } from "./diagnosis/cluster-report.ts";
-export { NEARLY_FULL } from "./diagnosis/data.ts";
-export { diagnose } from "./diagnosis/diagnose.ts";
-export {
-  lagOf,
-  type MemberState,
-  type Observations,
-  type ObservedCertificate,
-  type ObservedMember,
-} from "./diagnosis/observations.ts";
-export type { Problem } from "./diagnosis/problem.ts";
-export { stallOf } from "./diagnosis/progress.ts";
-export { briefWarnings, describeUnseenWarnings } from "./diagnosis/warnings.ts";
 export { type DumpRow, dumpRecordsOf, dumpRowsOf } from "./dump/format.ts";
 export { type Line, linesOf } from "./dump/lines.ts";
 export { connect as connectWithFetch } from "./fetch-library.ts";

@@ -1,6 +1,6 @@
 /** Checks whether a cluster's data can be migrated as it is, and what that requires. Does no I/O. */
 import { formatBytes } from "@quorate/base";
-import { NEARLY_FULL } from "@quorate/client";
+import { NEARLY_FULL } from "@quorate/diagnosis";
 import { AlarmType, alarmTypeName } from "@quorate/proto";
 import { type AuthState, type ClusterView, reachableIn } from "./cluster-view.ts";
 import { bytesInUse, spaceNeeded } from "./costs.ts";

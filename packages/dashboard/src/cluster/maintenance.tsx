@@ -1,6 +1,6 @@
 /** The dialogs of the maintenance tasks. Each says what it will affect, and does nothing before it is confirmed. */
 import { formatBytes, idToHex } from "@quorate/base";
-import { observationsOf } from "@quorate/client";
+import { observationsOf } from "@quorate/diagnosis";
 import { type ClusterReport, DashboardService, type ReportedMember } from "@quorate/proto";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { useSession } from "../frame/session.ts";

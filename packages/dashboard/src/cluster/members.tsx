@@ -1,6 +1,6 @@
 /** The table of the members. */
 import { formatBytes, idToHex } from "@quorate/base";
-import { lagOf, NEARLY_FULL, type Observations } from "@quorate/client";
+import { lagOf, NEARLY_FULL, type Observations } from "@quorate/diagnosis";
 import { type ClusterReport, Contact, type ReportedMember } from "@quorate/proto";
 import type { ComponentChildren } from "preact";
 import { escapeText } from "../ui/bytes.ts";

@@ -1,6 +1,6 @@
 /** Renders a cluster report: the key figures, the problems and the members. It works without a login. */
 import { idToHex } from "@quorate/base";
-import { diagnose, observationsOf } from "@quorate/client";
+import { diagnose, observationsOf } from "@quorate/diagnosis";
 import type { ClusterReport, ReportedMember } from "@quorate/proto";
 import type { ComponentChildren } from "preact";
 import { Members } from "./members.tsx";

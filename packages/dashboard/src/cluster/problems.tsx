@@ -1,6 +1,6 @@
 /** The problems that `quorate status` would report, each with its advice. */
 
-import type { Problem } from "@quorate/client";
+import type { Problem } from "@quorate/diagnosis";
 import { shellWord } from "@quorate/flags";
 import { CopyButton } from "../ui/button.tsx";
 import { escapeText } from "../ui/bytes.ts";

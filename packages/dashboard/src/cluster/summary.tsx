@@ -1,6 +1,6 @@
 /** The five key figures at the top of the Cluster view. */
 import { formatBytes } from "@quorate/base";
-import type { Problem } from "@quorate/client";
+import type { Problem } from "@quorate/diagnosis";
 import { type ClusterReport, Contact } from "@quorate/proto";
 import { formatCount, plural } from "../ui/format.ts";
 import { Stat } from "../ui/layout.tsx";

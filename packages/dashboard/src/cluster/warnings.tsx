@@ -1,6 +1,6 @@
 /** The warnings that recur in the members' logs, as `quorate status` shows them. */
 import { idToHex } from "@quorate/base";
-import { briefWarnings, describeUnseenWarnings } from "@quorate/client";
+import { briefWarnings, describeUnseenWarnings } from "@quorate/diagnosis";
 import { type ClusterReport, Contact, type RecentWarning, WarningsService } from "@quorate/proto";
 import { usePoll } from "../frame/hooks.ts";
 import { useSession } from "../frame/session.ts";

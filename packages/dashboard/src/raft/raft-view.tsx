@@ -1,5 +1,5 @@
 /** The Raft view: the logs, the followers' progress and the elections of the running cluster, and a traced write. */
-import { observationsOf } from "@quorate/client";
+import { observationsOf } from "@quorate/diagnosis";
 import type { ClusterReport } from "@quorate/proto";
 import { useState } from "preact/hooks";
 import { AlarmNotices } from "../frame/alarms.tsx";

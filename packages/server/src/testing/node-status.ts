@@ -1,6 +1,6 @@
 /** Runs `quorate status` in a test, and compares its problems with those of the dashboard. */
 import { isDeepStrictEqual } from "node:util";
-import { diagnose, observationsOf, type Problem } from "@quorate/client";
+import { diagnose, observationsOf, type Problem } from "@quorate/diagnosis";
 import { type LabCluster, type LabMember, SERVER_MAIN } from "@quorate/harness";
 import { DashboardService, type MemberWarnings } from "@quorate/proto";
 import { runCommand } from "@quorate/testkit";

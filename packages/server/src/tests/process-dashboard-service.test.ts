@@ -4,7 +4,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { idToHex } from "@quorate/base";
-import { type Client, connectWithFetch, diagnose, observationsOf } from "@quorate/client";
+import { type Client, connectWithFetch } from "@quorate/client";
+import { diagnose, observationsOf } from "@quorate/diagnosis";
 import { LabCluster, type LabMember, MixedCluster, suiteCluster, urlOf } from "@quorate/harness";
 import {
   type ClusterReport,

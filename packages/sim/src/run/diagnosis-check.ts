@@ -3,8 +3,8 @@
  * member, and compares it with what the real `diagnose` makes of the members' real reports.
  */
 import { idToHex } from "@quorate/base";
-import { diagnose, observationsOf, type Problem } from "@quorate/client";
 import { reportState, stallLimitMs } from "@quorate/control";
+import { diagnose, observationsOf, type Problem } from "@quorate/diagnosis";
 import { NOBODY } from "@quorate/host";
 import type { ClusterMember } from "@quorate/machine";
 import { Contact, newAlarmRequest, newClusterReport, newReportedMember, type ReportedMember } from "@quorate/proto";

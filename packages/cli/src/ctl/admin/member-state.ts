@@ -3,8 +3,9 @@
  * etcd and older releases do not. For those members, this file derives the state from the facts. Does no I/O.
  */
 import { idFromHex, idToHex } from "@quorate/base";
-import type { Alarm, MemberState, MemberStatus } from "@quorate/client";
+import type { Alarm, MemberStatus } from "@quorate/client";
 import type { Survivor } from "@quorate/control";
+import type { MemberState } from "@quorate/diagnosis";
 import { activeSeriesIn, gaugeIn, labelIn, quotaIn } from "../../metrics-text.ts";
 
 const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;

@@ -1,7 +1,7 @@
 /** Reads the validity periods of the certificates that a TLS port presents, and of the user's client certificate. */
 import type { ConnectionOptions, DetailedPeerCertificate } from "node:tls";
 import type { MemberUrl } from "@quorate/base";
-import type { ObservedCertificate } from "@quorate/client";
+import type { ObservedCertificate } from "@quorate/diagnosis";
 import { clientOptions, lookup, validityOf } from "@quorate/tls";
 
 export type Dialing = { readonly tls: ConnectionOptions; readonly timeoutMs: number };

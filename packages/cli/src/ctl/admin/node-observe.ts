@@ -7,9 +7,9 @@ import {
   differ,
   type Member,
   type MemberStatus,
-  type ObservedMember,
   type TlsOptions,
 } from "@quorate/client";
+import type { ObservedMember } from "@quorate/diagnosis";
 import { DashboardService, type MemberWarnings } from "@quorate/proto";
 import { hasCode } from "../failure.ts";
 import { alarmsIn, isSupersededIn, raftFactsOf, replicaLagIn, restoredIn } from "./member-state.ts";

@@ -1,18 +1,14 @@
 /** Asks one endpoint for its state, and tests whether it serves reads and commits entries. It writes nothing. */
 import { setTimeout as delay } from "node:timers/promises";
 import { type MemberUrl, parseMemberUrl } from "@quorate/base";
+import { type Client, type HttpReply, httpGet, type Identity, type MemberStatus } from "@quorate/client";
+import { STATE_PATH } from "@quorate/control";
 import {
-  type Client,
-  type HttpReply,
-  httpGet,
-  type Identity,
   type MemberState,
-  type MemberStatus,
   type ObservedCertificate,
   reportedCertificatesOf,
   reportedStateOf,
-} from "@quorate/client";
-import { STATE_PATH } from "@quorate/control";
+} from "@quorate/diagnosis";
 import { decodeReportedMember, type ReportedMember } from "@quorate/proto";
 import { hasCode } from "../failure.ts";
 import { type Identified, silentBetween, stateOf, uncommittedAfter } from "./member-state.ts";

@@ -1,6 +1,6 @@
 /** Fetches and prints the members' recent warnings for `status`. A failure here never changes its exit code. */
 import { idToHex, messageOf } from "@quorate/base";
-import { briefWarnings, describeUnseenWarnings, type ObservedMember } from "@quorate/client";
+import { briefWarnings, describeUnseenWarnings, type ObservedMember } from "@quorate/diagnosis";
 import { printable } from "@quorate/flags";
 import { type MemberWarnings, type RecentWarning, WarningsService } from "@quorate/proto";
 import { formatAge } from "../../restore-from/age.ts";

@@ -1,7 +1,7 @@
 /** Plans the recovery of a cluster without a leader, and turns the plan into advice for `status`. Does no I/O. */
 import { idToHex } from "@quorate/base";
-import type { Observations, ObservedMember, Problem } from "@quorate/client";
 import { planRecovery, type Recovery, rankSurvivors, type Survivor } from "@quorate/control";
+import type { Observations, ObservedMember, Problem } from "@quorate/diagnosis";
 import type { RaftFacts, Restored } from "./member-state.ts";
 
 export type Observed = Observations & {

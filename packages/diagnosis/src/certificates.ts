@@ -1,6 +1,6 @@
 /** Checks the validity dates of the members' certificates, of their CAs, and of the user's client certificate. */
 import { certificateState } from "@quorate/base";
-import { timeOf } from "../connect-problems.ts";
+import { timeOf } from "@quorate/client";
 import { labelOf, type Observations, type ObservedCertificate } from "./observations.ts";
 import type { Problem } from "./problem.ts";
 

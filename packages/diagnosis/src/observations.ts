@@ -4,7 +4,6 @@
  */
 import { idToHex } from "@quorate/base";
 import type { HealthReport, PeerHealth } from "@quorate/proto";
-import type { Alarm } from "../maintenance.ts";
 
 /** What a member reports about itself. */
 export type MemberState = {
@@ -98,7 +97,7 @@ export type Observations = {
   /** Whether the member list could be read. If not, `members` covers only the endpoints that the user gave. */
   readonly hasMemberList: boolean;
   /** The active alarms, or undefined if no member has reported them. */
-  readonly alarms: readonly Alarm[] | undefined;
+  readonly alarms: readonly { readonly memberId: bigint; readonly type: "NOSPACE" | "CORRUPT" }[] | undefined;
   /** The error with which the members refused the user's login or calls, if they did. */
   readonly authError: string | undefined;
   readonly historyId?: bigint | undefined;

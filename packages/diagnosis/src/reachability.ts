@@ -4,7 +4,7 @@
  * too.
  */
 import { idToHex } from "@quorate/base";
-import { refusedCertificate } from "../connect-problems.ts";
+import { refusedCertificate } from "@quorate/client";
 import {
   hasLeader,
   labelOf,

@@ -1,0 +1,15 @@
+/** Public surface of diagnosis: the problems of a cluster, with advice for its operator. */
+export { observationsOf, reportedCertificatesOf, reportedStateOf } from "./cluster-report.ts";
+export { NEARLY_FULL } from "./data.ts";
+export { diagnose } from "./diagnose.ts";
+export {
+  labelOf,
+  lagOf,
+  type MemberState,
+  type Observations,
+  type ObservedCertificate,
+  type ObservedMember,
+} from "./observations.ts";
+export type { Problem } from "./problem.ts";
+export { stallOf } from "./progress.ts";
+export { briefWarnings, describeUnseenWarnings } from "./warnings.ts";
