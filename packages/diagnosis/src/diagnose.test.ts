@@ -4,6 +4,7 @@ import { newHealthReport, newPeerHealth } from "@quorate/proto";
 import { diagnose } from "./diagnose.ts";
 import {
   lagOf,
+  leaderOf,
   type MemberState,
   type Observations,
   type ObservedCertificate,
@@ -320,7 +321,7 @@ const CASES: readonly (readonly [title: string, changes: Partial<Observations>, 
     ["an endpoint of another cluster", { foreignEndpoints: ["http://x:1"] }, ["error ForeignEndpoint"], /x:1/],
   ];
 
-describe("client/diagnosis", () => {
+describe("diagnosis", () => {
   for (const [title, changes, expected, first] of CASES) {
     it(`judges ${title}`, () => {
       const problems = diagnose(cluster(changes));
@@ -339,7 +340,7 @@ describe("client/diagnosis", () => {
   });
 });
 
-it("client/diagnosis: names the missing member for which the cluster waits", () => {
+it("diagnosis: names the missing member for which the cluster waits", () => {
   const lastAdvice = (third: ObservedMember) => diagnose(cluster(withThird(third)))[0]!.advice.at(-1)!.text;
   assert.match(lastAdvice(dead(3)), /^Until m3 runs.*finish an upgrade.*defragment.*NOSPACE alarm by itself$/);
   assert.match(lastAdvice({ ...dead(3), isLearner: true }), /^Until m3 runs.*finish an upgrade$/);
@@ -349,7 +350,7 @@ it("client/diagnosis: names the missing member for which the cluster waits", () 
   );
 });
 
-it("client/diagnosis: says first whether a compaction can help, or how to find out", () => {
+it("diagnosis: says first whether a compaction can help, or how to find out", () => {
   const adviceFor = (...members) => diagnose(cluster({ ...alarms("NOSPACE", 0xa1n), members }))[0].advice;
   assert.match(adviceFor(member(1))[0].text, /only old revisions.*largest prefixes/);
   assert.match(adviceFor(member(1, { needsRetention: true }))[0].text, /will help/);
@@ -357,7 +358,7 @@ it("client/diagnosis: says first whether a compaction can help, or how to find o
   assert.equal(adviceFor(member(1), member(2, { hasFewOldRevisions: true, revision: 69 }))[1].command[0], "compact");
 });
 
-it("client/diagnosis: describes each slow disk once", () => {
+it("diagnosis: describes each slow disk once", () => {
   const slow = (amount) => health({ problems: [{ kind: "slow_disk", peers: [], amount }] });
   const slowest = { ...slow(2_000), slowness: { cause: "disk" } };
   const problems = diagnose(cluster({ members: [member(1, slow(310)), member(2, slow(300)), member(3, slowest)] }));
@@ -366,4 +367,13 @@ it("client/diagnosis: describes each slow disk once", () => {
     ["MemberProblem", "MemberSlow"],
   );
   assert.match(problems[0].summary, /m1, m2 is slow.* 300 to 310 ms$/);
+});
+
+it("diagnosis: chooses the leader of the highest term, unless that member denies it", () => {
+  const leader = (...members) => leaderOf(cluster({ members }))?.name;
+  const follower = (n, of) => member(n, { isLeader: false, leaderId: 0xa0n + of, term: 3 });
+  assert.equal(leader(member(1, { term: 2 }), member(2, { isLeader: true, term: 3, commitIndex: 8_000 })), "m2");
+  assert.equal(leader(member(1, { term: 2 }), follower(2, 3n), dead(3)), "m3");
+  assert.equal(leader(leaderless(1), follower(2, 1n)), undefined);
+  assert.equal(leader(member(1, { term: 2 }), member(2, { isLeader: true, commitIndex: 9_001 })), "m2");
 });

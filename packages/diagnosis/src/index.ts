@@ -5,6 +5,7 @@ export { diagnose } from "./diagnose.ts";
 export {
   labelOf,
   lagOf,
+  leaderOf,
   type MemberState,
   type Observations,
   type ObservedCertificate,

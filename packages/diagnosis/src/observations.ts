@@ -12,6 +12,8 @@ export type MemberState = {
   readonly hasLeader: boolean;
   /** The ID of the leader according to this member, if the member reports it. */
   readonly leaderId?: bigint | undefined;
+  /** The raft term, if the member reports it. */
+  readonly term?: number | undefined;
   readonly revision: number;
   readonly compactRevision: number | undefined;
   readonly commitIndex: number;
@@ -138,10 +140,18 @@ export function hasLeader({ members }: Observations): boolean {
 }
 
 /**
- * Returns the leader. A deposed leader may still claim that role, so the claimant with the highest commit index wins.
+ * Returns the member that the members name as their leader. A deposed leader may still claim that role, so the report
+ * with the highest term wins. If a term is unknown or the terms are equal, the highest commit index wins.
  */
 export function leaderOf({ members }: Observations): ObservedMember | undefined {
-  return members.filter(({ state }) => state?.isLeader).sort((a, b) => b.state!.commitIndex - a.state!.commitIndex)[0];
+  const claims = members.flatMap((member) => {
+    const { state } = member;
+    const leader = state?.isLeader ? member : members.find(({ id }) => id !== undefined && id === state?.leaderId);
+    return state && leader && leader.state?.isLeader !== false ? [{ leader, state }] : [];
+  });
+  const hasTerms = claims.every(({ state }) => state.term !== undefined);
+  const termOf = (state: MemberState): number => (hasTerms ? state.term! : 0);
+  return claims.sort(({ state: a }, { state: b }) => termOf(b) - termOf(a) || b.commitIndex - a.commitIndex)[0]?.leader;
 }
 
 /** What `witness` reports about its peer `member`. */

@@ -1,4 +1,5 @@
 /** Derives the leader, the roles and the newest revision from the members' reports, which may disagree. */
+import { observationsOf, leaderOf as observedLeaderOf } from "@quorate/diagnosis";
 import { type ClusterReport, Contact, RaftRole, type ReportedMember, type StoreReport } from "@quorate/proto";
 
 /** A "Voter" is a voting member whose Raft role is unknown. An "Old leader" has not yet noticed a later term. */
@@ -31,14 +32,10 @@ export function roleOf(member: ReportedMember, report: ClusterReport): Role {
   return raft === undefined && leader === undefined ? "Voter" : "Follower";
 }
 
-/**
- * Returns the leader that the members report. If they disagree, the report with the highest term wins. The leader
- * itself may run etcd, and then has no report of its own.
- */
-export function leaderOf({ members }: ClusterReport): ReportedMember | undefined {
-  const rafts = members.flatMap(({ report }) => report?.raft ?? []).filter(({ leader }) => leader !== 0n);
-  const id = rafts.sort((a, b) => b.term - a.term)[0]?.leader;
-  return members.find(({ ID }) => ID === id);
+/** Returns the leader by the rule of `quorate status`. It may run etcd, and then has no report of its own. */
+export function leaderOf(report: ClusterReport): ReportedMember | undefined {
+  const id = observedLeaderOf(observationsOf(report))?.id;
+  return report.members.find(({ ID }) => ID === id);
 }
 
 export function newestStoreOf({ members }: ClusterReport): StoreReport | undefined {

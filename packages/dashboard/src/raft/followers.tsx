@@ -1,5 +1,6 @@
 /** How the leader sends its log to each of the other members. */
-import { type ClusterReport, ProgressMode, type ProgressReport, RaftRole } from "@quorate/proto";
+import { type ClusterReport, ProgressMode, type ProgressReport } from "@quorate/proto";
+import { leaderOf } from "../cluster/report-facts.ts";
 import { formatCount } from "../ui/format.ts";
 import { Badge, Card, type Tone } from "../ui/layout.tsx";
 import { Empty } from "../ui/states.tsx";
@@ -20,12 +21,12 @@ export function Followers({ cluster }: { readonly cluster: ClusterReport }) {
   );
 }
 
-function Progress({ cluster: { members } }: { readonly cluster: ClusterReport }) {
-  // Prefer the leader with the highest term, because an old leader that is cut off may still report that it leads.
-  const logs = members.flatMap(({ report }) => report?.raft ?? []).sort((a, b) => b.term - a.term);
-  const leader = logs.find(({ role }) => role === RaftRole.LEADER);
+function Progress({ cluster }: { readonly cluster: ClusterReport }) {
+  const { members } = cluster;
+  const named = leaderOf(cluster);
+  const leader = named?.report?.raft;
   if (leader === undefined) {
-    const title = logs.some((log) => log.leader !== 0n) ? "The leader does not report" : "No leader";
+    const title = named === undefined ? "No leader" : "The leader does not report";
     return <Empty title={title}>Only the leader knows the progress of the other members.</Empty>;
   }
   if (leader.progress.length === 0) return <Empty title="No followers">This cluster has one member.</Empty>;

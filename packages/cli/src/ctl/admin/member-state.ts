@@ -53,7 +53,7 @@ export function stateOf(status: MemberStatus | undefined, metrics: string): Iden
   };
   if (status !== undefined) {
     const { memberId: id, isLearner, leader, version, revision, dbSize, dbSizeInUse } = status;
-    const raft = { isLeader: leader === id, hasLeader: leader !== undefined, leaderId: leader };
+    const raft = { isLeader: leader === id, hasLeader: leader !== undefined, leaderId: leader, term: status.raftTerm };
     const log = { commitIndex: status.raftIndex, appliedIndex: status.raftAppliedIndex };
     return { id, isLearner, isReplica, state: { version, revision, ...raft, ...log, dbSize, dbSizeInUse, ...common } };
   }

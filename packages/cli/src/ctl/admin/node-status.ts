@@ -1,6 +1,6 @@
 /** `status` prints the members and problems of a cluster, with advice. `diagnose` finds the problems. */
 import { formatBytes, idToHex } from "@quorate/base";
-import { diagnose, lagOf, type Observations, type ObservedMember, type Problem, stallOf } from "@quorate/diagnosis";
+import { diagnose, lagOf, leaderOf, type Observations, type ObservedMember, type Problem, stallOf } from "@quorate/diagnosis";
 import { printable, shellWord } from "@quorate/flags";
 import { formatAge } from "../../restore-from/age.ts";
 import { type Command, command } from "../command.ts";
@@ -66,10 +66,12 @@ function jsonOf(cluster: Observations, problems: readonly Problem[]): object {
     const { state, replicaLag: _, ...rest } = member;
     // Leave these raw observations out of the JSON. `problems` has the conclusions drawn from them.
     const evidence = { health: undefined, connected: undefined, tested: undefined, leaderId: undefined };
-    return { ...rest, ...state, ...evidence, lag: lagOf(member, cluster) };
+    return { ...rest, ...state, ...evidence, term: undefined, lag: lagOf(member, cluster) };
   });
   const { historyId, alarms } = cluster;
-  const leader = cluster.members.find(({ state }) => state?.isLeader)?.id;
+  const named = leaderOf(cluster);
+  // The others may still name a leader that has just died.
+  const leader = named?.state === undefined ? undefined : named.id;
   return { leader, revision: revisionOf(cluster), historyId, members, alarms, auth: authOf(cluster), problems };
 }
 
