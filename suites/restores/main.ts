@@ -8,7 +8,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { readCatalog } from "@quorate/backup";
+import { readCatalog } from "@quorate/backup/testing";
 import { Prng } from "@quorate/base";
 import { type Client, connect } from "@quorate/client";
 import {

@@ -65,7 +65,6 @@ export { parseNetwork } from "./limits/networks.ts";
 export {
   type LimitOutcome,
   type LimitRule,
-  newLimitRule,
   newRate,
   type Quota,
   type Rate,

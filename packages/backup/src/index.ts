@@ -18,7 +18,6 @@ export {
   openAccess,
   openBackups,
   type ReadOptions,
-  readCatalog,
   scanHistories,
 } from "./folder/node-histories.ts";
 export { readChanges, revisionAt } from "./folder/node-read.ts";

@@ -29,7 +29,10 @@ function piece(bytes: Uint8Array, start: number, length: number): string {
   return String.fromCharCode.apply(undefined, codes);
 }
 
-/** Flattens a string of `latin1FromBytes` into one block of memory, for an index to keep. */
+/**
+ * Flattens a string of `latin1FromBytes` into one block of memory, for an index to keep.
+ * The server does not use this. It stays because a release has exported it.
+ */
 export function flatLatin1(key: string): string {
   if (key.length <= MAX_PIECE || key.length > MAX_ARGUMENTS) return key;
   const codes = new Array<number>(key.length);

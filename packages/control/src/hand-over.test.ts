@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { silentLogger } from "@quorate/base";
 import { type HandOverDeps, handOver, type StoppingMember } from "./hand-over.ts";
-import { chooseSuccessor, rankSuccessors } from "./successor.ts";
+import { rankSuccessors } from "./successor.ts";
 
 /** Member 1 leads, 5 is a learner, and 6 is not connected. */
 const STATUS = {
@@ -12,14 +12,8 @@ const STATUS = {
 
 describe("control/hand-over", () => {
   it("chooses the connected voter with the longest log", () => {
-    assert.equal(
-      chooseSuccessor(STATUS, (id) => id !== 6n),
-      3n,
-    );
-    assert.equal(
-      chooseSuccessor(STATUS, (id) => id === 5n),
-      undefined,
-    );
+    assert.equal(rankSuccessors(STATUS, (id) => id !== 6n)[0], 3n);
+    assert.equal(rankSuccessors(STATUS, (id) => id === 5n)[0], undefined);
   });
 
   it("tries every connected voter, those with free disk space first", () => {

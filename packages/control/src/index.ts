@@ -112,7 +112,7 @@ export { untilClusterIsGone } from "./restore/join-guard.ts";
 export { type BackupPoint, type RestorePlan, type Staged, startRevisionOf } from "./restore/plan.ts";
 export { requireBackup } from "./restore/require-backup.ts";
 export { ServingPolicy } from "./serving/policy.ts";
-export { chooseSuccessor, rankSuccessors } from "./successor.ts";
+export { rankSuccessors } from "./successor.ts";
 export {
   type ClusterVersion,
   claimVersion,

@@ -20,8 +20,3 @@ export function rankSuccessors(
     .sort(([aId, a], [bId, b]) => b.match - a.match || preferenceFor(bId) - preferenceFor(aId))
     .map(([id]) => id);
 }
-
-/** Returns the connected voter with the longest log, or undefined if there is none or this member is not the leader. */
-export function chooseSuccessor(status: LeaderProgress, isConnected: (id: bigint) => boolean): bigint | undefined {
-  return rankSuccessors(status, isConnected)[0];
-}

@@ -30,7 +30,10 @@ export type DurableStorage = {
   readonly close: () => Promise<void>;
 };
 
-/** Storage on the caller's thread: every call blocks until it is done. */
+/**
+ * Storage on the caller's thread: every call blocks until it is done.
+ * The server does not use this. It stays because a release has exported it.
+ */
 export function directStorage(storage: MemberStorage): DurableStorage {
   let failure: Error | undefined;
   const settled = (operation: () => void): Promise<void> => {

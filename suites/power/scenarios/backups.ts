@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { readCatalog } from "@quorate/backup";
+import { readCatalog } from "@quorate/backup/testing";
 import { initialCluster, type LabMember, restoreFlags, SERVER_MAIN } from "@quorate/harness";
 import { freePort, request, type Spawned } from "@quorate/testkit";
 import { DiskCluster, hasServed, writeAt } from "../disk-cluster.ts";

@@ -8,7 +8,8 @@ import * as proto from "@quorate/proto";
 import { prefixRange } from "../account/action.ts";
 import { type Client, NO_CREDENTIALS } from "../call/call.ts";
 import { parseNetwork } from "../limits/networks.ts";
-import { type LimitRule, newLimitRule, newRate } from "../limits/rules.ts";
+import { type LimitRule, newRate } from "../limits/rules.ts";
+import { newLimitRule } from "../testing/limit-rule.ts";
 import { UsersLab } from "../testing/users-lab.ts";
 
 const { AuthService, ElectionService, KVService, LockService, WatchService } = proto;

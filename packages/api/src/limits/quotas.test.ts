@@ -3,8 +3,9 @@ import { describe, it } from "node:test";
 import { inspect } from "node:util";
 import { OK } from "../account/accounted-call.ts";
 import { type KeyOp, prefixRange } from "../account/action.ts";
+import { newLimitRule } from "../testing/limit-rule.ts";
 import { deleteOf, getOf, LimitsLab, putOf, txnOf, writing } from "../testing/limits-lab.ts";
-import { type LimitRule, newLimitRule, newRate } from "./rules.ts";
+import { type LimitRule, newRate } from "./rules.ts";
 
 const NONE = Number.POSITIVE_INFINITY;
 

@@ -6,12 +6,13 @@ import type { Account } from "../account/account.ts";
 import { OK } from "../account/accounted-call.ts";
 import { type Action, prefixRange } from "../account/action.ts";
 import { MaintenanceService } from "../maintenance/maintenance-service.ts";
+import { newLimitRule } from "../testing/limit-rule.ts";
 import { getOf, LimitsLab, putOf, reading, type Sender, type Sent, txnOf, writing } from "../testing/limits-lab.ts";
 import { ServiceLab } from "../testing/service-lab.ts";
 import { LabImage } from "../testing/single-member.ts";
 import { parseNetwork } from "./networks.ts";
 import { MAX_BUCKETS } from "./rule-buckets.ts";
-import { type LimitRule, newLimitRule, newRate } from "./rules.ts";
+import { type LimitRule, newRate } from "./rules.ts";
 
 const PUT = writing(putOf("k"));
 const FULL = 'quorate: rate limit exceeded: the queue of rule "r" is full';

@@ -37,11 +37,6 @@ export type LimitRule = {
 
 export type LimitOutcome = "delayed" | "queue_full" | "over_quota";
 
-export function newLimitRule(fields: Partial<LimitRule> & Pick<LimitRule, "name">): LimitRule {
-  const conditions = { users: [], networks: [], prefixes: [], only: undefined };
-  return { isEnforced: true, ...conditions, rate: undefined, quota: undefined, ...fields };
-}
-
 export function newRate(fields: { readonly [Name in keyof Rate]?: Rate[Name] | undefined }): Rate {
   return {
     callsPerSecond: fields.callsPerSecond ?? Number.POSITIVE_INFINITY,

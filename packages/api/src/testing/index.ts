@@ -2,6 +2,7 @@
 
 export { METHODS } from "../methods.ts";
 export { labPasswords } from "./lab-passwords.ts";
+export { newLimitRule } from "./limit-rule.ts";
 export { ServiceLab } from "./service-lab.ts";
 export { LabImage, SingleMember, type SingleMemberOptions } from "./single-member.ts";
 export { UsersLab } from "./users-lab.ts";

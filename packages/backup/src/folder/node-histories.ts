@@ -85,11 +85,3 @@ export function chooseHistory(location: string, histories: readonly Catalog[], n
   const names = histories.map(({ history }) => history).join(", ");
   throw new BackupError("NotABackup", `${location} has no series ${JSON.stringify(name)}; it has ${names}`);
 }
-
-/**
- * Reads the catalog of the newest series of backup files at the location.
- * @throws BackupError
- */
-export async function readCatalog(location: string, options: ReadOptions = {}): Promise<Catalog> {
-  return chooseHistory(location, await openBackups(location, options));
-}

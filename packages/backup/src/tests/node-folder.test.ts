@@ -4,10 +4,11 @@ import { cpSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync, wr
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { tempFolder } from "@quorate/testkit";
-import { type Change, planRestore, readCatalog, readChanges, revisionAt, verifyBackup } from "../index.ts";
+import { type Change, planRestore, readChanges, revisionAt, verifyBackup } from "../index.ts";
 import { FolderWriter } from "../run/node-folder-writer.ts";
 import { writerLock } from "../run/node-writer-lock.ts";
 import { FolderStore } from "../store/node-folder-store.ts";
+import { readCatalog } from "../testing/index.ts";
 import { restoredKeys } from "../testing/node-restored.ts";
 import { blockOf } from "../testing/samples.ts";
 

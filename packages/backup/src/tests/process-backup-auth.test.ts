@@ -7,7 +7,7 @@ import type { Client } from "@quorate/client";
 import { LabCluster } from "@quorate/harness";
 import { until, waitUntil } from "@quorate/testkit";
 import { authOfSnapshot } from "../folder/node-snapshot-image.ts";
-import { readCatalog } from "../index.ts";
+import { readCatalog } from "../testing/index.ts";
 import { type Fault, relayedClient } from "../testing/node-method-relay.ts";
 import { FLAGS, runBackup, SERVERS } from "../testing/node-running.ts";
 

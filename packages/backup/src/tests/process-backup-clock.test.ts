@@ -7,7 +7,8 @@ import type { Client } from "@quorate/client";
 import { suiteCluster } from "@quorate/harness";
 import { tempFolder, until } from "@quorate/testkit";
 import { authOfSnapshot } from "../folder/node-snapshot-image.ts";
-import { type RunningBackup, readCatalog, renderBackupMetrics } from "../index.ts";
+import { type RunningBackup, renderBackupMetrics } from "../index.ts";
+import { readCatalog } from "../testing/index.ts";
 import { relayedClient } from "../testing/node-method-relay.ts";
 import { FLAGS, runBackup } from "../testing/node-running.ts";
 

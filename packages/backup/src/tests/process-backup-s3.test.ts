@@ -11,12 +11,12 @@ import {
   type BackupOptions,
   openBackups,
   planRestore,
-  readCatalog,
   readChanges,
   renderBackupMetrics,
   verifyBackup,
 } from "../index.ts";
 import { openStore } from "../store/node-open-store.ts";
+import { readCatalog } from "../testing/index.ts";
 import { newAgeKey } from "../testing/node-age-key.ts";
 import { clusterKeys, restoredKeys } from "../testing/node-restored.ts";
 import { FLAGS, runBackup, type TestBackup } from "../testing/node-running.ts";

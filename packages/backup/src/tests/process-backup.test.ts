@@ -11,11 +11,11 @@ import {
   openBackups,
   planRestore,
   type RunningBackup,
-  readCatalog,
   readChanges,
   revisionAt,
   verifyBackup,
 } from "../index.ts";
+import { readCatalog } from "../testing/index.ts";
 import { clusterKeys, restoredKeys } from "../testing/node-restored.ts";
 import { FLAGS, runBackup, SERVERS } from "../testing/node-running.ts";
 

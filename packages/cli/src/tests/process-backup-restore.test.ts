@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, describe, it } from "node:test";
-import { planRestore, readCatalog, startBackup } from "@quorate/backup";
+import { planRestore, startBackup } from "@quorate/backup";
+import { readCatalog } from "@quorate/backup/testing";
 import { Prng } from "@quorate/base";
 import { type Client, op } from "@quorate/client";
 import {

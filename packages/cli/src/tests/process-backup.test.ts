@@ -5,7 +5,7 @@ import { randomBytes } from "node:crypto";
 import { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, describe, it } from "node:test";
-import { readCatalog } from "@quorate/backup";
+import { readCatalog } from "@quorate/backup/testing";
 import type { Client } from "@quorate/client";
 import { LabCluster, restoreFlags, suiteCluster, tlsFlags, urlOf, writeIn } from "@quorate/harness";
 import { createCertificateAuthority, freePort, tempFolder, waitUntil } from "@quorate/testkit";

@@ -111,6 +111,7 @@ export function repairSnapshotMessage(from: bigint, to: bigint): Message {
   return newMessage({ type: MessageType.MsgSnap, from, to, term: REPAIR_TERM });
 }
 
+/** The server does not use this. The simulator's network needs it to route such a snapshot. */
 export function isRepairSnapshot({ type, term }: Message): boolean {
   return type === MessageType.MsgSnap && term === REPAIR_TERM;
 }

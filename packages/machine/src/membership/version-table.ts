@@ -84,7 +84,10 @@ export function clusterBehavior(clusterVersion: string | undefined): ClusterBeha
   return columnOf(BY_CLUSTER, clusterVersion ?? "");
 }
 
-/** Returns true if this version of etcd keeps and reports a storage version. */
+/**
+ * Returns true if this version of etcd keeps and reports a storage version.
+ * The server does not use this. It stays because a release has exported it.
+ */
 export function knowsStorageVersion(version: string): boolean {
   return memberBehavior(version).reportsStorageVersion;
 }

@@ -2,7 +2,7 @@
  * The rate limits and quotas of a process, and their checks. The rules cycle through tight, loose and lifted, and stay
  * lifted once the cluster heals. One unenforced quota counts the whole store throughout.
  */
-import { type Account, type EtcdServer, type LimitRule, Limits, newLimitRule, newRate } from "@quorate/api";
+import { type Account, type EtcdServer, type LimitRule, Limits, newRate } from "@quorate/api";
 import { type KeyRange, OPEN_END } from "@quorate/mvcc";
 import { decodeKeyValue } from "@quorate/proto";
 import type { LimitSettings } from "../run/plan.ts";
@@ -29,11 +29,14 @@ const ALL_KEYS: KeyRange = { from: "", to: OPEN_END, single: false };
 /** The keys of the canary and of the healing phase begin with "zz". */
 const WORKLOAD_KEYS: KeyRange = { from: "", to: "zz", single: false };
 const LATER_KEYS: KeyRange = { from: "k/b", to: "zz", single: false };
-const WHOLE_STORE_QUOTA: LimitRule = newLimitRule({
+const ANY_CALL = { users: [], networks: [], prefixes: [], only: undefined };
+const NO_LIMIT = { isEnforced: true, ...ANY_CALL, rate: undefined, quota: undefined };
+const WHOLE_STORE_QUOTA: LimitRule = {
+  ...NO_LIMIT,
   name: "all",
   isEnforced: false,
   quota: { range: ALL_KEYS, maxKeys: 1, maxBytes: 1 },
-});
+};
 
 export class ProcessLimits extends Limits {
   readonly #server: EtcdServer;
@@ -125,9 +128,9 @@ function rulesOf(settings: LimitSettings, factor: number, range: KeyRange): Limi
   const calls = newRate({ callsPerSecond: factor * callsPerSecond, maxQueuedCalls, per: "user" });
   const shared = newRate({ callsPerSecond: 2 * factor * callsPerSecond });
   return [
-    ...(sparesCanary ? [] : [newLimitRule({ name: "shared", rate: shared })]),
-    newLimitRule({ name: "calls", prefixes: sparesCanary ? [WORKLOAD_KEYS] : [], rate: calls }),
-    newLimitRule({ name: "bytes", prefixes: [range], rate: newRate({ bytesPerSecond: factor * bytesPerSecond }) }),
-    newLimitRule({ name: "quota", quota: { range, maxKeys, maxBytes } }),
+    ...(sparesCanary ? [] : [{ ...NO_LIMIT, name: "shared", rate: shared }]),
+    { ...NO_LIMIT, name: "calls", prefixes: sparesCanary ? [WORKLOAD_KEYS] : [], rate: calls },
+    { ...NO_LIMIT, name: "bytes", prefixes: [range], rate: newRate({ bytesPerSecond: factor * bytesPerSecond }) },
+    { ...NO_LIMIT, name: "quota", quota: { range, maxKeys, maxBytes } },
   ];
 }

@@ -61,7 +61,10 @@ export function removeOtherBackends(dir: DataDir, file: string): void {
   }
 }
 
-/** Removes a closed backend, with its directory. */
+/**
+ * Removes a closed backend, with its directory.
+ * The server does not use this. It stays because a release has exported it.
+ */
 export function removeBackend(file: string): void {
   rmSync(dirname(file), { recursive: true, force: true });
 }

@@ -24,7 +24,10 @@ import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
 import { inspectLmdbFile, lmdbFailure } from "./node-lmdb-file.ts";
 import { startLmdbThread } from "./node-lmdb-thread.ts";
 
-/** Returns the temporary path for an import that will replace `file`. A leftover file is removed at startup. */
+/**
+ * Returns the temporary path for an import that will replace `file`. A leftover file is removed at startup.
+ * The server does not use this. It stays because a release has exported it.
+ */
 export function receivedFile(file: string): string {
   return `${file}.tmp-received`;
 }
@@ -78,6 +81,7 @@ export type ReplaceOptions = {
 
 /**
  * Replaces an open backend with an imported file, and opens that.
+ * The server does not use this. It stays because a release has exported it.
  * @throws StorageError; the process must exit
  */
 export async function replaceBackend({ backend, by, options }: ReplaceOptions): Promise<LmdbBackend> {

@@ -79,7 +79,10 @@ export class ImagePlanner {
   }
 }
 
-/** Plans an image in one go. */
+/**
+ * Plans an image in one go.
+ * The server does not use this. It stays because a release has exported it.
+ */
 export function planImage(buckets: Iterable<BucketSizes>, pageSize: number = DEFAULT_PAGE_BYTES): ImagePlan {
   const planner = new ImagePlanner(pageSize);
   for (const { name, pairs } of buckets) {

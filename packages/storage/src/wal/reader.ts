@@ -238,6 +238,7 @@ class ReadState {
 
 /**
  * Returns the snapshots that a restart may use: those recorded in the WAL whose index is known to be committed.
+ * The server does not use this. It stays because a release has exported it.
  * @throws StorageError.
  */
 export function validSnapshots(disk: Disk, dir: string): WalSnapshot[] {

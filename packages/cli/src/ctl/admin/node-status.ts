@@ -1,6 +1,14 @@
 /** `status` prints the members and problems of a cluster, with advice. `diagnose` finds the problems. */
 import { formatBytes, idToHex } from "@quorate/base";
-import { diagnose, lagOf, leaderOf, type Observations, type ObservedMember, type Problem, stallOf } from "@quorate/diagnosis";
+import {
+  diagnose,
+  lagOf,
+  leaderOf,
+  type Observations,
+  type ObservedMember,
+  type Problem,
+  stallOf,
+} from "@quorate/diagnosis";
 import { printable, shellWord } from "@quorate/flags";
 import { formatAge } from "../../restore-from/age.ts";
 import { type Command, command } from "../command.ts";
