@@ -120,6 +120,16 @@ function testByName(): void {
     });
   }
 
+  it("reports the refusal of a name server at 127.0.0.1 for each lookup", async () => {
+    const lookups = `
+      const { NameResolver } = await import(${JSON.stringify(import.meta.resolve("@quorate/tls"))});
+      const resolver = new NameResolver();
+      for (let i = 0; i < 3; i++) await resolver.addressesOf("n1").catch(({ message }) => console.log(message));`;
+    const script = ["--net", "sh", "-ec", 'ip link set lo up; exec "$@"', "sh", process.execPath];
+    const { stdout, stderr } = await runCommand(UNSHARE, [...script, "--input-type=module", "-e", lookups]);
+    assert.equal(stdout, "lookup n1: no response from the name servers (ECONNREFUSED)\n".repeat(3), stderr);
+  });
+
   for (const domain of ["peers.test", "short"]) {
     it(`accepts the peer certificate *.${domain} for names in the hosts file`, async (t) => {
       const { members } = await startByName(t, "inside", [`m1.${domain}`, `m2.${domain}`], [`*.${domain}`]);

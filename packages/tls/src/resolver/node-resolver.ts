@@ -36,6 +36,7 @@ export type NameResolverOptions = {
 const QUERY_LIMITS = { timeout: 1_000, tries: 4 };
 /** The answers which say that a name has no such record. All other failures are temporary. */
 const NO_RECORD: readonly string[] = ["ENOTFOUND", "ENODATA", "EBADNAME"];
+const LOOPBACK = "127.0.0.1";
 
 export class NameResolver {
   readonly #hosts: () => HostsFile;
@@ -50,9 +51,7 @@ export class NameResolver {
     this.#hosts = parsedFile(`${directory}/hosts`, (text) => parseHosts(text, (word) => isIP(word) !== 0));
     this.#hasOtherSources = parsedFile(`${directory}/nsswitch.conf`, hasOtherSources);
     this.#dns = parsedFile(`${directory}/resolv.conf`, (text) => {
-      // A Resolver reads the system's name servers when it is created.
-      const client = new Resolver(QUERY_LIMITS);
-      if (servers.length > 0) client.setServers(servers);
+      const client = newClient(servers);
       const { LOCALDOMAIN: localDomain, RES_OPTIONS: options } = process.env;
       return { client, rules: parseSearchRules(text, { hostname: hostname(), localDomain, options }) };
     });
@@ -127,6 +126,16 @@ export class NameResolver {
     const code = trouble === undefined ? "ENOTFOUND" : "EAI_AGAIN";
     throw Object.assign(new Error(`lookup ${wanted}: ${why}`), { code });
   }
+}
+
+/** Without `servers`, a Resolver reads the system's name servers when it is created. */
+function newClient(servers: readonly string[]): Resolver {
+  const client = new Resolver(QUERY_LIMITS);
+  if (servers.length > 0) client.setServers(servers);
+  // Node takes a lone 127.0.0.1 for the lack of a configuration. After a refusal, each query then recreates the
+  // channel, which fails all other queries with EDESTRUCTION. Node leaves servers alone that were set explicitly.
+  else if (client.getServers().join() === LOOPBACK) client.setServers([LOOPBACK]);
+  return client;
 }
 
 function codeOf(answer: PromiseSettledResult<unknown>): string {
