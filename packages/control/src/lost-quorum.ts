@@ -27,12 +27,14 @@ export type LeaderlessCluster = {
   /** The voters' IDs, or empty if the membership is unknown. It may include learners whose role is unknown. */
   readonly voters: readonly bigint[];
   readonly survivors: readonly Survivor[];
+  /** Members that are known to run for another reason than a connection, such as a certificate that they presented. */
+  readonly running?: readonly bigint[];
   /** True if all survivors' data comes from the same bootstrap or restore. Otherwise their logs cannot be compared. */
   readonly isOneHistory: boolean;
 };
 
 export type Recovery = {
-  /** Members that did not respond but must be running, because a survivor is connected to them. */
+  /** Members that did not respond but are running: a survivor is connected to them, or they are in `running`. */
   readonly unseen: readonly bigint[];
 } & (
   | { readonly action: "wait" | "choose-history" | "restore" }
@@ -49,9 +51,9 @@ export type Recovery = {
     }
 );
 
-export function planRecovery({ voters, survivors, isOneHistory }: LeaderlessCluster): Recovery {
-  const connected = new Set(survivors.flatMap((survivor) => survivor.connected));
-  const unseen = [...connected].filter((id) => !survivors.some((survivor) => survivor.id === id));
+export function planRecovery({ voters, survivors, running = [], isOneHistory }: LeaderlessCluster): Recovery {
+  const alive = new Set([...survivors.flatMap((survivor) => survivor.connected), ...running]);
+  const unseen = [...alive].filter((id) => !survivors.some((survivor) => survivor.id === id));
   if (!isOneHistory) return { action: "choose-history", unseen };
   const votersAmong = (ids: readonly bigint[]): number => voters.filter((id) => ids.includes(id)).length;
   const voting = survivors.filter(({ data }) => data !== "repairing").map(({ id }) => id);

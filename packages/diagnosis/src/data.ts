@@ -47,29 +47,39 @@ export function checkSpace({ alarms = [], members: all }: Observations): Problem
   const usage = full.length === 0 ? "" : `${full.join(", ")} of the quota`;
   const isAlarmed = alarms.some(({ type }) => type === "NOSPACE");
   if (!isAlarmed && full.length === 0) return [];
-  const free = [...compactionAdvice(states), { text: "Release the free space", command: ["defrag", "--cluster"] }];
-  const more = { text: "If that is not enough, delete keys and repeat, or raise --quota-backend-bytes on each member" };
-  if (!isAlarmed) return [{ code: "NearQuota", severity: "warning", summary: usage, advice: [...free, more] }];
+  const advice = spaceAdvice(states, isAlarmed);
+  if (!isAlarmed) return [{ code: "NearQuota", severity: "warning", summary: usage, advice }];
   const cause = usage || "a database reached its quota, or a disk was full";
   const summary = `The NOSPACE alarm blocks all writes except deletions: ${cause}`;
-  return [{ code: "NoSpace", severity: "error", summary, advice: [...free, DISARM, more] }];
+  return [{ code: "NoSpace", severity: "error", summary, advice }];
 }
 
 /** A compaction cannot be undone, so the advice begins with whether it can help. */
-function compactionAdvice(states: readonly MemberState[]): Step[] {
+function spaceAdvice(states: readonly MemberState[], isAlarmed: boolean): Step[] {
   const revision = Math.max(0, ...states.map((state) => state.revision));
   // A member that lags may not have seen the latest deletions.
   const hasNothingToDiscard = ({ compactRevision = 0, hasFewOldRevisions, revision: own }: MemberState): boolean =>
     compactRevision >= revision || (hasFewOldRevisions === true && own === revision);
-  if (states.some(hasNothingToDiscard)) {
-    const verdict = { text: "A compaction cannot help, because there are hardly any old revisions" };
-    // After a compaction, the space is free within the file, and no key has to go.
-    if (states.every(({ dbSize, dbSizeInUse }) => dbSizeInUse < NEARLY_FULL * dbSize)) return [verdict];
-    return [
-      verdict,
-      { text: `Raise --quota-backend-bytes, or delete keys and run this check again. ${FIND_PREFIXES}` },
-    ];
-  }
+  const release = [
+    { text: "Release the free space", command: ["defrag", "--cluster"] },
+    ...(isAlarmed ? [DISARM] : []),
+    { text: "If that is not enough, delete keys and repeat, or raise --quota-backend-bytes on each member" },
+  ];
+  if (!states.some(hasNothingToDiscard)) return [...compactionAdvice(states, revision), ...release];
+  const verdict = { text: "A compaction cannot help, because there are hardly any old revisions" };
+  // After a compaction, or once the quota has been raised, no key has to go.
+  if (!states.some(isFullOfKeys)) return [verdict, ...release];
+  const text = `Raise --quota-backend-bytes on each member, or delete keys and run this check again. ${FIND_PREFIXES}`;
+  const disarm = { ...DISARM, text: "Only after you have raised the quota, allow writes again" };
+  return [verdict, { text }, ...(isAlarmed ? [disarm] : [])];
+}
+
+/** Whether the data in use nearly fills both the quota and the file, so that a defragmentation would free little. */
+function isFullOfKeys({ dbSize, dbSizeInUse, quota = 0 }: MemberState): boolean {
+  return dbSizeInUse >= NEARLY_FULL * Math.max(dbSize, quota);
+}
+
+function compactionAdvice(states: readonly MemberState[], revision: number): Step[] {
   const text = states.some(({ needsRetention }) => needsRetention)
     ? "A compaction will help, because most of the data is old revisions"
     : `A compaction frees only old revisions. If current keys fill the database, delete some first. ${FIND_PREFIXES}`;

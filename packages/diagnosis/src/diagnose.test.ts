@@ -358,6 +358,26 @@ it("diagnosis: says first whether a compaction can help, or how to find out", ()
   assert.equal(adviceFor(member(1), member(2, { hasFewOldRevisions: true, revision: 69 }))[1].command[0], "compact");
 });
 
+it("diagnosis: offers no command as a remedy while current keys fill the quota", () => {
+  const stepsFor = (state) => {
+    const members = [member(1, { hasFewOldRevisions: true, dbSize: 1_190, ...state })];
+    const [{ advice }] = diagnose(cluster({ ...alarms("NOSPACE", 0xa1n), members }));
+    return advice.flatMap(({ text, command }) => (command ? `${text}: ${command[0]}` : []));
+  };
+  assert.deepEqual(stepsFor({ dbSizeInUse: 1_180 }), [
+    "Only after you have raised the quota, allow writes again: alarm",
+  ]);
+  for (const state of [{ dbSizeInUse: 500 }, { dbSizeInUse: 1_180, quota: 5_000 }])
+    assert.deepEqual(stepsFor(state), ["Release the free space: defrag", "Allow writes again: alarm"]);
+});
+
+it("diagnosis: does not advise a forced cluster while a majority is known to run", () => {
+  const miscertified = { ...dead(2), error: "Hostname/IP does not match certificate's altnames" };
+  const [{ code, advice }] = diagnose(cluster({ members: [leaderless(1), miscertified, dead(3)] }));
+  assert.equal(code, "NoLeader");
+  assert.doesNotMatch(JSON.stringify(advice), /are down|--force-new-cluster/);
+});
+
 it("diagnosis: describes each slow disk once", () => {
   const slow = (amount) => health({ problems: [{ kind: "slow_disk", peers: [], amount }] });
   const slowest = { ...slow(2_000), slowness: { cause: "disk" } };

@@ -13,4 +13,5 @@ export {
 } from "./observations.ts";
 export type { Problem } from "./problem.ts";
 export { stallOf } from "./progress.ts";
-export { briefWarnings, describeUnseenWarnings } from "./warnings.ts";
+export { knownToRun } from "./reachability.ts";
+export { briefWarnings, describeUnseenWarnings, describeWarning } from "./warnings.ts";

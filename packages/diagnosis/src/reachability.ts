@@ -112,6 +112,19 @@ export function failsOnCertificate({ error = "" }: ObservedMember): boolean {
   return refusedCertificate(error) !== undefined;
 }
 
+/**
+ * Returns the IDs of the members that have shown a sign of life, even if they do not respond here. It also works
+ * without a member list, because the members report their peers by ID.
+ */
+export function knownToRun({ members }: Observations): bigint[] {
+  return members.flatMap((member) => {
+    const { connected = [], health } = member.state ?? {};
+    const dialed = health?.peers.filter(({ dialFailure }) => DIAL_FAILURES.get(dialFailure)?.provesRunning) ?? [];
+    const own = member.id !== undefined && failsOnCertificate(member) ? [member.id] : [];
+    return [...own, ...connected, ...dialed.map(({ ID }) => ID)];
+  });
+}
+
 export function checkResponse(member: ObservedMember, cluster: Observations): Problem[] {
   const { state, endpoint, error, isReplica } = member;
   if (state !== undefined && (error === undefined || state.health?.isOutOfFiles)) return [];
@@ -156,7 +169,7 @@ function placeOf({ isAskedByPeer, peerUrls, endpoint }: ObservedMember): string 
 function adviceForMissing(member: ObservedMember, cluster: Observations): Step[] {
   if (failsOnCertificate(member)) return [{ text: "It is running. Fix the certificate, and run this check again" }];
   const check = `read its log and check the path to ${placeOf(member)}`;
-  if (cluster.members.some((peer) => isConnected(peer, member) || dialFailureOf(peer, member)?.provesRunning))
+  if (knownToRun(cluster).some((id) => id === member.id))
     return [{ text: `Its process still runs, so ${check}, and to the other members. If it hangs, restart it` }];
   // The missing member may be healthy on the other side of a network partition. So advise its removal only if there is
   // a witness: a member that has a leader, and that reports which peers it is connected to.

@@ -9,6 +9,11 @@ export function briefWarnings(all: readonly RecentWarning[]): { shown: RecentWar
   return { shown: recurring.slice(0, MAX_SHOWN), omitted: Math.max(0, recurring.length - MAX_SHOWN) };
 }
 
+/** The count covers all repeats of a warning, but a member keeps only the details of the latest one. */
+export function describeWarning({ message, details, count }: RecentWarning): string {
+  return details === "" ? message : `${message} (${count > 1 ? "the latest: " : ""}${details})`;
+}
+
 /** Says in one sentence whose warnings are missing, and why. Returns undefined if none are. */
 export function describeUnseenWarnings(members: readonly MemberWarnings[]): string | undefined {
   const reasons = new Set(members.flatMap(({ error }) => error || []));

@@ -1,7 +1,7 @@
 /** Plans the recovery of a cluster without a leader, and turns the plan into advice for `status`. Does no I/O. */
 import { idToHex } from "@quorate/base";
 import { planRecovery, type Recovery, rankSurvivors, type Survivor } from "@quorate/control";
-import type { Observations, ObservedMember, Problem } from "@quorate/diagnosis";
+import { knownToRun, type Observations, type ObservedMember, type Problem } from "@quorate/diagnosis";
 import type { RaftFacts, Restored } from "./member-state.ts";
 
 export type Observed = Observations & {
@@ -31,7 +31,8 @@ export type RecoveryReport = (Recovery | FromReplica) & {
 
 type Forced = Extract<RecoveryReport, { best: bigint }>;
 
-export function recoveryOf({ members, raft, hasMemberList, isOneHistory }: Observed): RecoveryReport {
+export function recoveryOf(cluster: Observed): RecoveryReport {
+  const { members, raft, hasMemberList, isOneHistory } = cluster;
   const facts = [...raft.values()];
   const corrupt = facts.flatMap(({ corruptIds }) => corruptIds);
   const all = [...raft].map(([id, { lastEntry, connected }]): Survivor => {
@@ -52,7 +53,7 @@ export function recoveryOf({ members, raft, hasMemberList, isOneHistory }: Obser
   const voters = ids.filter(
     (id) => !replicas.includes(id) && !members.some((member) => member.id === id && member.isLearner),
   );
-  const plan = planRecovery({ voters, survivors: all, isOneHistory });
+  const plan = planRecovery({ voters, survivors: all, running: knownToRun(cluster), isOneHistory });
   const isFromReplica = plan.action === "force-new-cluster" && replicas.includes(plan.best);
   const recovery = isFromReplica ? { ...plan, action: "restore-replica" as const } : plan;
   const survivors = [...new Set([...rankSurvivors(all), ...all])];
@@ -70,7 +71,7 @@ export function recoveryAdvice(report: RecoveryReport, cluster: Observed): Advic
   const mayBeEtcd = report.survivors.some(({ lastEntry }) => lastEntry === undefined);
   const others = unseen.map((id) => ({
     text:
-      `${namesOf([id], cluster)} does not respond here, but is running: another member is connected to it. ` +
+      `${namesOf([id], cluster)} does not respond here, but is running. ` +
       "It may have more data. Read its log, and run this command where it can be reached, with its endpoint" +
       (mayBeEtcd ? ". A restarted etcd does not respond without a quorum: start Quorate on its directory" : ""),
   }));

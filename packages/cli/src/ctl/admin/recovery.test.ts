@@ -1,0 +1,32 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { newHealthReport, newPeerHealth } from "@quorate/proto";
+import { recoveryAdvice, recoveryOf } from "./recovery.ts";
+
+const WRONG_NAME = "Hostname/IP does not match certificate's altnames";
+
+/** Returns the advice if only m1 responds. The others fail with `errors`. */
+function adviceFor(errors, { peers = [], hasMemberList = true } = {}) {
+  const state = { commitIndex: 9, revision: 1, connected: [], health: newHealthReport({ peers }) };
+  const all = [undefined, ...errors].map((error, i) => ({
+    ...{ id: BigInt(i + 1), name: `m${i + 1}`, isLearner: false, error },
+    state: error === undefined ? state : undefined,
+  }));
+  const facts = { lastEntry: { index: 9, term: 2 }, connected: [], corruptIds: [], replicaIds: [] };
+  const raft = new Map([[1n, { ...facts, memberIds: all.map(({ id }) => id) }]]);
+  const cluster = { members: hasMemberList ? all : all.slice(0, 1), raft, hasMemberList, isOneHistory: true };
+  return JSON.stringify(recoveryAdvice(recoveryOf(cluster), cluster));
+}
+
+describe("cli/ctl/admin/recovery", () => {
+  it("counts a member that fails on a certificate as running", () => {
+    assert.match(adviceFor(["refused", "refused"]), /are down \(m2, m3\).*--force-new-cluster/);
+    assert.doesNotMatch(adviceFor([WRONG_NAME, WRONG_NAME]), /are down|--force-new-cluster/);
+    assert.match(adviceFor([WRONG_NAME, "refused", "refused", "refused"]), /are down \(m3, m4, m5\).*Stop m1, m2,/);
+  });
+
+  it("believes a survivor that has seen a peer's certificate, even without a member list", () => {
+    const peers = [newPeerHealth({ ID: 2n, dialFailure: "their_certificate" })];
+    assert.match(adviceFor(["refused", "refused"], { peers, hasMemberList: false }), /A majority is running/);
+  });
+});
