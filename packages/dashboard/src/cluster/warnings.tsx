@@ -1,6 +1,6 @@
 /** The warnings that recur in the members' logs, as `quorate status` shows them. */
 import { idToHex } from "@quorate/base";
-import { briefWarnings, describeUnseenWarnings } from "@quorate/diagnosis";
+import { briefWarnings, describeUnseenWarnings, describeWarning } from "@quorate/diagnosis";
 import { type ClusterReport, Contact, type RecentWarning, WarningsService } from "@quorate/proto";
 import { usePoll } from "../frame/hooks.ts";
 import { useSession } from "../frame/session.ts";
@@ -56,10 +56,10 @@ export function Warnings({ report }: { readonly report: ClusterReport }) {
 }
 
 function Warning({ warning }: { readonly warning: RecentWarning }) {
-  const { message, details, count, firstAgeMs, lastAgeMs } = warning;
+  const { count, firstAgeMs, lastAgeMs } = warning;
   return (
     <li>
-      <Name value={details === "" ? message : `${message} (${details})`} />{" "}
+      <Name value={describeWarning(warning)} />{" "}
       <span class="muted">
         {plural(count, "time")} in {formatSeconds(Math.max(1, firstAgeMs / MS))}, last {formatSeconds(lastAgeMs / MS)}{" "}
         ago

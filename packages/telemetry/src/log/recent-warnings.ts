@@ -70,7 +70,7 @@ export class RecentWarnings {
     const key = placeFor(clip(cause, MAX_TEXT), groups, lastMs);
     if (key === OVERFLOW && isRoutine(kind, cause)) return;
     const { firstMs = lastMs, count = 0, eventsMs: before = [] } = ongoing(groups.get(key), lastMs) ?? {};
-    const details = `${key === OVERFLOW ? `${OVERFLOW}, the latest: ` : ""}${detailsOf(fields)}`;
+    const details = `${key === OVERFLOW ? `${OVERFLOW}, ` : ""}${detailsOf(fields)}`;
     // Each attempt of a client is an event of its own.
     const isEvent = "remote-addr" in fields || lastMs - (before.at(-1) ?? -Infinity) >= EVENT_MS;
     const eventsMs = isEvent ? [...before, lastMs].slice(-RECURRING_EVENTS) : before;

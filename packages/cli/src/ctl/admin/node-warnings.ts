@@ -1,6 +1,6 @@
 /** Fetches and prints the members' recent warnings for `status`. A failure here never changes its exit code. */
 import { idToHex, messageOf } from "@quorate/base";
-import { briefWarnings, describeUnseenWarnings, type ObservedMember } from "@quorate/diagnosis";
+import { briefWarnings, describeUnseenWarnings, describeWarning, type ObservedMember } from "@quorate/diagnosis";
 import { printable } from "@quorate/flags";
 import { type MemberWarnings, type RecentWarning, WarningsService } from "@quorate/proto";
 import { formatAge } from "../../restore-from/age.ts";
@@ -9,6 +9,10 @@ import type { Output } from "../output.ts";
 import { identify, isRefusal, type Probe } from "./node-probe.ts";
 
 type Seen = Omit<MemberWarnings, "name">;
+
+/** etcd's message for a slow request. It says neither that the request was slow nor who sent it. */
+const SLOW_REQUEST = "request stats";
+const SEE_TOP = `"${SLOW_REQUEST}" means that a request was slow. \`quorate top\` shows such requests and their clients.`;
 
 /**
  * Asks each running member directly, which also works with a login by certificate. Those that do not respond here, as
@@ -52,18 +56,23 @@ async function ask(one: Probe, cluster: boolean): Promise<Seen[]> {
 
 /** Control characters are escaped even in a pipe, so that a stranger's text cannot forge a line. */
 export function printWarnings(out: Output, members: readonly MemberWarnings[], showsAll: boolean): void {
-  const lines = members.flatMap(({ name, warnings }) => {
-    const { shown, omitted } = showsAll ? { shown: warnings, omitted: 0 } : briefWarnings(warnings);
+  const lists = members.map(({ name, warnings }) => ({
+    name,
+    ...(showsAll ? { shown: warnings, omitted: 0 } : briefWarnings(warnings)),
+  }));
+  const lines = lists.flatMap(({ name, shown, omitted }) => {
     const more = omitted === 0 ? [] : [`  and ${omitted} more, which --all-warnings shows`];
     return shown.length === 0 ? [] : ["", `Recent warnings of ${name}:`, ...shown.map(lineOf), ...more];
   });
+  if (lists.some(({ shown }) => shown.some(({ kind }) => kind === SLOW_REQUEST))) lines.push("", SEE_TOP);
   const unseen = describeUnseenWarnings(members);
   for (const line of unseen === undefined ? lines : [...lines, "", unseen]) out.line(printable(line));
 }
 
-function lineOf({ message, details, count, firstAgeMs, lastAgeMs }: RecentWarning): string {
+function lineOf(warning: RecentWarning): string {
+  const { count, firstAgeMs, lastAgeMs } = warning;
   const times = count === 1 ? "once," : `${count} times in ${formatAge(0, Math.max(1_000, firstAgeMs))}, last`;
-  return `  ${times} ${formatAge(0, lastAgeMs)} ago: ${message}${details && ` (${details})`}`;
+  return `  ${times} ${formatAge(0, lastAgeMs)} ago: ${describeWarning(warning)}`;
 }
 
 export function warningsJson(members: readonly MemberWarnings[], nowMs: number, showsAll: boolean): object[] {
