@@ -34,7 +34,7 @@ export async function benchWatch(): Promise<Result[]> {
   const { watchable } = server;
   const pump = new WatchPump(server);
   const router = new Router();
-  new WatchService(server, pump, () => 0).register(new ServiceRouter(router, server));
+  new WatchService(server, pump, { random: () => 0 }).register(new ServiceRouter(router, server));
   const grpcServer = new GrpcServer({ router });
   const { port } = await grpcServer.listen(0, "127.0.0.1");
   const client = fork(new URL(import.meta.url), [CLIENT_ARGUMENT, String(port)]);

@@ -15,6 +15,7 @@ export type { OnLoginFailed } from "./auth/failed-login.ts";
 export type { Passwords, SignedTokens } from "./auth/ports.ts";
 export { SharedWork } from "./auth/shared-work.ts";
 export { type Call, type Client, type Credentials, NO_CREDENTIALS } from "./call/call.ts";
+export { type FailedCall, failedCallOf, type OnCallFailed } from "./call/failed-call.ts";
 export { HeaderEncoder, type HeaderSource, newHeader } from "./call/header.ts";
 export { type CallSink, MessageCall } from "./call/message-call.ts";
 export type { ServiceObserver } from "./call/service-observer.ts";

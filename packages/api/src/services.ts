@@ -19,10 +19,11 @@ import type { Digest } from "./maintenance/snapshot.ts";
 import { registerReflection } from "./reflection-service.ts";
 import { registerWarnings, type WarningsDeps } from "./warnings-service.ts";
 import { WatchPump } from "./watch/pump.ts";
-import { WatchService } from "./watch/watch-service.ts";
+import { type WatchDeps, WatchService } from "./watch/watch-service.ts";
 
 export type ServicesDeps = AuthDeps &
   WarningsDeps &
+  WatchDeps &
   LoadDeps & {
     /** Undefined if the dashboard is turned off. */
     readonly inspector?: Inspector | undefined;
@@ -35,8 +36,6 @@ export type ServicesDeps = AuthDeps &
     readonly onHealthChanged?: (isServing: boolean) => void;
     /** Seconds since 1970. */
     readonly unixSeconds: () => number;
-    /** Returns a random number in [0, 1). */
-    readonly random: () => number;
   };
 
 export class Services {
@@ -51,7 +50,7 @@ export class Services {
     this.keeper = new LeaseKeeper(server);
     this.pump = new WatchPump(server);
     new KvService(server, server.limits.readPace).register(registry);
-    new WatchService(server, this.pump, deps.random).register(registry);
+    new WatchService(server, this.pump, deps).register(registry);
     new LeaseService(server, this.keeper).register(registry);
     new ClusterService(server, deps).register(registry);
     new MaintenanceService(server, {

@@ -18,7 +18,6 @@ export { repairingClientHandlers, repairingPeerHandlers } from "./endpoints/repa
 export {
   type CallObserver,
   type CallTracing,
-  type OnCallFailed,
   ServiceRouter,
   Services,
   type ServicesDeps,

@@ -6,14 +6,14 @@ import type { Cancel, StatusCode } from "@quorate/base";
 import type { Account } from "../account/account.ts";
 import { OK } from "../account/accounted-call.ts";
 import { type CallDeps, ForwardingCall } from "../account/forwarding-call.ts";
-import type { Call, GatedCall } from "../call/call.ts";
+import type { Call, Client, GatedCall } from "../call/call.ts";
 import type { Status } from "../call/statuses.ts";
 import type { RequestGates } from "./request-gates.ts";
 
 /** A stream as its service sees it. */
 export interface StreamCall<Req, Res> extends Call<Req, Res> {
   /** Called when an admission check refuses one request. Without this callback the whole stream fails. */
-  onRefused: ((status: Status) => void) | undefined;
+  onRefused: ((status: Status, sender: Client) => void) | undefined;
 }
 
 export type StreamGates<Req> = RequestGates<Req, PendingRequest>;
@@ -27,7 +27,7 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
   onMessage: ((request: Req) => void) | undefined = undefined;
   onEnd: (() => void) | undefined = undefined;
   onCancel: (() => void) | undefined = undefined;
-  onRefused: ((status: Status) => void) | undefined = undefined;
+  onRefused: ((status: Status, sender: Client) => void) | undefined = undefined;
   readonly #gates: StreamGates<Req>;
   /** The request whose admission checks are in progress. */
   #pending: GatedCall | undefined = undefined;
@@ -71,7 +71,7 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
       if (this.isFinished) return;
       if (status === OK) this.#deliver(request, pending);
       else if (this.onRefused === undefined) this.inner.fail(status.code, status.message);
-      else this.onRefused(status);
+      else this.onRefused(status, pending.client);
       this.#resumeReading();
     });
     this.#pending = pending;

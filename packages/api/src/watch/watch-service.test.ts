@@ -28,7 +28,7 @@ type Lab = { readonly lab: ServiceLab; readonly server: WatchedMember };
 
 function start(t: TestContext, options: SingleMemberOptions = {}): Lab {
   const server = new WatchedMember(options);
-  const service = new WatchService(server, server.pump, () => 0);
+  const service = new WatchService(server, server.pump, { random: () => 0 });
   return { server, lab: new ServiceLab(t, server, [service]) };
 }
 

@@ -3,7 +3,7 @@
  * client reads, and otherwise wait in the stream's bounded queue. A slow client does not affect the others.
  */
 import type { Cancel } from "@quorate/base";
-import { DEFAULT_WATCH_STREAM_OPTIONS, type WatchCreate, type WatchStream } from "@quorate/mvcc";
+import { DEFAULT_WATCH_STREAM_OPTIONS, type WatchCreate, type WatchReply, type WatchStream } from "@quorate/mvcc";
 import {
   FilterType,
   type HistoryQuery,
@@ -12,6 +12,8 @@ import {
   type WatchRequest,
   type WatchResponse,
 } from "@quorate/proto";
+import type { Client } from "../call/call.ts";
+import { failedCallOf, type OnCallFailed } from "../call/failed-call.ts";
 import { mustAwaitHistory } from "../call/history.ts";
 import { failCall, renderStatus, statusOf } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
@@ -28,18 +30,23 @@ const JITTER = 0.1;
 
 type WatchCall = StreamCall<WatchRequest, WatchResponse>;
 
+export type WatchDeps = {
+  /** Returns a random number in [0, 1), for the jitter of timers. */
+  readonly random: () => number;
+  readonly onCallFailed?: OnCallFailed | undefined;
+};
+
 export class WatchService {
   readonly #server: EtcdServer;
   readonly #pump: WatchPump;
   readonly #encoder: WatchEncoder;
-  readonly #random: () => number;
+  readonly #deps: WatchDeps;
 
-  /** @param random a number from 0 up to 1, for the jitter of timers. */
-  constructor(server: EtcdServer, pump: WatchPump, random: () => number) {
+  constructor(server: EtcdServer, pump: WatchPump, deps: WatchDeps) {
     this.#server = server;
     this.#pump = pump;
     this.#encoder = new WatchEncoder(server);
-    this.#random = random;
+    this.#deps = deps;
   }
 
   register(registry: MethodRegistry): void {
@@ -51,9 +58,9 @@ export class WatchService {
     const { watchable, limits } = this.#server;
     const fragmentBytes = limits.maxRequestBytes + OVERHEAD_BYTES;
     const stream = watchable.openStream({ ...DEFAULT_WATCH_STREAM_OPTIONS, ...limits.watchStream, fragmentBytes });
-    const progressMs = limits.watchProgressNotifyMs * (1 + JITTER * this.#random());
-    const server = this.#server;
-    new ServedStream({ call, stream, progressMs }, { pump: this.#pump, encoder: this.#encoder, server });
+    const progressMs = limits.watchProgressNotifyMs * (1 + JITTER * this.#deps.random());
+    const deps = { pump: this.#pump, encoder: this.#encoder, server: this.#server, onFailed: this.#deps.onCallFailed };
+    new ServedStream({ call, stream, progressMs }, deps);
   }
 }
 
@@ -65,6 +72,9 @@ class ServedStream implements PumpedStream {
   readonly #pump: WatchPump;
   readonly #encoder: WatchEncoder;
   readonly #server: EtcdServer;
+  readonly #onFailed: OnCallFailed | undefined;
+  /** The sender of the last refused request. The call knows its user only once a request has been admitted. */
+  #refusedSender: Client | undefined = undefined;
   #stopTicking: Cancel | undefined = undefined;
   #stopHeartbeats: Cancel | undefined = undefined;
   #historyQuery: HistoryQuery | undefined = undefined;
@@ -82,6 +92,7 @@ class ServedStream implements PumpedStream {
       readonly pump: WatchPump;
       readonly encoder: WatchEncoder;
       readonly server: EtcdServer;
+      readonly onFailed: OnCallFailed | undefined;
     },
   ) {
     const { call, stream } = parts;
@@ -91,12 +102,14 @@ class ServedStream implements PumpedStream {
     this.#pump = deps.pump;
     this.#encoder = deps.encoder;
     this.#server = deps.server;
+    this.#onFailed = deps.onFailed;
     this.#pump.add(this);
     stream.onReady = () => this.#pump.ready(this);
     stream.onFull = () => this.#sendInStoreTxn();
     call.onMessage = (request) => this.#onRequest(request);
     // A refused watch is cancelled, and the stream continues.
-    call.onRefused = (status) => {
+    call.onRefused = (status, sender) => {
+      this.#refusedSender = sender;
       stream.refuse(renderStatus(status));
       this.#afterRequest();
     };
@@ -139,6 +152,7 @@ class ServedStream implements PumpedStream {
       const reply = stream.take()!;
       const { batch } = reply;
       if (batch === undefined) {
+        if (reply.canceled) this.#reportCancel(reply);
         const bytes = this.#encoder.control(reply, this.#historyQuery, this.#stopHeartbeats !== undefined);
         pump.sent(bytes.length, 0);
         this.#isBlocked = !call.writeBytes(bytes);
@@ -150,6 +164,14 @@ class ServedStream implements PumpedStream {
       }
     }
     this.#server.observer?.watchSendEnded();
+  }
+
+  #reportCancel({ compactRevision, cancelReason }: WatchReply): void {
+    const error =
+      compactRevision > 0 ? statusOf("Compacted").message : cancelReason.replace(/^rpc error: .*? desc = /, "");
+    // A watch that its client has cancelled has no reason.
+    if (error === "") return;
+    this.#onFailed?.(failedCallOf(WatchMethods.watch.path, error, this.#refusedSender ?? this.#call.client));
   }
 
   #sendInStoreTxn(): void {

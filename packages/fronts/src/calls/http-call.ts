@@ -45,7 +45,11 @@ export interface ResponseWriter extends CallSink {
   drop(): void;
 }
 
-export type HttpCallOptions = { readonly client: Client; readonly budget: ResponseBudget };
+export type HttpCallOptions = {
+  readonly client: Client;
+  readonly budget: ResponseBudget;
+  readonly observer?: MethodObserver | undefined;
+};
 
 export class HttpCall extends MessageCall {
   /** Called when requests may be accepted again. */
@@ -55,6 +59,7 @@ export class HttpCall extends MessageCall {
   #isPaused = false;
   readonly #writer: ResponseWriter;
   readonly #budget: ResponseBudget;
+  readonly #observer: MethodObserver | undefined;
   /** The call's HTTP stream. It is undefined until `start`, which client-streaming calls do not use. */
   #stream: ResponseStream | undefined = undefined;
   /** An HTTP/2 connection runs only a limited number of calls at once. This is the slot that this call occupies. */
@@ -64,10 +69,11 @@ export class HttpCall extends MessageCall {
   /** The remaining bytes of a large response that is being written in slices. */
   #bytesLeft = 0;
 
-  constructor(method: ServedMethod, writer: ResponseWriter, { client, budget }: HttpCallOptions) {
+  constructor(method: ServedMethod, writer: ResponseWriter, { client, budget, observer }: HttpCallOptions) {
     super(counting(method, writer), writer, { client, maxQueuedBytes: MAX_QUEUED_BYTES });
     this.#writer = writer;
     this.#budget = budget;
+    this.#observer = observer;
     writer.onDrain = () => {
       this.drained();
       this.onResume();
@@ -146,6 +152,11 @@ export class HttpCall extends MessageCall {
     this.#writer.end(code, message);
   }
 
+  /** Reports an error to the member's log, before the call ends with it. `message` must not quote the request. */
+  reportFailure(message: string): void {
+    if (!this.isFinished) this.#observer?.failed?.(message, { peer: undefined, client: this.client });
+  }
+
   override respond(response: unknown): void {
     this.#work?.finish();
     super.respond(response);
@@ -153,6 +164,7 @@ export class HttpCall extends MessageCall {
 
   override fail(code: ServiceCode, message: string): void {
     this.#work?.finish();
+    if (code !== StatusCode.OK) this.reportFailure(message);
     super.fail(code, message);
   }
 
@@ -243,8 +255,7 @@ export class CallReport {
     this.#observer?.sent(byteLength);
   }
 
-  handled(code: StatusCode, message = ""): void {
-    if (message !== "") this.#observer?.failed?.(message);
+  handled(code: StatusCode): void {
     if (this.#started !== undefined) this.#observer?.handled(code, this.#started);
     this.#started = undefined;
   }

@@ -19,7 +19,9 @@ const MEGABYTE = 1024 * 1024;
 const KEYS = 500;
 
 function startWatches(t: TestContext, server: WatchedMember): Promise<GrpcLab> {
-  return GrpcLab.start(t, server, (router) => new WatchService(server, server.pump, () => 0).register(router));
+  return GrpcLab.start(t, server, (router) =>
+    new WatchService(server, server.pump, { random: () => 0 }).register(router),
+  );
 }
 
 /** The revisions of the first `count` events, however many responses they come in. */

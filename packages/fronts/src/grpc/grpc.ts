@@ -8,7 +8,9 @@ import {
   type Call,
   type Client,
   type EtcdServer,
+  failedCallOf,
   MethodRegistry,
+  type OnCallFailed,
   type ServedMethod,
   Services as ServicesOfApi,
   type ServicesDeps as ServicesOfApiDeps,
@@ -23,20 +25,12 @@ import type {
   ServerCall,
   StatusCode,
 } from "@quorate/grpc";
+import { NO_METADATA } from "@quorate/grpc";
 import type { GrpcPeer } from "@quorate/http";
 import type { AuthStore } from "@quorate/machine";
-import { originOf } from "../calls/origin.ts";
 import { GrpcClients } from "./grpc-clients.ts";
 
-/** Called when a call ends with an error. The user and the address are known only for gRPC calls. */
-export type OnCallFailed = (call: {
-  readonly method: string;
-  readonly error: string;
-  readonly user: string | undefined;
-  readonly address: string | undefined;
-}) => void;
-
-type RouterUsers = AccountUsers & { readonly onCallFailed?: OnCallFailed };
+type RouterUsers = AccountUsers & { readonly onCallFailed?: OnCallFailed | undefined };
 
 /** A registry that serves each method over gRPC as soon as it is added. */
 export class ServiceRouter extends MethodRegistry {
@@ -91,10 +85,10 @@ export class ServiceRouter extends MethodRegistry {
     };
     const observer = observerOf(index, this.#observer);
     observer.failed = (error, call) => {
-      const client = call?.client as Client | undefined;
-      if (client?.isHealthCheck) return;
-      const address = call && originOf("grpc", call.peer as GrpcPeer).address;
-      this.#onCallFailed?.({ method: path, error, user: client?.caller.user || undefined, address });
+      // A gRPC call that fails before it reaches its service has no client yet.
+      const client =
+        (call?.client as Client | undefined) ?? this.#clients.of(NO_METADATA, (call?.peer ?? {}) as GrpcPeer);
+      if (!client.isHealthCheck) this.#onCallFailed?.(failedCallOf(path, error, client));
     };
     this.#observers.set(path, observer);
     const tracing = this.#tracing;

@@ -157,5 +157,8 @@ export class StreamBodyReader implements BodyReader {
 /** Ends the call because its request is invalid. */
 function refuse(call: HttpCall, error: unknown): void {
   if (!(error instanceof JsonError)) throw error;
-  call.refuse(error.code === "TooLarge" ? StatusCode.ResourceExhausted : StatusCode.InvalidArgument, error.message);
+  const isTooLarge = error.code === "TooLarge";
+  // The parser's message may quote the request, which can hold a password.
+  call.reportFailure(isTooLarge ? error.message : "malformed JSON request");
+  call.refuse(isTooLarge ? StatusCode.ResourceExhausted : StatusCode.InvalidArgument, error.message);
 }

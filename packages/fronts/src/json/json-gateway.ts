@@ -138,7 +138,7 @@ export class JsonGateway implements HttpFront {
     });
     const { header, commonName, remote } = parsed.request;
     const client = jsonClientOf(header, commonName?.(), originOf("json", remote));
-    const call = new HttpCall(route.method, writer, { client, budget });
+    const call = new HttpCall(route.method, writer, { client, budget, observer });
     const cancelExpiry = call.expireAfter(timeoutMs, timers);
     const deps = { stream, timers, maxJsonBytes: maxRequestBytes * JSON_GROWTH + JSON_SLACK_BYTES };
     const reader = isClientStreaming ? new StreamBodyReader(call, deps) : new UnaryBodyReader(call, deps);

@@ -66,7 +66,7 @@ export class JsonWriter implements ResponseWriter {
   readonly end = (code: StatusCode, message: string): void => {
     if (this.#end !== undefined) return;
     this.#end = { code, message };
-    this.#report.handled(code, message);
+    this.#report.handled(code);
     // The rest of a failed response is useless, so do not hold it until the client reads again.
     if (code !== StatusCode.OK && this.#isPartlySent && !this.#isClosed) this.#finish(this.#end);
     else this.#send();

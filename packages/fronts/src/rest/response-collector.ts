@@ -31,7 +31,7 @@ export class ResponseCollector implements ResponseWriter {
   readonly end = (code: StatusCode, message: string): void => {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#report.handled(code, message);
+    this.#report.handled(code);
     const parts = this.#parts;
     this.#parts = [];
     this.#onResponse(code, message, concatBytes(code === StatusCode.OK ? parts : []));

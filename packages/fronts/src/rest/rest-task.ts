@@ -49,7 +49,7 @@ export class CallTask implements RestTask {
     this.#isClientStreaming = method.definition.isClientStreaming;
     this.#observer = methods.observerOf?.(path);
     this.#writer = newWriter(this.#observer);
-    this.call = new HttpCall(method, this.#writer, { client, budget });
+    this.call = new HttpCall(method, this.#writer, { client, budget, observer: this.#observer });
   }
 
   /** Starts the call. Unless it is client-streaming, it first waits until its connection may run another call. */

@@ -40,7 +40,7 @@ export class SseWriter implements ResponseWriter {
   };
 
   readonly end = (code: StatusCode, message: string): void => {
-    this.#report.handled(code, message);
+    this.#report.handled(code);
     this.#listener.onEnd(code, message);
   };
 

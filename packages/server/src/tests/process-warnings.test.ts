@@ -84,7 +84,10 @@ describe("server/process-warnings", { concurrency: 2 }, () => {
       await second.client.failure(AuthService.authenticate, { name: odd, password: "hunter2" });
     }
     const text = await quorate(first.clientUrl, "status", "--user=root:secret");
-    assert.match(text, /of m1:\n {2}30 times .*failed login \(remote-addr=127\.0\.0\.1, reason=unknown user\)/);
+    assert.match(
+      text,
+      /of m1:\n {2}30 times .*failed login \(the latest: remote-addr=127\.0\.0\.1, reason=unknown user\)/,
+    );
     assert.match(text, /of m2:\n {2}30 times .*wrong password, user=odd\\u001b\[2J\\(n|u000a)Error\)/);
     assert.doesNotMatch(text + first.log + second.log, /hunter2/);
     assert.equal(first.log.match(/failed login/g).length, 10);
@@ -116,6 +119,48 @@ describe("server/process-warnings", { concurrency: 2 }, () => {
     assert.match(lines[1], /request is too large, limit=--max-request-bytes/);
     assert.match(lines[2], /too many operations.*--max-txn-ops/);
     assert.match(lines[3], /larger than max.*--max-request-bytes.*address=127/);
+  });
+
+  it("names the caller of denied HTTP calls and watches, and quotes no request", async (t) => {
+    const [{ client, clientUrl }] = (await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: PATIENT }))
+      .members;
+    for (const name of ["root", "ann"]) await quorate(clientUrl, "user", "add", `${name}:secret`);
+    await quorate(clientUrl, "auth", "enable");
+    await statusAt([clientUrl], ...LONG_TIMEOUTS);
+    await assert.rejects(quorate(clientUrl, "get", "health"));
+    const { token } = await client.ok(AuthService.authenticate, { name: "ann", password: "secret" });
+    const headers = { authorization: token };
+    await post(`${clientUrl}/v3/kv/put`, '{"key":"YQ=="}');
+    await post(`${clientUrl}/v3/kv/put`, '{"key":"YQ=="}', headers);
+    await post(`${clientUrl}/v3/auth/authenticate`, '{"password":hunter2}');
+    const seen = async () => {
+      const { warnings } = await statusAt([clientUrl], "--all-warnings", "--user=root:secret", ...LONG_TIMEOUTS);
+      return warnings.filter((line) => line.includes("a request")).sort();
+    };
+    assert.deepEqual(await seen(), [
+      "m1: 1 a request failed error=malformed JSON request, method=/etcdserverpb.Auth/Authenticate, address=127.0.0.1",
+      "m1: 1 denied a request error=etcdserver: permission denied, method=/etcdserverpb.KV/Put, user=ann, address=127.0.0.1",
+      "m1: 1 denied a request error=etcdserver: user name is empty, method=/etcdserverpb.KV/Put, address=127.0.0.1",
+    ]);
+    const body = '{"create_request":{"key":"YQ=="}}';
+    const watch = (await fetch(`${clientUrl}/v3/watch`, { method: "POST", body, headers })).body.getReader();
+    await watch.read();
+    await watch.cancel();
+    assert.match((await seen()).at(-1), /^m1: 2 denied .*=etcdserver: permission denied.*Watch, user=ann, address=127/);
+  });
+
+  it("shows a watch that keeps retrying a compacted revision", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: PATIENT });
+    const [member] = cluster.members;
+    for (const value of ["1", "2", "3"]) await member.client.ok(KVService.put, put("a", value));
+    await member.client.ok(KVService.compact, { revision: 4 });
+    const body = '{"create_request":{"key":"YQ==","start_revision":2}}';
+    const { details } = await cluster.wait("the watch is a warning", async () => {
+      const response = await fetch(`${member.clientUrl}/v3/watch`, { method: "POST", body });
+      for await (const chunk of response.body) if (Buffer.from(chunk).includes("compact_revision")) break;
+      return (await reportAt(member))[0].warnings?.find(({ message }) => message === "a request failed");
+    });
+    assert.match(details, /has been compacted.*Watch, address=127/);
   });
 
   it("names a cluster ID mismatch, and logs it once", async (t) => {

@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { statusOf } from "@quorate/api";
+import { refusalLog } from "./refusal-log.ts";
+
+const textOf = (code) => statusOf(code).message;
+
+/** Fails a call once a second. Returns the warnings that were logged, and those that were only counted. */
+function failing(seconds, callAt) {
+  const [logged, counted] = [[], []];
+  const logger = {
+    warn: (line, fields) => logged.push({ line, ...fields }),
+    countRepeat: (line) => counted.push(line),
+  };
+  let second = 0;
+  const onFailed = refusalLog(logger, () => second * 1_000);
+  for (; second < seconds; second++) {
+    const call = callAt(second);
+    if (call !== undefined) onFailed({ method: "/etcdserverpb.KV/Range", address: "10.0.0.1", ...call });
+  }
+  return { logged, counted };
+}
+
+describe("server/metrics/refusal-log", () => {
+  it("logs an unregistered error, at a limited rate and length", () => {
+    const { logged, counted } = failing(30, () => ({ error: "x".repeat(9_000) }));
+    assert.deepEqual([logged.length, counted.length], [10, 20]);
+    assert.ok(logged[0].error.length <= 240);
+  });
+
+  it("logs a stale token and a compacted revision that a client keeps using", () => {
+    for (const code of ["InvalidAuthToken", "Compacted"]) {
+      const { logged } = failing(13, () => ({ error: textOf(code), token: "hunter2" }));
+      assert.equal(logged.length, 3, code);
+      assert.doesNotMatch(JSON.stringify(logged), /hunter2/);
+    }
+  });
+
+  it("is silent about renewed tokens, and bursts of compacted revisions", () => {
+    assert.deepEqual(failing(600, (n) => ({ error: textOf("InvalidAuthToken"), token: `t.${n}` })).logged, []);
+    assert.deepEqual(failing(600, (n) => (n % 30 < 8 ? { error: textOf("Compacted") } : undefined)).logged, []);
+  });
+
+  it("is silent about routine errors, however frequent", () => {
+    const codes = [
+      ...["LeaseNotFound", "LeaseExist", "UserAlreadyExist", "MemberExist", "RoleNotFound", "AuthNotEnabled"],
+      ...["NoLeader", "NotLeader", "LeaderChanged", "Stopped", "Timeout", "TimeoutDueToLeaderFail", "ProposalDropped"],
+      ...["CatchingUp", "HistoryPending", "NotSupportedForLearner", "LearnerNotReady", "Unhealthy", "AuthFailed"],
+      ...["MemberNotEnoughStarted", "NoPasswordUser", "UnknownMethod", "RangeStreamSort", "NotPrimary"],
+    ];
+    const ofTransport = ["context deadline exceeded", "there is no connection available", "the server is suspended"];
+    for (const error of [...codes.map(textOf), ...ofTransport])
+      assert.deepEqual(failing(30, () => ({ error })).logged, [], error);
+  });
+});
