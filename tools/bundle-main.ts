@@ -83,6 +83,12 @@ const tableCodec: Plugin = {
     );
     bundler.onResolve({ filter: /\/utf8\.js$/ }, () => ({ path: fileOf("protojson/web-utf8/index", "js") }));
     bundler.onLoad({ filter: /[\\/]own-paths\.js$/ }, () => ({ contents: "export const OWN_PATHS = [];" }));
+    // Without those paths, the client cannot call these services. The line breaks stay, for the source map.
+    bundler.onLoad({ filter: /[\\/]method-traits\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, "utf8").replaceAll(/"quoratepb\.\w+": \{[^{}]*\},/g, (row) =>
+        row.replaceAll(/.+/g, ""),
+      ),
+    }));
     bundler.onLoad({ filter: /[\\/]gen[\\/]fields\.js$/ }, () => ({ contents: clientFields(PACKAGES), loader: "ts" }));
   },
 };

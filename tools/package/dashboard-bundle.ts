@@ -50,17 +50,21 @@ const WITHOUT_RECIPES: Plugin = {
 
 /**
  * The bundler puts a module that any view uses on the first page, if that page imports an index that lists it. So the
- * index of `proto` lists the codecs of the load report only for the Load view.
+ * index of `proto` lists the codecs of the load report and of raft only for the Load view and the playground.
  */
 const LAZY_CODECS: Plugin = {
   name: "lazy-codecs",
   setup: ({ onLoad, onResolve }) => {
     const index = join(ROOT, "packages/proto/dist/index.js");
+    const lazy = [join(SOURCES, "load"), join(SOURCES, "playground"), join(ROOT, "packages/raft")];
+    const lazyModules = /.*(?:load|raftpb|snappb|walpb|entry-batch)[.]js.*/g;
     onResolve({ filter: /^@quorate\/proto$/ }, ({ resolveDir }) =>
-      resolveDir === join(SOURCES, "load") ? { path: index, suffix: "?whole", sideEffects: false } : undefined,
+      lazy.some((folder) => resolveDir.startsWith(folder))
+        ? { path: index, suffix: "?whole", sideEffects: false }
+        : undefined,
     );
     onLoad({ filter: /proto[\\/]dist[\\/]index[.]js$/ }, ({ path, suffix }) =>
-      suffix === "" ? { contents: readFileSync(path, "utf8").replace(/.*gen\/load[.]js.*/, "") } : undefined,
+      suffix === "" ? { contents: readFileSync(path, "utf8").replaceAll(lazyModules, "") } : undefined,
     );
   },
 };

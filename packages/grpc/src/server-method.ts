@@ -14,7 +14,7 @@ export interface MethodObserver {
   received(byteLength: number): void;
   sent(byteLength: number): void;
   handled(code: StatusCode, started: number): void;
-  /** Called with the message of an error status, even if the call never started. Only gRPC itself passes `call`. */
+  /** Called with the message of an error status, even if the call never started. */
   failed?(message: string, call?: { readonly peer: unknown; readonly client: unknown }): void;
 }
 
