@@ -1,4 +1,4 @@
-/** Lists the paths of the JSON gateway that etcd lacks. The dashboard needs them, but the client's bundle omits them. */
+/** Lists the JSON gateway's paths that etcd lacks. The dashboard needs them, but the client's bundle omits them. */
 import type { Method } from "@quorate/proto";
 
 export type JsonMethod = Pick<Method<never, never>, "path" | "isClientStreaming" | "isServerStreaming">;

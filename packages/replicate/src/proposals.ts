@@ -16,7 +16,7 @@ import type { Verdict } from "./version-gate.ts";
 
 /** A command without a result is proposed again after this delay. A shorter delay would add load to a slow disk. */
 const RETRY_MS = 2_000;
-/** A large command gets the time that it needs at this rate, which is 2 Mbit/s, or its copies would fill a slow link. */
+/** A large command gets the time that it needs at this rate of 2 Mbit/s, or its copies would fill a slow link. */
 const SLOW_BYTES_PER_MS = 250;
 /** Commands are encoded into shared blocks of this size. That wastes little, because the log frees entries in order. */
 const BLOCK_BYTES = 64 * 1024;
