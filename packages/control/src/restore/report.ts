@@ -99,7 +99,9 @@ function viewSuccessor({ get }: Founders, peer: PeerAddress, done: (view: PeerVi
   requestPeer(get, peer, { path: "/members", acceptsOthers: true }, (list) => {
     const members = membersIn(list) ?? [];
     const responder = list && members.find(({ id }) => id === responderOf(list));
-    const isSuccessor = responder?.peerUrls.some((url) => peer.peerUrls.includes(url));
+    // The peer itself responds if a stale name has expired since the first request. It may have started empty, which
+    // only the next poll can show.
+    const isSuccessor = responder?.id !== peer.id && responder?.peerUrls.some((url) => peer.peerUrls.includes(url));
     done(isSuccessor ? { peer, kind: "running", members, isBlank: false } : { peer, kind: "misdirected" });
   });
 }
