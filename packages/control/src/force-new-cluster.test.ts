@@ -2,19 +2,12 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { ConfChangeType, type Entry, newConfChange, newConfState, newEntry, newHardState } from "@quorate/proto";
 import { confChangeOfEntry, encodeConfChange } from "@quorate/raft";
-import { forceNewCluster, hasStateToForce } from "./force-new-cluster.ts";
+import { forceNewCluster } from "./force-new-cluster.ts";
 
 const SELF = 1n;
 const TERM = 4;
 
 describe("control/force-new-cluster", () => {
-  it("ignores an empty log, and refuses one that lists only other members", () => {
-    assert.equal(hasStateToForce(1n, { snapshot: undefined, entries: [] }), false);
-    const log = { snapshot: { metadata: { confState: { voters: [1n], learners: [2n] } } }, entries: [] };
-    assert.ok(hasStateToForce(1n, log) && hasStateToForce(2n, log));
-    assert.throws(() => hasStateToForce(3n, log), { code: "BadCluster", message: /refused: .* does not list it/ });
-  });
-
   it("keeps what may have been acknowledged and removes everybody else", () => {
     const entries = [normal(1), normal(2), normal(3)];
     const forced = forceNewCluster({ ...base(), entries, hardState: state(2), appliedIndex: 1 });

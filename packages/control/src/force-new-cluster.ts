@@ -7,12 +7,10 @@
  *
  * Divergence: etcd drops the entries after the stored commit index, and keeps the old peer URLs.
  */
-import { idToHex, StartError } from "@quorate/base";
 import { encodeContext, encodeMember, newMember } from "@quorate/machine";
 import { ConfChangeType, type ConfState, type Entry, type HardState, newConfChange, newEntry } from "@quorate/proto";
 import { encodeConfChange } from "@quorate/raft";
 import { membershipAfter } from "./log-membership.ts";
-import type { StoredLog } from "./repair/stored-log.ts";
 
 export type ForcedLog = {
   /** The whole log, including `added`. */
@@ -34,21 +32,6 @@ export type ForceNewClusterInput = {
   /** This member's new peer URLs, at which later members will reach it. Undefined keeps the stored URLs. */
   readonly peerUrls?: readonly string[] | undefined;
 };
-
-/**
- * Returns false if the log is empty, as after an interrupted first start or join. --force-new-cluster is then ignored.
- * @throws StartError `BadCluster` if the log lists only other members, whose removal would leave no voter.
- */
-export function hasStateToForce(id: bigint, { snapshot, entries }: Pick<StoredLog, "snapshot" | "entries">): boolean {
-  if (snapshot === undefined && entries.length === 0) return false;
-  const { voters, learners } = membershipAfter(snapshot?.metadata.confState, entries);
-  if (voters.has(id) || learners.has(id)) return true;
-  throw new StartError(
-    "BadCluster",
-    `--force-new-cluster is refused: the log of member ${idToHex(id)} does not list it, because it was removed or ` +
-      "has not finished joining. Use another survivor, or give this directory to `quorate snapshot restore`",
-  );
-}
 
 export function forceNewCluster(input: ForceNewClusterInput): ForcedLog {
   const { id, entries, hardState, appliedIndex, snapshotIndex } = input;

@@ -18,8 +18,8 @@ export { DIGESTS_PATH, type DigestReport, digestReportOf } from "./corruption/di
 export { type InitialCheck, type InitialMismatch, initialCheck } from "./corruption/initial-check.ts";
 export { WHOLE_CLUSTER } from "./corruption/verdict.ts";
 export { DEFAULT_DEFRAG_OPTIONS, type DefragOptions } from "./defrag-policy.ts";
-export { checkForcedStart, IGNORE_QUORUM_FLAG, membersInLog } from "./force-guard.ts";
-export { forceNewCluster, hasStateToForce } from "./force-new-cluster.ts";
+export { checkForcedStart, membersInLog } from "./force-guard.ts";
+export { forceNewCluster } from "./force-new-cluster.ts";
 export { checkRivals, forceClaimPath } from "./force-rivals.ts";
 export { gather } from "./gather.ts";
 export { HistoryKeeper } from "./history/keeper.ts";
@@ -112,6 +112,17 @@ export { untilClusterIsGone } from "./restore/join-guard.ts";
 export { type BackupPoint, type RestorePlan, type Staged, startRevisionOf } from "./restore/plan.ts";
 export { requireBackup } from "./restore/require-backup.ts";
 export { ServingPolicy } from "./serving/policy.ts";
+export {
+  type Contents,
+  type Directory,
+  decideStart,
+  type Force,
+  type OwnLog,
+  type Start,
+  type StartFlags,
+} from "./start/decide.ts";
+export { RejoinToken } from "./start/rejoin-token.ts";
+export { type RestoreOutcome, type RestoreSteps, restoreOrJoin } from "./start/restore-or-join.ts";
 export { rankSuccessors } from "./successor.ts";
 export {
   type ClusterVersion,

@@ -3,19 +3,10 @@
  * they are opened.
  */
 import { readdirSync, statSync } from "node:fs";
-import { platformOf, REPLACE_MEMBER, StartError } from "@quorate/base";
+import { platformOf, StartError } from "@quorate/base";
 import { nearestExisting, pathExists } from "@quorate/files";
 import { OWN_CERTIFICATES } from "@quorate/flags";
-import {
-  createNodeDisk,
-  type DataDir,
-  findBackend,
-  freeBytes,
-  hasWal,
-  LOCK_NAME,
-  SEGMENT_SIZE_BYTES,
-} from "@quorate/storage";
-import { type EtcdBackend, findEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
+import { type DataDir, freeBytes, LOCK_NAME, SEGMENT_SIZE_BYTES } from "@quorate/storage";
 
 /** A new member needs one WAL segment. */
 const NEW_MEMBER_BYTES = SEGMENT_SIZE_BYTES;
@@ -31,30 +22,15 @@ export const UNFINISHED_RESTORE = "restore.tmp";
 /** This name exists in the target directory until `quorate export` has finished writing it. */
 export const UNFINISHED_EXPORT = "export.tmp";
 
-export type FoundData = {
-  /** Whether a WAL exists. */
-  readonly hasLog: boolean;
-  /** etcd's backend, if the start must import it. */
-  readonly etcd: EtcdBackend | undefined;
-};
-
-/** @throws StartError `BadData`, `DiskFull`; StorageError. */
-export async function checkDataDir(dir: DataDir): Promise<FoundData> {
-  checkUsable(dir);
-  const etcd = findEtcdBackend(dir);
-  const hasBackend = findBackend(dir) !== undefined || etcd !== undefined;
-  const hasLog = hasWal(createNodeDisk(), dir);
-  if (!hasLog && (hasBackend || hasSnapshots(dir))) {
-    throw new StartError(
-      "BadData",
-      `${dir.root} holds a ${hasBackend ? "backend" : "snapshot"}, but there is no log in ${dir.wal}; ` +
-        "if the log is elsewhere, set --wal-dir; " +
-        `if it is lost, ${REPLACE_MEMBER}`,
-    );
-  }
+/** @throws StartError `DiskFull` */
+export async function checkFreeSpace({ root, wal }: DataDir, hasLog: boolean): Promise<void> {
   const needed = hasLog ? OLD_MEMBER_BYTES : NEW_MEMBER_BYTES;
-  for (const path of new Set([dir.root, dir.wal])) await checkFreeSpace(path, needed);
-  return { hasLog, etcd };
+  for (const path of new Set([root, wal])) {
+    const free = await freeBytes(nearestExisting(path));
+    if (free >= needed) continue;
+    const problem = `no space left for ${path}: ${free} bytes are free, a start needs ${needed}`;
+    throw new StartError("DiskFull", `${problem}; free some space or enlarge the volume`);
+  }
 }
 
 /** Lists the entries of the data directory that the member did not create, such as a volume's lost+found. */
@@ -75,27 +51,4 @@ export function permissionProblem({ root }: DataDir): string | undefined {
 /** Returns true if the directory has raft snapshot files, in which case the WAL may not start at the first entry. */
 export function hasSnapshots({ snap }: DataDir): boolean {
   return pathExists(snap) && readdirSync(snap).some((name) => name.endsWith(".snap"));
-}
-
-function checkUsable({ root }: DataDir): void {
-  if (pathExists(`${root}/proxy`)) {
-    throw new StartError("BadData", `${root} holds the data of an old etcd proxy; use another directory`);
-  }
-  if (pathExists(`${root}/member`)) return;
-  for (const [unfinished, what, command] of [
-    [UNFINISHED_RESTORE, "a restore", "quorate snapshot restore"],
-    [UNFINISHED_EXPORT, "an export", "quorate export"],
-  ] as const) {
-    if (pathExists(`${root}/${unfinished}`)) {
-      const text = `${root} holds ${what} that was not finished: run \`${command}\` again`;
-      throw new StartError("BadData", `${text}, or move the directory aside to start with nothing`);
-    }
-  }
-}
-
-async function checkFreeSpace(path: string, needed: number): Promise<void> {
-  const free = await freeBytes(nearestExisting(path));
-  if (free >= needed) return;
-  const problem = `no space left for ${path}: ${free} bytes are free, a start needs ${needed}`;
-  throw new StartError("DiskFull", `${problem}; free some space or enlarge the volume`);
 }

@@ -5,31 +5,26 @@
  * The marker lets the next start notice that an operator forgot to remove the flag.
  */
 import { rm } from "node:fs/promises";
-import { messageOf, StartError, silentLogger } from "@quorate/base";
+import { messageOf, type StartError, silentLogger } from "@quorate/base";
 import {
   checkForcedStart,
   checkRivals,
+  type Force,
   forceClaimPath,
   type HistoryLabel,
-  hasStateToForce,
-  IGNORE_QUORUM_FLAG,
   LEARNING,
   membersInLog,
 } from "@quorate/control";
 import { replaceFile, syncPath } from "@quorate/files";
 import { textsOf } from "@quorate/flags";
-import type { ClusterMember } from "@quorate/machine";
-import { decodeWalMetadata } from "@quorate/proto";
-import { type DataDir, readStoredLog } from "@quorate/storage";
+import type { DataDir } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { Config } from "../config/config.ts";
 import { findEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
 import { type JoiningDeps, servingPeers } from "../join/node-joining.ts";
-import type { FirstStart } from "../member/node-open-member.ts";
 import { readHistoryRecord } from "./node-history-file.ts";
+import type { Identity } from "./node-identity.ts";
 import { readRecordFile } from "./node-record-file.ts";
-
-type Log = ReturnType<typeof readStoredLog>;
 
 /**
  * A temporary listener on the peer port, which tells other members that this member is starting with
@@ -40,20 +35,20 @@ export type ForceClaim = { readonly release: () => Promise<void> };
 const NO_CLAIM: ForceClaim = { release: () => Promise.resolve() };
 
 /**
- * Checks that --force-new-cluster is safe. The data directory must be locked and have a WAL. Returns undefined if the
- * log is empty.
+ * Checks that --force-new-cluster is safe. The data directory must be locked. Returns undefined without the flag.
  * @throws StartError `BadCluster`, `BadData`
  */
 export async function verifyForcedStart(
+  force: Exclude<Force, { readonly kind: "ignored" }>,
   options: Config,
   dir: DataDir,
   deps: JoiningDeps,
 ): Promise<ForceClaim | undefined> {
-  const log = readLog(options, dir);
-  if (log === undefined) return NO_CLAIM;
-  const { nodeId: memberId, clusterId } = decodeWalMetadata(log.metadata);
-  if (!hasStateToForce(memberId, log)) return undefined;
-  if (options.forceNewClusterIgnoreQuorum) return NO_CLAIM;
+  if (force.kind === "off") return undefined;
+  if (force.kind === "refused") throw force.error;
+  if (force.kind === "unchecked") return NO_CLAIM;
+  const { log } = force;
+  const { memberId, clusterId } = log;
   const label = { clusterId, memberId, history: await readHistoryRecord(dir, silentLogger) };
   const ofEtcd = findEtcdBackend(dir)?.members ?? [];
   const otherUrls = [
@@ -80,7 +75,7 @@ export async function verifyForcedStart(
  */
 export async function verifyIgnoredFlag(
   options: Config,
-  { first, peers }: { readonly first: FirstStart | undefined; readonly peers: readonly ClusterMember[] },
+  { first, peers }: Identity,
   { client: { get }, logger }: JoiningDeps,
 ): Promise<void> {
   if (first?.bootstrap !== undefined && !options.forceNewClusterIgnoreQuorum) {
@@ -134,20 +129,6 @@ export async function recordStart(
     await syncPath(`${dir.root}/member`);
   } catch (error) {
     logger.warn("cannot record whether --force-new-cluster is set", { error: messageOf(error) });
-  }
-}
-
-/**
- * Reads the whole WAL, including old segments that a normal start skips. If that fails but the quorum check is turned
- * off, returns undefined.
- */
-function readLog(options: Config, dir: DataDir): Log | undefined {
-  try {
-    return readStoredLog(dir);
-  } catch (error) {
-    if (options.forceNewClusterIgnoreQuorum) return undefined;
-    const advice = `--force-new-cluster cannot check that the quorum is lost; ${IGNORE_QUORUM_FLAG} skips the check`;
-    throw new StartError("BadData", `${messageOf(error)}; ${advice}`, error);
   }
 }
 

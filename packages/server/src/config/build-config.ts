@@ -47,7 +47,7 @@ export function buildConfig(input: BuildInput): Parsed<Omit<Config, "limits">> |
   const cluster = clusterSettings(input);
   if ("problem" in cluster) return cluster;
   const fields = flagFields(values);
-  const join = joinOf(values, bareText(fields.name), { ...fields, ...cluster.value });
+  const join = joinOf(values, bareText(fields.name), cluster.value);
   if ("problem" in join) return join;
   const restore = restoreOf(values, cluster.value);
   if ("problem" in restore) return restore;

@@ -29,8 +29,6 @@ export type JoinConfig = RemoteCluster & {
    * the learner has been down for this long.
    */
   readonly learnerTimeoutMs: number;
-  /** Whether the member bootstraps `initialCluster` instead of joining, if none of the listed members has data. */
-  readonly mayBootstrap: boolean;
   /**
    * The value of --rejoin-token. A removed member joins again if the token has changed since the member last had a
    * leader.

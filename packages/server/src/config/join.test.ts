@@ -33,19 +33,6 @@ describe("server/config/join", () => {
     assert.deepEqual(joinOf(read("--config-file=f", {}, file)), flags);
   });
 
-  it("may bootstrap only as one of several members of a new cluster", () => {
-    const may = (flags: string): boolean => joinOf(read(`--join=a:1 --name=a ${flags}`.trim())).mayBootstrap;
-    const both = "--initial-cluster=a=http://a:2,b=http://b:2";
-    assert.equal(may(both), true);
-    for (const flags of [
-      "",
-      "--initial-cluster=a=http://a:2",
-      `${both} --name=c`,
-      `${both} --initial-cluster-state=existing`,
-    ])
-      assert.equal(may(flags), false, flags);
-  });
-
   for (const [line, message] of [
     ["--replace", /--replace needs --join/],
     ["--join=a:1 --join-learner-timeout=1s", /must be at least 5s/],

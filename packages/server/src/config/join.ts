@@ -7,9 +7,11 @@ const TIMEOUTS = { dialTimeoutMs: 5_000, requestTimeoutMs: 10_000, keepaliveTime
 /** A joining learner shows that it is alive by renewing a lease. The timeout must allow for several renewals. */
 const MIN_LEARNER_TIMEOUT_MS = 5_000;
 
-type Cluster = Pick<Config, "initialCluster" | "initialClusterState" | "discovery">;
-
-export function joinOf(values: FlagValues, name: string, cluster: Cluster): Parsed<Pick<Config, "join">> {
+export function joinOf(
+  values: FlagValues,
+  name: string,
+  cluster: Pick<Config, "discovery">,
+): Parsed<Pick<Config, "join">> {
   const replaces = values.isOn("replace");
   const isReplica = values.isOn("replica");
   if (isReplica && values.texts("join").length === 0) return { problem: "--replica needs --join" };
@@ -23,13 +25,9 @@ export function joinOf(values: FlagValues, name: string, cluster: Cluster): Pars
   if (name === "") return { problem: "--join needs a --name" };
   const access = accessOf(values, "join", "join", false);
   if ("problem" in access) return access;
-  const { initialCluster, initialClusterState } = cluster;
   if (access.value.password !== "" && access.value.user === "") return { problem: "--join-password needs --join-user" };
   const learnerTimeoutMs = values.number("join-learner-timeout");
   if (learnerTimeoutMs < MIN_LEARNER_TIMEOUT_MS) return { problem: "--join-learner-timeout must be at least 5s" };
-  // Bootstrapping needs other members in --initial-cluster, because they must confirm that no cluster exists yet.
-  const mayBootstrap =
-    !isReplica && initialClusterState === "new" && initialCluster.has(name) && initialCluster.size > 1;
-  const own = { skipsVerification: false, replaces, learnerTimeoutMs, mayBootstrap, ...(isReplica && { isReplica }) };
+  const own = { skipsVerification: false, replaces, learnerTimeoutMs, ...(isReplica && { isReplica }) };
   return { value: { join: { ...access.value, ...TIMEOUTS, ...own, ...(rejoinToken !== "" && { rejoinToken }) } } };
 }

@@ -14,9 +14,13 @@ export function writeJoinRecord(dir: DataDir, members: readonly ClusterMember[])
   return replaceFile(pathOf(dir), `[${members.map((member) => formatMember(member)).join(",")}]\n`, 0o600);
 }
 
+export function hasJoinRecord(dir: DataDir): boolean {
+  return pathExists(pathOf(dir));
+}
+
 /** Returns the members at the time of the join, or undefined if there is no unfinished join. */
 export function readJoinRecord(dir: DataDir): readonly ClusterMember[] | undefined {
-  return pathExists(pathOf(dir)) ? (parseMembers(readFileSync(pathOf(dir), "utf8")) ?? []) : undefined;
+  return hasJoinRecord(dir) ? (parseMembers(readFileSync(pathOf(dir), "utf8")) ?? []) : undefined;
 }
 
 export function removeJoinRecord(dir: DataDir): void {

@@ -1,11 +1,10 @@
 /**
- * Implements --rejoin-token (docs/adr/0019). Once the member has a leader, it saves the current token in
- * `member/rejoin.json`. An operator lets a removed member return by restarting it with a different token. The member
- * then moves its data aside, and joins the cluster on its next start.
+ * Carries out --rejoin-token. It keeps the token in `member/rejoin.json`, and moves a removed member's data aside if
+ * `RejoinToken` asks for that.
  */
 import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { messageOf, StartError } from "@quorate/base";
-import { confirmRemoval, type RemovedMember } from "@quorate/control";
+import { confirmRemoval, RejoinToken, type RemovedMember } from "@quorate/control";
 import { replaceFile } from "@quorate/files";
 import { createNodeDisk, type DataDir, lockDataDir } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
@@ -17,26 +16,28 @@ export class Rejoin {
   readonly #root: string;
   readonly #join: JoinConfig;
   readonly #logger: StructuredLogger;
-  readonly #record: { readonly path: string; readonly text: string };
-  /** The write of `rejoin.json`. It is undefined until this process has seen a leader. */
+  readonly #token: RejoinToken;
+  /** The write of `rejoin.json`, once it has begun. It never rejects. */
   #recording: Promise<void> | undefined;
 
   constructor({ root }: DataDir, join: JoinConfig, logger: StructuredLogger) {
     this.#root = root;
     this.#join = join;
     this.#logger = logger;
-    const text = `${JSON.stringify({ format: 1, token: join.rejoinToken })}\n`;
-    this.#record = { path: `${root}/member/rejoin.json`, text };
+    const path = `${root}/member/rejoin.json`;
+    // The whole text of the file serves as the token, so it is never parsed.
+    this.#token = new RejoinToken(`${JSON.stringify({ format: 1, token: join.rejoinToken })}\n`, {
+      read: () => (existsSync(path) ? readFileSync(path, "utf8") : undefined),
+      write: (text) => {
+        this.#recording = replaceFile(path, text, 0o600).catch((error: unknown) =>
+          logger.warn("cannot record --rejoin-token", { error: messageOf(error) }),
+        );
+      },
+    });
   }
 
-  /**
-   * Saves the current --rejoin-token, so that this value can no longer trigger a rejoin. A member that has a leader is
-   * still in the cluster. If the member is removed later, the operator must ask for a rejoin with a new token.
-   */
   sawLeader(): void {
-    this.#recording ??= replaceFile(this.#record.path, this.#record.text, 0o600).catch((error: unknown) =>
-      this.#logger.warn("cannot record --rejoin-token", { error: messageOf(error) }),
-    );
+    this.#token.sawLeader();
   }
 
   /**
@@ -44,10 +45,8 @@ export class Rejoin {
    * failure, so that the supervisor restarts the process, which then joins again.
    */
   async afterRemoval(member: RemovedMember): Promise<ServerEnd> {
-    const { path, text } = this.#record;
     await this.#recording;
-    if (this.#recording !== undefined || (existsSync(path) && readFileSync(path, "utf8") === text))
-      return { kind: "removed" };
+    if (!this.#token.asksForRejoin) return { kind: "removed" };
     const lock = await lockDataDir(this.#root);
     try {
       const doubt = await withJoinRuntime<string | undefined>(

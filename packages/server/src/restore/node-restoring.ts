@@ -7,11 +7,13 @@ import {
   type JoinRuntime,
   RestoreAgreement,
   type RestoreDeps,
+  type RestoreOutcome,
   type RestorePlan,
+  type RestoreSteps,
   type RestoreVerdict,
   requireBackup,
+  restoreOrJoin,
   type Staged,
-  untilClusterIsGone,
 } from "@quorate/control";
 import { nodeTimers } from "@quorate/http";
 import type { DataDir } from "@quorate/storage";
@@ -25,30 +27,30 @@ export type RestoringDeps = JoiningDeps & { readonly backups: BackupPort };
 type Options = Config & { readonly restore: RestoreConfig };
 
 /**
- * Decides whether an initial member without data restores, bootstraps or joins. If the result is "restored", the data
- * directory is complete.
+ * Restores the backup, unless the initial members agree that this one bootstraps or joins instead.
  * @throws StartError
  */
-export async function restoreOrJoin(
+export function runRestoreFrom(
   options: Options,
   founders: ClusterPlan,
   dir: DataDir,
   deps: RestoringDeps,
-): Promise<Admission | "restored" | "bootstrap"> {
-  const decide = (runtime?: JoinRuntime): Promise<"restored" | "bootstrap" | "join"> =>
-    new Restoring(options, dir, deps).run(founders, runtime);
+): Promise<RestoreOutcome> {
   const { join: remote } = options;
-  if (remote === undefined) return (await decide()) === "restored" ? "restored" : "bootstrap";
-  return withJoinRuntime(remote, deps, async (runtime) => {
-    for (;;) {
-      const outcome = await decide(runtime);
-      if (outcome !== "join") return outcome;
-      const admission = await new Promise<Admission | undefined>((done, failed) => {
-        const guarded = untilClusterIsGone(runtime, () => done(undefined));
-        joinWith({ ...options, join: remote }, { ...runtime, ...guarded }, deps).then(done, failed);
-      });
-      if (admission !== undefined) return admission;
-    }
+  const agree = (runtime?: JoinRuntime): Promise<RestoreVerdict> =>
+    new Restoring(options, dir, deps).run(founders, runtime);
+  if (remote === undefined)
+    return new Promise((end, failed) => restoreOrJoin({ agree: (done) => void agree().then(done).catch(failed) }, end));
+  return withJoinRuntime(remote, deps, (runtime) => {
+    const admit = (guarded: JoinRuntime): Promise<Admission> =>
+      joinWith({ ...options, join: remote }, { ...runtime, ...guarded }, deps);
+    return new Promise((end, failed) => {
+      const steps: RestoreSteps = {
+        agree: (done) => void agree(runtime).then(done).catch(failed),
+        join: { runtime, run: (guarded, done) => void admit(guarded).then(done, failed) },
+      };
+      restoreOrJoin(steps, end);
+    });
   });
 }
 
@@ -69,7 +71,7 @@ class Restoring {
     this.#call = { signal: this.#ending.signal, logger: deps.logger };
   }
 
-  async run(founders: ClusterPlan, runtime: JoinRuntime | undefined): Promise<"restored" | "bootstrap" | "join"> {
+  async run(founders: ClusterPlan, runtime: JoinRuntime | undefined): Promise<RestoreVerdict> {
     const { logger } = this.#deps;
     const agreement = new RestoreAgreement(this.#depsOf(founders, runtime));
     const verdict = await servingPeers(
@@ -91,7 +93,7 @@ class Restoring {
       "restore-from": this.#location,
       "cluster-id": idToHex(staged?.clusterId ?? 0n),
     });
-    return "restored";
+    return verdict;
   }
 
   #logBootstrap(): void {

@@ -1,0 +1,166 @@
+/**
+ * Decides how a member starts, from its flags and what its data directory holds. `Way` lists every way to start,
+ * `Force` every effect of --force-new-cluster, and `decideStart` the directories that are refused. The decision asks no
+ * peer and changes nothing. The server and the simulator carry it out.
+ *
+ * A repair (../repair) and --rejoin-token (rejoin-token.ts) are not ways to start. They change the directory, and the
+ * next start is then decided here like any other.
+ */
+import { assert, idToHex, messageOf, REPLACE_MEMBER, StartError } from "@quorate/base";
+import { IGNORE_QUORUM_FLAG } from "../force-guard.ts";
+import { membershipAfter } from "../log-membership.ts";
+import type { StoredLog } from "../repair/stored-log.ts";
+
+/** The configuration has already refused discovery together with --join or --restore-from. */
+export type StartFlags = {
+  /** The flag --initial-cluster-state. */
+  readonly clusterState: "new" | "existing";
+  /** Whether --initial-cluster lists this member and at least one other. */
+  readonly hasInitialPeers: boolean;
+  /** Whether DNS or a discovery service replaces --initial-cluster. */
+  readonly discovers: boolean;
+  /** The role that --join and --replica ask for. It is undefined without --join. */
+  readonly joinsAs: "voter" | "replica" | undefined;
+  /** Whether --restore-from is set. */
+  readonly restores: boolean;
+  /** The flags --force-new-cluster and --force-new-cluster-ignore-quorum. */
+  readonly force: "off" | "on" | "ignore-quorum";
+};
+
+/** The paths appear only in messages. */
+export type Directory = { readonly root: string; readonly wal: string } & Contents;
+
+export type Contents =
+  | { readonly holds: "nothing" }
+  | LogContents
+  /** There is a backend or a snapshot, but no log. */
+  | { readonly holds: "only-backend" | "only-snapshot" }
+  /** `quorate snapshot restore` or `quorate export` was interrupted while it wrote this directory. */
+  | { readonly holds: "unfinished-restore" | "unfinished-export" }
+  | { readonly holds: "etcd-proxy" };
+
+type LogContents = {
+  readonly holds: "log";
+  /** Whether the log has appeared during this start, normally because --restore-from has installed it. */
+  readonly isNew: boolean;
+  /** Whether the log comes from a --join that has not finished. */
+  readonly isJoining: boolean;
+  /** The whole log, or the error of reading it. It is needed only with --force-new-cluster. */
+  readonly stored?: OwnLog | { readonly error: unknown } | undefined;
+};
+
+/** A log, with the IDs of the member that wrote it. */
+export type OwnLog = Pick<StoredLog, "snapshot" | "entries"> & {
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+};
+
+export type Start = Way & { readonly force: Force };
+
+/** The first two ways are for a directory with a log, and the others for an empty one. */
+type Way =
+  /**
+   * Runs as the member that the log names. If the first start stopped right after creating the log, the log is still
+   * empty. With `mayBootstrap`, the member then bootstraps the cluster of --initial-cluster.
+   */
+  | { readonly kind: "restart"; readonly mayBootstrap: boolean }
+  /** Restarts, and continues an interrupted --join. The backend may still lack the members and the cluster version. */
+  | { readonly kind: "resume-join" }
+  /** Starts a new cluster, whose members come from --initial-cluster or from discovery. */
+  | { readonly kind: "bootstrap"; readonly discovers: boolean }
+  /** Enters a running cluster to which an operator has added this member. Its peers are found as for `bootstrap`. */
+  | { readonly kind: "join-added"; readonly discovers: boolean; readonly ignoresRestore: boolean }
+  /** Adds itself to the running cluster of --join. */
+  | { readonly kind: "join"; readonly ignoresRestore: boolean }
+  /** Continues as `bootstrap` if all initial members are empty, or as `join` if a cluster runs. */
+  | { readonly kind: "bootstrap-or-join" }
+  /**
+   * If all initial members are empty, installs the backup and continues as `restart`, or as `bootstrap` if there is no
+   * backup. Continues as `join` if the endpoints of --join serve a cluster (restore-or-join.ts).
+   */
+  | { readonly kind: "restore" };
+
+/** What --force-new-cluster adds to a way to start. */
+export type Force =
+  | { readonly kind: "off" }
+  /** There is no earlier data to continue with, so the flag has no effect, as in etcd. */
+  | { readonly kind: "ignored" }
+  /** Removes all other members, unless a quorum or a rival responds (../force-guard.ts and ../force-rivals.ts). */
+  | { readonly kind: "checked"; readonly log: OwnLog }
+  /** Removes all other members without asking them. */
+  | { readonly kind: "unchecked" }
+  /** The start fails with this error, unless one of the checks that every restart makes has failed first. */
+  | { readonly kind: "refused"; readonly error: StartError };
+
+/** Returns how the member starts, or why it must not start on this directory. */
+export function decideStart(flags: StartFlags, directory: Directory): Start | StartError {
+  switch (directory.holds) {
+    case "log":
+      return { ...wayWithLog(flags, directory), force: forceOf(flags, directory) };
+    case "nothing":
+      return { ...wayWithoutData(flags), force: { kind: flags.force === "off" ? "off" : "ignored" } };
+    case "only-backend":
+      return logIsMissing(directory, "backend");
+    case "only-snapshot":
+      return logIsMissing(directory, "snapshot");
+    case "unfinished-restore":
+      return unfinished(directory, "a restore", "quorate snapshot restore");
+    case "unfinished-export":
+      return unfinished(directory, "an export", "quorate export");
+    case "etcd-proxy":
+      return new StartError("BadData", `${directory.root} holds the data of an old etcd proxy; use another directory`);
+  }
+}
+
+function wayWithLog({ clusterState, discovers, joinsAs }: StartFlags, { isJoining }: LogContents): Way {
+  if (isJoining && joinsAs !== undefined) return { kind: "resume-join" };
+  // Discovery is never repeated, so a member that used it no longer knows the initial members.
+  return { kind: "restart", mayBootstrap: clusterState === "new" && !discovers };
+}
+
+function wayWithoutData({ clusterState, hasInitialPeers, discovers, joinsAs, restores }: StartFlags): Way {
+  if (joinsAs === undefined) {
+    if (clusterState === "existing") return { kind: "join-added", discovers, ignoresRestore: restores };
+    return restores ? { kind: "restore" } : { kind: "bootstrap", discovers };
+  }
+  // With --join, starting a cluster needs other initial members, because they must confirm that none exists yet.
+  const mayStartCluster = clusterState === "new" && joinsAs === "voter" && hasInitialPeers;
+  if (!mayStartCluster) return { kind: "join", ignoresRestore: restores };
+  return { kind: restores ? "restore" : "bootstrap-or-join" };
+}
+
+function forceOf({ force }: StartFlags, { isNew, stored }: LogContents): Force {
+  if (force === "off") return { kind: "off" };
+  if (isNew) return { kind: "ignored" };
+  assert(stored !== undefined, "the log is read for --force-new-cluster");
+  // A start needs only the end of the log, so it may still succeed if an old segment is damaged.
+  if ("error" in stored) return force === "ignore-quorum" ? { kind: "unchecked" } : unreadable(stored.error);
+  // An interrupted first start or join leaves an empty log.
+  if (stored.snapshot === undefined && stored.entries.length === 0) return { kind: "ignored" };
+  const { voters, learners } = membershipAfter(stored.snapshot?.metadata.confState, stored.entries);
+  // Removing all other members would then leave no voter.
+  if (!voters.has(stored.memberId) && !learners.has(stored.memberId)) return notListed(stored);
+  return force === "ignore-quorum" ? { kind: "unchecked" } : { kind: "checked", log: stored };
+}
+
+function logIsMissing({ root, wal }: Directory, what: string): StartError {
+  const advice = `if the log is elsewhere, set --wal-dir; if it is lost, ${REPLACE_MEMBER}`;
+  return new StartError("BadData", `${root} holds a ${what}, but there is no log in ${wal}; ${advice}`);
+}
+
+function unfinished({ root }: Directory, what: string, command: string): StartError {
+  const advice = `run \`${command}\` again, or move the directory aside to start with nothing`;
+  return new StartError("BadData", `${root} holds ${what} that was not finished: ${advice}`);
+}
+
+function unreadable(cause: unknown): Force {
+  const advice = `--force-new-cluster cannot check that the quorum is lost; ${IGNORE_QUORUM_FLAG} skips the check`;
+  return { kind: "refused", error: new StartError("BadData", `${messageOf(cause)}; ${advice}`, cause) };
+}
+
+function notListed({ memberId }: OwnLog): Force {
+  const text =
+    `--force-new-cluster is refused: the log of member ${idToHex(memberId)} does not list it, because it was removed ` +
+    "or has not finished joining. Use another survivor, or give this directory to `quorate snapshot restore`";
+  return { kind: "refused", error: new StartError("BadCluster", text) };
+}
