@@ -49,6 +49,7 @@ export const NOT_SAMPLED: readonly string[] = [
   "packages/sim/src/run/lasting-faults.test.ts",
   "packages/sim/src/start/replacement.test.ts",
   "packages/sim/src/start/replicas.test.ts",
+  "packages/sim/src/start/restore-from.test.ts",
   "packages/sim/src/world/sim-disk.test.ts",
   "packages/storage/src/bbolt/writer.test.ts",
   "packages/storage/src/wal/wal-damage.test.ts",

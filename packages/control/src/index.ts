@@ -35,7 +35,7 @@ export {
 } from "./history/record.ts";
 export { checkHistory, HISTORY_PATH, isOpenToOtherHistories } from "./history/survey.ts";
 export { Founding, type FoundingVerdict } from "./join/founding.ts";
-export { type Admission, finishJoin, type JoinDeps, type JoinedMember, join } from "./join/join.ts";
+export { type Admission, finishJoin, type JoinDeps, type JoinedMember, type JoinOptions, join } from "./join/join.ts";
 export { LEARNER_LEASE_SECONDS } from "./join/learner-lease.ts";
 export { describeNeighbour, withoutNeighbours } from "./join/neighbours.ts";
 export type { JoinRuntime } from "./join/ports.ts";
@@ -108,8 +108,8 @@ export {
 export { peerUrlsInLog } from "./repair/stored-log.ts";
 export { ResourcePolicies } from "./resource-policies.ts";
 export { RestoreAgreement, type RestoreDeps, type RestoreVerdict } from "./restore/agreement.ts";
-export { untilClusterIsGone } from "./restore/join-guard.ts";
 export { type BackupPoint, type RestorePlan, type Staged, startRevisionOf } from "./restore/plan.ts";
+export type { Founders } from "./restore/report.ts";
 export { requireBackup } from "./restore/require-backup.ts";
 export { ServingPolicy } from "./serving/policy.ts";
 export {

@@ -129,7 +129,7 @@ export const RULES: Readonly<Record<`C${number}`, Rule>> = {
   },
   C35: {
     name: "safe scale-down",
-    guarantee: "Scaling down keeps a quorum, and only a removed member gives up its data.",
+    guarantee: "Scaling down keeps a quorum, and only a removed member with a new token gives up its data.",
   },
   C36: {
     name: "read replicas",

@@ -2,8 +2,16 @@
  * A member of the simulated cluster: its identity, its disk, and its current process, if any. It owns the state that
  * survives a process, and starts the next one from it.
  */
-import { assert, fail, type Prng } from "@quorate/base";
-import { type HistoryRecord, LEARNING, UNMARKED } from "@quorate/control";
+import { assert, fail, type Prng, StartError } from "@quorate/base";
+import {
+  type Directory,
+  decideStart,
+  type HistoryRecord,
+  LEARNING,
+  RejoinToken,
+  type Start,
+  UNMARKED,
+} from "@quorate/control";
 import { lastIndexOf, type MemberOptions, type MemberStart, memberStart } from "@quorate/member";
 import { encodeWalMetadata, newWalMetadata } from "@quorate/proto";
 import type { Peer, TraceLogger } from "@quorate/raft";
@@ -19,6 +27,7 @@ import { Process, type SimHost, type World } from "./process.ts";
 import { ProcessServer, type ProcessServerDeps } from "./process-server.ts";
 import type { RepairProcess } from "./repair-process.ts";
 import { SimBackend } from "./sim-backend.ts";
+import { PLAIN_FLAGS } from "./start-flags.ts";
 
 export type SimMemberOptions = {
   readonly id: bigint;
@@ -64,6 +73,10 @@ export class SimMember {
   advertiseVersion: string | undefined;
   /** What its latest process claimed. */
   version: string;
+  /** The flag --rejoin-token. */
+  rejoinToken = "first";
+  /** That flag in its latest process. */
+  lastToken: RejoinToken | undefined;
   starts = 0;
   /** It was removed from the cluster, and knows it. */
   isRemoved = false;
@@ -79,6 +92,8 @@ export class SimMember {
   #backend = new SimBackend();
   /** The images of received snapshots, by index. Each is durable before raft gets its message. */
   readonly #images = new Map<number, SimBackend>();
+  /** The --rejoin-token on its disk. */
+  #savedToken: string | undefined;
   #running: Running | undefined;
 
   constructor(options: SimMemberOptions, deps: SimMemberDeps) {
@@ -124,9 +139,16 @@ export class SimMember {
     return this.#running?.host.backend ?? this.#backend;
   }
 
+  /** @param isJoining whether the directory also has the record of an unfinished join. */
+  directory(isJoining = false): Directory {
+    const { files, dir } = this.#disk;
+    if (hasWal(files, dir)) return { ...dir, holds: "log", isNew: false, isJoining };
+    return { ...dir, holds: this.#backend.committed.index > 0 ? "only-backend" : "nothing" };
+  }
+
   /**
-   * Starts a process from the disk, as the server does.
-   * @throws StorageError, InvariantViolation
+   * Starts a process from the disk, as the server does. Its identity is settled, so it has no --join.
+   * @throws StartError, StorageError, InvariantViolation
    */
   start(): Running {
     assert(this.#running === undefined, "a member has one process at a time");
@@ -137,7 +159,8 @@ export class SimMember {
     const { slowness } = this;
     const clock = new MemberClock(timeline, { rate: settings.clockRates[slot] ?? 1, startMs: BOOT_MS, slowness });
     const world = this.#deps.worldOf(this);
-    if (!hasWal(this.#disk.files, this.#disk.dir)) this.history = this.#firstHistory();
+    const way = this.#decide();
+    if (way !== "restart") this.history = this.#firstHistory(way);
     const opened = this.openLog(random, world);
     const { restored } = opened;
     const log = { ...restored, snapshot: restored.snapshot?.metadata };
@@ -149,7 +172,8 @@ export class SimMember {
     assert(backend.committed.index <= lastIndexOf(log), "the backend is not ahead of the log");
     const machine = openState(backend, settings);
     const start = memberStart(log, { backend, machine }, this.options.bootstrap);
-    this.version = this.#deps.checkStart(start, restored.isNew);
+    this.version = this.#deps.checkStart(start, way !== "restart");
+    this.lastToken = this.#newToken();
     const process = new Process(
       this.memberOptions(random),
       { id: this.id, clock, log: opened, random, settings, slowness, start: { ...start, backend } },
@@ -219,6 +243,7 @@ export class SimMember {
     assert(this.#running === undefined, "a member is down while its directory is wiped");
     this.#disk.wipe();
     this.#backend = new SimBackend();
+    this.#savedToken = undefined;
     this.#images.clear();
   }
 
@@ -269,9 +294,23 @@ export class SimMember {
     };
   }
 
-  #firstHistory(): HistoryRecord {
+  #decide(): Start["kind"] {
+    const clusterState = this.options.bootstrap === undefined ? "existing" : "new";
+    const start = decideStart({ ...PLAIN_FLAGS, clusterState }, this.directory());
+    if (start instanceof StartError) throw start;
+    return start.kind;
+  }
+
+  #newToken(): RejoinToken {
+    const write = (token: string): void => {
+      this.#savedToken = token;
+    };
+    return new RejoinToken(this.rejoinToken, { read: () => this.#savedToken, write });
+  }
+
+  #firstHistory(way: Start["kind"]): HistoryRecord {
     if (this.options.settings.keepsHistory !== true || this.advertiseVersion === OLD_VERSION) return UNMARKED;
-    if (this.options.bootstrap === undefined) return LEARNING;
+    if (way !== "bootstrap") return LEARNING;
     return { kind: "new", origin: "bootstrap", since: String(Math.floor(this.#deps.timeline.nowMs)) };
   }
 

@@ -9,7 +9,6 @@ import { isRepairSnapshot } from "@quorate/control";
 import type { Waiter } from "@quorate/host";
 import { type Effects, isDamage } from "@quorate/member";
 import { type Entry, EntryType } from "@quorate/proto";
-import type { TraceLogger } from "@quorate/raft";
 import type { SimHost, World } from "../member/process.ts";
 import type { SimBackend } from "../member/sim-backend.ts";
 import { SimMember } from "../member/sim-member.ts";
@@ -17,17 +16,17 @@ import { checkHandOver } from "../start/graceful-restart.ts";
 import { Histories } from "../start/histories.ts";
 import { LostDisks } from "../start/lost-disks.ts";
 import { VersionClaims } from "../start/version-claims.ts";
-import type { TraceKind, TraceSink } from "../trace/trace-event.ts";
+import type { TraceKind } from "../trace/trace-event.ts";
 import type { EventQueue } from "../world/event-queue.ts";
 import { FaultAtlas } from "../world/fault-atlas.ts";
 import { SimNetwork } from "../world/network.ts";
 import { StaleNames } from "../world/stale-names.ts";
+import type { ClusterDeps } from "./cluster-deps.ts";
 import type { ClusterCounts, ClusterOps, Configuration } from "./cluster-ops.ts";
 import { CorruptionCheck } from "./corruption-check.ts";
 import { DefragCheck } from "./defrag-check.ts";
 import { FullDiskCheck } from "./full-disk-check.ts";
 import { limitsWorldOf } from "./limits-check.ts";
-import type { MemberObserver } from "./member-observer.ts";
 import { networkHostOf } from "./network-host.ts";
 import { PeerRequests } from "./peer-requests.ts";
 import { type Loss, type Plan, type Slot, slackMs } from "./plan.ts";
@@ -35,18 +34,6 @@ import { Repairs } from "./repairs.ts";
 import { ReplicaCheck } from "./replica-check.ts";
 import { Roster } from "./roster.ts";
 import { ServingCheck } from "./serving-check.ts";
-
-export type ClusterDeps = {
-  readonly queue: EventQueue;
-  readonly random: Prng;
-  readonly trace: TraceSink;
-  readonly raftTrace: TraceLogger | undefined;
-  readonly observer: MemberObserver;
-  /** A member's process has exited, so its clients lose their connections. */
-  readonly onProcessEnded: (id: bigint) => void;
-  readonly onClientsForgotten?: (share: number) => void;
-  readonly onClientsReset: (id: bigint) => void;
-};
 
 /** How long a removed member keeps running. */
 const LINGER_MS = 1_000;
@@ -100,11 +87,11 @@ export class Cluster implements ClusterOps {
     this.#plan = plan;
     this.#deps = deps;
     this.queue = deps.queue;
-    this.names = new StaleNames(deps.queue);
+    this.names = deps.names ?? new StaleNames(deps.queue);
     this.slackMs = slackMs(plan.options);
     this.#random = deps.random.fork("cluster");
     const { voters, spares, replicas, network } = plan.options;
-    this.roster = new Roster(voters, spares, replicas);
+    this.roster = new Roster(voters, spares, replicas, deps.token);
     const host = networkHostOf(this, (member) => this.#removed(member));
     this.network = new SimNetwork(this.queue, deps.random.fork("network"), network, host, deps.trace);
     this.#peerRequests = new PeerRequests(this, plan.options, this.#random.fork("peer requests"));
@@ -269,11 +256,13 @@ export class Cluster implements ClusterOps {
   }
 
   /** Starts a member that was added to the cluster, in place of the slot's previous one. */
-  admit(slot: Slot, id: bigint): void {
+  admit(slot: Slot, id: bigint, version?: string): void {
     if (this.roster.byId(id) !== undefined) return;
     const before = this.roster.inSlot(slot);
     if (before !== undefined) this.#dismiss(before);
-    this.start(this.#place(slot, id, false));
+    const member = this.#place(slot, id, false);
+    if (version !== undefined) member.advertiseVersion = version;
+    this.start(member);
   }
 
   /** Returns a separate cluster whose members have not started: the founders, or only one like `survivor`. */
@@ -430,6 +419,7 @@ export class Cluster implements ClusterOps {
       this.#leaderTerm = raft.term;
       this.counts.leaderChanges++;
     }
+    if (effects.leadChanged && raft.lead !== 0n) member.lastToken?.sawLeader();
     this.#noteConfiguration(member, host, effects);
     this.#servingCheck.stepped(member, !effects.leadChanged);
     this.replicaCheck.stepped(member, host);

@@ -24,13 +24,13 @@ export class Roster {
   readonly #byId = new Map<bigint, SimMember>();
   readonly #generations: number[];
 
-  constructor(voters: number, spares: number, replicas = 0) {
+  constructor(voters: number, spares: number, replicas = 0, token = "") {
     this.#slots = voters + spares + replicas;
     this.replicaSlots = Array.from({ length: replicas }, (_, i) => voters + spares + i);
     this.#bySlot = Array.from({ length: this.#slots }, () => undefined);
     this.#generations = Array.from({ length: this.#slots }, () => 0);
     const urls = Array.from({ length: voters }, (_, slot) => this.peerUrl(slot));
-    const ids = urls.map((url) => bootstrapMemberId([url], TOKEN, sha1));
+    const ids = urls.map((url) => bootstrapMemberId([url], TOKEN + token, sha1));
     this.clusterId = clusterId(ids, sha1);
     this.founders = ids.map((id, slot) => {
       const member = newMember({ id, peerUrls: [urls[slot]!] });

@@ -2,6 +2,7 @@
 import type { SimMember } from "../member/sim-member.ts";
 import { ClientSide } from "../run/client-side.ts";
 import type { Cluster } from "../run/cluster.ts";
+import type { ClusterDeps } from "../run/cluster-deps.ts";
 import type { MemberObserver } from "../run/member-observer.ts";
 import { Recorder } from "../run/recorder.ts";
 import { silentTraceSink } from "../trace/trace-event.ts";
@@ -25,6 +26,15 @@ export function branchOf(
     { queue, random, observer, trace: silentTraceSink, raftTrace: undefined, onProcessEnded() {} },
     survivor,
   );
+  return withoutFaults(branch);
+}
+
+/** Returns another fault-free cluster on the timeline of `branch`. None of its members has started. */
+export function siblingOf(branch: Cluster, deps: Pick<ClusterDeps, "names" | "token"> = {}): Cluster {
+  return withoutFaults(branch.branch({ ...deps, random: branch.randomOf("restored") }));
+}
+
+function withoutFaults(branch: Cluster): Cluster {
   branch.isHealing = true;
   branch.network.heal();
   return branch;

@@ -6,12 +6,15 @@
  * copy ignores the quorum; without that, it must be refused if a quorum responds, and must not be refused if no peer
  * does.
  */
-import { messageOf, silentLogger } from "@quorate/base";
+import { messageOf, StartError, silentLogger } from "@quorate/base";
 import {
   checkForcedStart,
+  decideStart,
+  type Force,
   forcedHistory,
   forceNewCluster,
   membershipAfter,
+  type OwnLog,
   rankSurvivors,
   type Survivor,
   UNMARKED,
@@ -25,6 +28,7 @@ import { RuleBroken } from "../check/raft-rule-broken.ts";
 import { openState } from "../member/open-state.ts";
 import { peerGetOf } from "../member/peer-request.ts";
 import type { DiskCopy, SimMember } from "../member/sim-member.ts";
+import { PLAIN_FLAGS } from "../member/start-flags.ts";
 import type { Cluster } from "../run/cluster.ts";
 import { liveDump, rebuiltDump } from "../run/rebuild.ts";
 import { branchOf, isSettled, MAX_WAIT_MS, runUntil } from "./branch.ts";
@@ -95,13 +99,11 @@ function forceOnDisk(cluster: Cluster, member: SimMember, { disk, backend }: Dis
   const state = { backend, machine: openState(backend, options.settings) };
   const confState = confStateOf(log, state);
   const { entries } = log;
-  // A member cannot continue alone if its log has removed it, or has not added it yet.
-  const { voters, learners } = membershipAfter(
-    confState,
-    entries.filter(({ index }) => index > appliedIndex),
-  );
-  if (!state.machine.parts.cluster.members.has(id) || !(voters.has(id) || learners.has(id))) return undefined;
-  checkGuard(cluster, member, storage.restored, voters);
+  const force = decideForce(member, storage.restored);
+  // The checks after the start also need a backend that lists the member.
+  if (force.kind !== "checked" || !state.machine.parts.cluster.members.has(id)) return undefined;
+  const unapplied = entries.filter(({ index }) => index > appliedIndex);
+  checkGuard(cluster, member, force.log, membershipAfter(confState, unapplied).voters);
   const hardState = hardStateOf(log, state);
   const forced = forceNewCluster({
     id,
@@ -118,8 +120,15 @@ function forceOnDisk(cluster: Cluster, member: SimMember, { disk, backend }: Dis
   return lastIndexOf(log);
 }
 
+function decideForce({ id: memberId, options, disk }: SimMember, { snapshot, entries }: Restored): Force {
+  const stored = { memberId, clusterId: options.clusterId, snapshot, entries };
+  const directory = { ...disk.dir, holds: "log", isNew: false, isJoining: false, stored } as const;
+  const start = decideStart({ ...PLAIN_FLAGS, force: "on" }, directory);
+  return start instanceof StartError ? throwViolation(start.message) : start.force;
+}
+
 /** @param knownVoters According to the copy. */
-function checkGuard(cluster: Cluster, member: SimMember, log: Restored, knownVoters: ReadonlySet<bigint>): void {
+function checkGuard(cluster: Cluster, member: SimMember, log: OwnLog, knownVoters: ReadonlySet<bigint>): void {
   const { roster, configuration } = cluster;
   const listed = cluster.current.flatMap(
     ({ id, running }) => running?.host.machine.parts.cluster.members.get(id) ?? [],

@@ -7,22 +7,23 @@
 import { messageOf, type Prng, type Timers } from "@quorate/base";
 import {
   type Admission,
-  Founding,
+  type Founders,
   finishJoin,
   type JoinDeps,
   type JoinRuntime,
-  join,
   type VersionResponse,
 } from "@quorate/control";
 import { ClusterService, LeaseService, type MemberRemoveRequest } from "@quorate/proto";
 import { MAX_LEARNERS } from "../member/open-state.ts";
 import { getRequest } from "../member/peer-request.ts";
 import type { Running, SimMember } from "../member/sim-member.ts";
+import { EMPTY_DIRECTORY, PLAIN_FLAGS } from "../member/start-flags.ts";
 import type { Cluster } from "../run/cluster.ts";
 import type { Operator } from "../run/operator.ts";
 import type { Fault } from "../run/plan.ts";
 import { callThrough } from "./call-through.ts";
 import { addressOf, processReached, replyOf, responder, versionResponseOf, violate } from "./checks.ts";
+import { type Launch, launch } from "./launch.ts";
 import { isRefusedForOldMember } from "./replicas.ts";
 import { checkJoinClaim } from "./version-claims.ts";
 
@@ -70,7 +71,8 @@ export class Replacement {
   readonly #operator: Operator;
   readonly #old: SimMember;
   #peerUrls: readonly string[];
-  #mayBootstrap: boolean;
+  /** Whether --initial-cluster lists the process with its peer URL. */
+  #isInitial: boolean;
   readonly #random: Prng;
   readonly #finish: () => void;
   #killsLeft: number;
@@ -85,7 +87,7 @@ export class Replacement {
     this.#operator = operator;
     this.#old = old;
     this.#peerUrls = options.peerUrls;
-    this.#mayBootstrap = options.what === "sameUrl" && old.options.bootstrap !== undefined;
+    this.#isInitial = options.what === "sameUrl" && old.options.bootstrap !== undefined;
     this.#random = cluster.randomOf("replacement");
     this.#finish = finish;
     this.#killsLeft = options.kills;
@@ -102,28 +104,15 @@ export class Replacement {
       cluster.queue.after(this.#random.below(MAX_DOWN_MS), () => this.start());
     };
     const runtime = this.#runtime(cluster.queue, () => !isKilled && !cluster.isHealing, kill);
-    if (!this.#mayBootstrap) return this.#join(runtime);
-    const { founders, clusterId } = cluster.roster;
-    const members = founders.map(({ id }) => addressOf(id));
-    new Founding({
-      ...runtime,
-      id: this.#old.id,
-      clusterId,
-      members,
-      get: ({ url, path, headers }, done) =>
-        void runtime.timers.after(PEER_REQUEST_MS, () =>
-          done(replyOf(processReached(cluster, this.#old, BigInt(url)), { ...getRequest(path), headers })),
-        ),
-    }).decide((verdict) => {
-      if (verdict === "join") this.#join(runtime);
+    launch(this.#processOf(runtime), (launched) => {
+      if (typeof launched === "object") this.#admit(launched);
       else violate(cluster, "C24 second bootstrap", `${this.#old.lane} has lost its data, and bootstraps again`);
     });
   }
 
-  #join(runtime: JoinRuntime): void {
+  #processOf(runtime: JoinRuntime): Launch {
     const limits = { maxLearners: MAX_LEARNERS, learnerTimeoutMs: LEARNER_TIMEOUT_MS, advertiseVersion: undefined };
     const isReplica = this.#cluster.roster.isReplica(this.#old.id);
-    const options = { name: this.#old.lane, peerUrls: this.#peerUrls, replaces: true, isReplica, ...limits };
     const askVersion: JoinDeps["askVersion"] = ({ id }, done) =>
       this.#requestPeer(runtime, id, (peer) => {
         if (peer === undefined) this.#responding.delete(id);
@@ -136,7 +125,28 @@ export class Replacement {
       if (!isExpected) violate(this.#cluster, "C24 join refused", `${this.#old.lane}: ${messageOf(error)}`);
       this.#finish();
     };
-    join(options, { ...runtime, askVersion }, (admission) => this.#admit(admission), refused);
+    return {
+      flags: { ...PLAIN_FLAGS, hasInitialPeers: this.#isInitial, joinsAs: isReplica ? "replica" : "voter" },
+      directory: EMPTY_DIRECTORY,
+      joiner: { name: this.#old.lane, peerUrls: this.#peerUrls, replaces: true, isReplica, ...limits },
+      deps: { ...runtime, askVersion },
+      founders: this.#foundersOf(runtime),
+      refused,
+    };
+  }
+
+  #foundersOf({ timers }: JoinRuntime): Founders {
+    const cluster = this.#cluster;
+    const { founders, clusterId } = cluster.roster;
+    return {
+      id: this.#old.id,
+      clusterId,
+      members: founders.map(({ id }) => addressOf(id)),
+      get: ({ url, path, headers }, done) =>
+        void timers.after(PEER_REQUEST_MS, () =>
+          done(replyOf(processReached(cluster, this.#old, BigInt(url)), { ...getRequest(path), headers })),
+        ),
+    };
   }
 
   #admit({ id, version }: Admission): void {
@@ -155,7 +165,7 @@ export class Replacement {
     this.#isToBeAbandoned = false;
     this.#abandonedId = id;
     this.#peerUrls = [this.#cluster.roster.peerUrl(this.#old.slot)];
-    this.#mayBootstrap = false;
+    this.#isInitial = false;
     this.start();
   }
 

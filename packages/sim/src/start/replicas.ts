@@ -1,21 +1,24 @@
 /** Runs control's --join --replica in each replica's slot: when the run begins, and again after each removal. */
 import { NO_REPLICA_SUPPORT } from "@quorate/api";
-import { messageOf, silentLogger, type Timers } from "@quorate/base";
-import { type JoinDeps, join } from "@quorate/control";
+import { assert, messageOf, silentLogger, type Timers } from "@quorate/base";
+import type { JoinDeps } from "@quorate/control";
 import { MAX_LEARNERS } from "../member/open-state.ts";
+import { EMPTY_DIRECTORY, PLAIN_FLAGS } from "../member/start-flags.ts";
 import type { Cluster } from "../run/cluster.ts";
 import type { Operator } from "../run/operator.ts";
 import type { Slot } from "../run/plan.ts";
 import { callThrough } from "./call-through.ts";
 import { versionResponseOf, violate } from "./checks.ts";
+import { type Launched, launch } from "./launch.ts";
 
 const POLL_MS = 500;
 const PEER_REQUEST_MS = 5;
+const FLAGS = { ...PLAIN_FLAGS, joinsAs: "replica" } as const;
 
 /** Keeps a replica in the slot until the healing phase begins. */
 export function superviseReplica(cluster: Cluster, operator: Operator, slot: Slot): void {
   const deps = joinDepsOf(cluster, operator);
-  const options = {
+  const joiner = {
     name: `m${slot + 1}`,
     peerUrls: [cluster.roster.peerUrl(slot)],
     isReplica: true,
@@ -25,17 +28,18 @@ export function superviseReplica(cluster: Cluster, operator: Operator, slot: Slo
     advertiseVersion: undefined,
   };
   const pollLater = (): void => void deps.timers.after(POLL_MS, poll);
-  const admitted = ({ id }: { readonly id: bigint }): void => {
-    cluster.admit(slot, id);
+  const admitted = (launched: Launched): void => {
+    assert(typeof launched === "object", "a replica never starts a cluster");
+    cluster.admit(slot, launched.id);
     pollLater();
   };
   const refused = (error: unknown): void => {
     if (isRefusedForOldMember(cluster, error)) pollLater();
-    else violate(cluster, "C36 join refused", `${options.name}: ${messageOf(error)}`);
+    else violate(cluster, "C36 join refused", `${joiner.name}: ${messageOf(error)}`);
   };
   const poll = (): void => {
     if (cluster.roster.inSlot(slot) !== undefined || cluster.leader === undefined) pollLater();
-    else join(options, deps, admitted, refused);
+    else launch({ flags: FLAGS, directory: EMPTY_DIRECTORY, joiner, deps, refused }, admitted);
   };
   pollLater();
 }

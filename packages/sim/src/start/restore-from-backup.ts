@@ -1,16 +1,17 @@
 /** A backup location for the fault `restoreFrom`. Its histories grow and lose old snapshots. It can be unreachable. */
 import type { BackupPoint, RestorePlan } from "@quorate/control";
+import type { Backup } from "./restored-disk.ts";
 
-/** The backup of one cluster. The retention keeps only the latest snapshot. */
-export type SavedHistory = { readonly name: string; revision: number; snapshot: number | undefined };
+/** The backup of one cluster, with its states in the order of their revisions. Only the latest snapshot is kept. */
+export type SavedHistory = { readonly name: string; readonly states: Backup[]; snapshot: number | undefined };
 
 export class BackupLocation {
   isReachable = true;
   /** Oldest first. */
   readonly #histories: SavedHistory[] = [];
 
-  begin(revision: number): SavedHistory {
-    const history = { name: `h${this.#histories.length}`, revision, snapshot: undefined };
+  begin(state: Backup): SavedHistory {
+    const history = { name: `h${this.#histories.length}`, states: [state], snapshot: undefined };
     this.#histories.push(history);
     return history;
   }
@@ -18,11 +19,17 @@ export class BackupLocation {
   get latest(): BackupPoint | undefined {
     const found = this.#histories.findLast(({ snapshot }) => snapshot !== undefined);
     if (found === undefined) return undefined;
-    const highestRevision = Math.max(...this.#histories.map(({ revision }) => revision));
-    return { history: found.name, snapshot: `s${found.snapshot}`, revision: found.revision, highestRevision };
+    const highestRevision = Math.max(...this.#histories.map(revisionOf));
+    return { history: found.name, snapshot: `s${found.snapshot}`, revision: revisionOf(found), highestRevision };
   }
 
-  has({ history, snapshot }: RestorePlan): boolean {
-    return this.#histories.some((one) => one.name === history && `s${one.snapshot}` === snapshot);
+  /** Returns undefined if the retention has removed the plan's snapshot. */
+  read({ history, snapshot, revision }: RestorePlan): Backup | undefined {
+    const found = this.#histories.find((one) => one.name === history && `s${one.snapshot}` === snapshot);
+    return found?.states.find((state) => state.revision === revision);
   }
+}
+
+function revisionOf({ states }: SavedHistory): number {
+  return states.at(-1)!.revision;
 }

@@ -1,51 +1,65 @@
-/**
- * A model of a cluster for the fault `restoreFrom`, without raft: it has a leader and accepts writes whenever most of
- * its members run. It produces the responses that a member without data can get from it.
- */
-import { formatProgressReport, type PeerResponse, PROGRESS_REPORT_PATH, type RestorePlan } from "@quorate/control";
-import { type ClusterMember, formatMember, newMember } from "@quorate/machine";
-import { encodeUtf8 } from "@quorate/proto";
-import type { SavedHistory } from "./restore-from-backup.ts";
+/** One cluster of the fault `restoreFrom`, from its bootstrap or restore to its loss: its writes and their backup. */
+import type { RestorePlan } from "@quorate/control";
+import { encodeUtf8, KVService, newPutRequest } from "@quorate/proto";
+import type { ClientSide } from "../run/client-side.ts";
+import type { Cluster } from "../run/cluster.ts";
+import { CURRENT_VERSION } from "../run/plan.ts";
+import { clientSideOf, siblingOf } from "./branch.ts";
+import type { BackupLocation, SavedHistory } from "./restore-from-backup.ts";
+import { type Backup, withoutMembers } from "./restored-disk.ts";
 
-const NO_ACKS = { voteTerm: 0, vote: 0n, acknowledgedTerm: 0, acknowledgedIndex: 0, ledCommit: 0 };
+/** Whether the backup follows a cluster, and takes snapshots of it. */
+export type Saves = "nothing" | "changes" | "all";
 
-export class ModelCluster {
+const PUT_TIMEOUT_MS = 1_000;
+
+export class BackedUpCluster {
+  readonly cluster: Cluster;
+  readonly clients: ClientSide;
   /** Undefined if it started empty. */
   readonly plan: RestorePlan | undefined;
-  /** By slot. A member has a name once it has served. */
-  readonly members: ClusterMember[];
-  /** The slots whose member runs. */
-  readonly running: Set<number> = new Set();
-  revision: number;
-  hasLed = false;
-  saved: SavedHistory | undefined;
+  readonly #backup: BackupLocation;
+  readonly #saves: Saves;
+  /** The newest state that a leader has shown. The backup gets it one tick later. */
+  #state: Backup | undefined;
+  #saved: SavedHistory | undefined;
 
-  constructor(ids: readonly bigint[], plan: RestorePlan | undefined) {
+  constructor(home: Cluster, plan: RestorePlan | undefined, backup: BackupLocation, saves: Saves) {
+    this.cluster = siblingOf(home, { names: home.names, token: plan?.id });
+    this.clients = clientSideOf(this.cluster);
     this.plan = plan;
-    this.members = ids.map((id, slot) => newMember({ id, peerUrls: [String(slot)] }));
-    this.revision = plan?.startRevision ?? 1;
+    this.#backup = backup;
+    this.#saves = saves;
+    for (const member of this.cluster.current) member.advertiseVersion = CURRENT_VERSION;
   }
 
-  get hasQuorum(): boolean {
-    return 2 * this.running.size > this.members.length;
+  /** The highest revision that is known to have been served. */
+  get revision(): number {
+    return this.#state?.revision ?? 0;
   }
 
-  write(revisions: number): void {
-    if (!this.hasQuorum) return;
-    this.hasLed = true;
-    this.revision += revisions;
-    for (const slot of this.running) this.publish(slot);
+  /** Saves the state of the last tick, and writes a key that no other cluster writes. */
+  tick(): void {
+    const { leader } = this.cluster;
+    if (leader?.running?.host.member.isPublished !== true) return;
+    if (this.#state !== undefined && this.#saves !== "nothing") this.#save(this.#state);
+    const { backend, machine } = leader.running.host;
+    const revision = machine.parts.store.currentRev;
+    if (revision > this.revision) this.#state = { rows: withoutMembers(backend), revision };
+    const put = newPutRequest({ key: encodeUtf8(`cluster/${this.plan?.id}`), value: encodeUtf8(String(revision)) });
+    this.clients.connection(leader.id).unary(KVService.put, put, PUT_TIMEOUT_MS, () => {});
   }
 
-  publish(slot: number, id: bigint = this.members[slot]!.id): void {
-    this.members[slot] = newMember({ id, peerUrls: [String(slot)], name: `m${slot}` });
+  /** The last changes arrive, and perhaps a snapshot, after which the retention removes the one before. */
+  finishUpload(takesSnapshot: boolean): void {
+    if (this.#saved === undefined) return;
+    this.#save(this.#state!);
+    if (takesSnapshot) this.#saved.snapshot = this.revision;
   }
 
-  servePeer(path: string): PeerResponse {
-    const ok = (text: string): PeerResponse => ({ status: 200, body: encodeUtf8(text) });
-    if (path === "/members") return ok(`[${this.members.map((member) => formatMember(member)).join(",")}]`);
-    if (!path.startsWith(PROGRESS_REPORT_PATH)) return { status: 404, body: encodeUtf8("") };
-    const lastIndex = this.members.length + (this.hasLed ? 1 : 0);
-    return ok(formatProgressReport({ ...NO_ACKS, lastIndex, isRestored: this.plan !== undefined }));
+  #save(state: Backup): void {
+    if (this.#saved === undefined) this.#saved = this.#backup.begin(state);
+    else this.#saved.states.push(state);
+    if (this.#saves === "all") this.#saved.snapshot ??= state.revision;
   }
 }

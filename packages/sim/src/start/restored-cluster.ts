@@ -23,7 +23,7 @@ import { run } from "../client/script.ts";
 import type { ClientSide } from "../run/client-side.ts";
 import type { Cluster } from "../run/cluster.ts";
 import { CURRENT_VERSION } from "../run/plan.ts";
-import { branchOf, clientSideOf, MAX_WAIT_MS, runUntil } from "./branch.ts";
+import { branchOf, clientSideOf, MAX_WAIT_MS, runUntil, siblingOf } from "./branch.ts";
 import { type Backup, restoredDisk, withoutMembers } from "./restored-disk.ts";
 
 const MAX_STEPS = 5;
@@ -165,9 +165,7 @@ class Restore {
       this.#side.processEnded(member.id);
     }
     operationOf(this.#operator.close())(() => {});
-    this.#cluster = old.branch({ random: old.randomOf("restored") });
-    this.#cluster.isHealing = true;
-    this.#cluster.network.heal();
+    this.#cluster = siblingOf(old);
     for (const member of this.#cluster.current) member.replaceDisk(restoredDisk(member, backup, bump));
     this.#side = this.#start();
     this.#operator = this.#clients.connect(() => this.#side);

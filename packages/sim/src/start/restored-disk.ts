@@ -38,13 +38,15 @@ export function restoredDisk(member: SimMember, backup: Backup, bump: number): D
     backend.put("meta", META_SCHEDULED_COMPACT, encodeRevision({ main: revision, sub: 0 }));
   }
   const voters = founders.map(({ id }) => id);
+  const confState = newConfState({ voters });
+  cluster.saveConfState(confState);
   const position = { index: voters.length, term: TERM };
   backend.commit(position);
   const { disk } = member;
   const metadata = encodeWalMetadata(newWalMetadata({ nodeId: member.id, clusterId }));
   const segmentSizeBytes = member.options.disk.segmentBytes;
   const storage = new MemberStorage(disk.files, { dir: disk.dir, metadata, logger: silentLogger, segmentSizeBytes });
-  const snapshot = newSnapshotMetadata({ ...position, confState: newConfState({ voters }) });
+  const snapshot = newSnapshotMetadata({ ...position, confState });
   storage.saveSnapshot(newSnapshot({ data: v2Document(cluster), metadata: snapshot }));
   storage.append(encodeBatch(newHardState({ term: TERM, vote: voters[0]!, commit: position.index }), [], true));
   storage.close();

@@ -1,7 +1,7 @@
 /**
  * Scales the cluster down with control's steps of `member shrink`, and up again on the old volumes, as the Helm chart
- * does. Checks rule C35: no removal costs the quorum, and only a removed member gives up its data. The run's clients
- * and its other faults continue, so the checks of the history find a lost write.
+ * does. Checks rule C35: no removal costs the quorum, and only a removed member with a new --rejoin-token gives up its
+ * data. The run's clients and its other faults continue, so the checks of the history find a lost write.
  */
 import { fail, type Prng } from "@quorate/base";
 import { confirmRemoval, gather, type JoinRuntime, nextShrinkStep, shrinkViewOf } from "@quorate/control";
@@ -19,6 +19,8 @@ type Status = { readonly memberId: bigint; readonly leader: bigint | undefined }
 
 const SET_NAME = "pod";
 const PAUSE_MS = 500;
+/** The chance that a removed member is only restarted, and so keeps its --rejoin-token. */
+const SAME_TOKEN_CHANCE = 0.3;
 
 /** Returns false unless the membership is settled, all data is intact, and the members that stay are voters. */
 export function scaleDownAndUp(cluster: Cluster, operator: Operator, fault: ScaleFault): boolean {
@@ -54,6 +56,8 @@ class Scaling {
   /** These timers stop when all members are back, or when the healing phase begins. */
   readonly #timers: JoinRuntime["timers"];
   readonly #peerUrls = new Map<bigint, readonly string[]>();
+  /** The members that are known to have had a leader, each with its --rejoin-token at that time. */
+  readonly #usedTokens: ReadonlyMap<SimMember, string>;
   #isOver = false;
 
   constructor(cluster: Cluster, operator: Operator, pods: readonly SimMember[], fault: ScaleFault) {
@@ -63,6 +67,8 @@ class Scaling {
     this.#surplus = pods.slice(fault.size);
     this.#fault = fault;
     this.#random = cluster.randomOf("scaling");
+    const led = pods.filter(({ running }) => running !== undefined && running.host.member.lead !== 0n);
+    this.#usedTokens = new Map(led.map((pod) => [pod, pod.rejoinToken]));
     this.#releaseOperator = operator.standBy();
     this.#timers = {
       after: (ms, wake) => cluster.queue.after(ms, () => void (this.#isOver || cluster.isHealing || wake())),
@@ -152,9 +158,14 @@ class Scaling {
       this.#isOver = true;
       return this.#releaseOperator();
     }
+    this.#restart(pod, () => this.#grow(later));
+  }
+
+  #restart(pod: SimMember, done: () => void): void {
+    if (!this.#random.chance(SAME_TOKEN_CHANCE)) pod.rejoinToken = `after start ${pod.starts}`;
     pod.isRemoved = false;
     this.#cluster.start(pod);
-    this.#rejoin(pod, () => this.#grow(later));
+    this.#rejoin(pod, done);
   }
 
   #rejoin(pod: SimMember, done: () => void): void {
@@ -162,8 +173,14 @@ class Scaling {
     const again = (): void => void this.#timers.after(PAUSE_MS, () => this.#rejoin(pod, done));
     if (isRefusedByPeer(cluster, pod)) this.#stop(pod);
     if (!pod.isRemoved) return again();
+    if (pod.lastToken?.asksForRejoin !== true) {
+      cluster.trace(pod, "member", "stays removed, because its token is not new", "rejoin");
+      return void this.#timers.after(PAUSE_MS, () => this.#restart(pod, done));
+    }
     this.#confirm(pod, (isConfirmed) => {
       if (!isConfirmed) return again();
+      if (this.#usedTokens.get(pod) === pod.rejoinToken)
+        violate(cluster, "C35 removal undone", `${pod.lane} rejoins, although it was only restarted`);
       cluster.trace(pod, "member", "moves its old data aside", "rejoin");
       cluster.markLost(pod);
       pod.wipe();

@@ -36,7 +36,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
     find: "if (empty.length < views.length)",
     replace: 'if (views.some(({ kind }) => kind === "running"))',
     hint,
-    firstSeed: 39,
+    firstSeed: 8,
   },
   {
     name: "restore-plan-outlives-its-files",
@@ -46,7 +46,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
     find: "problems.some((one) => one?.attempt === this.#attempt?.id)",
     replace: "false",
     hint,
-    firstSeed: 51,
+    firstSeed: 14,
   },
   {
     name: "restore-ignores-other-listings",
@@ -56,7 +56,6 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
     find: "return earlier === later;",
     replace: "return true;",
     hint,
-    firstSeed: 36,
   },
   {
     name: "join-outlives-its-cluster",

@@ -100,6 +100,15 @@ export const START_MUTANTS: readonly Mutant[] = [
     firstSeed: 1025,
   },
   {
+    name: "rejoin-token-not-saved",
+    bug: "A member did not save its --rejoin-token, so a mere restart undid its removal.",
+    expects: "C35 removal undone",
+    module: "control/dist/start/rejoin-token.js",
+    find: "this.#file.write(this.#token);",
+    replace: ";",
+    hint: { ...QUIET_REPLACEMENTS, favour: ["scale"] },
+  },
+  {
     name: "claims-default-version",
     bug: "A member without --advertise-version claimed the version of a new cluster, whatever its own cluster had.",
     expects: "C21 version claim",
