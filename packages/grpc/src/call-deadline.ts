@@ -9,6 +9,7 @@
  */
 import type { CallContext, Exchange } from "./call-context.ts";
 import type { Deadline } from "./deadlines.ts";
+import { KEEPALIVE_PING } from "./http2/connection.ts";
 import { ErrorCode } from "./http2/frame.ts";
 import type { Stream } from "./http2/stream.ts";
 
@@ -50,15 +51,15 @@ export class CallDeadline implements Deadline {
     this.#call = undefined;
     if (this.#stream.isClosed) return;
     this.#silentSinceMs = now();
-    connection.askForSignOfLife();
+    if (connection.pings.beginProbe()) connection.sender.ping(KEEPALIVE_PING, 0, false);
     this.#continueAfter(now());
   }
 
   #awaitClient(silentSinceMs: number): void {
     const { connection, now } = this.#context;
-    const hasResponded = connection.lastReadAtMs >= silentSinceMs;
+    const hasResponded = connection.pings.lastReadAtMs >= silentSinceMs;
     if (hasResponded || now() - silentSinceMs >= MAX_SILENCE_MS) this.#silentSinceMs = undefined;
-    this.#continueAfter(hasResponded ? connection.lastReadAtMs : now());
+    this.#continueAfter(hasResponded ? connection.pings.lastReadAtMs : now());
   }
 
   #continueAfter(fromMs: number): void {

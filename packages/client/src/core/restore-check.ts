@@ -47,8 +47,8 @@ export class RestoreCheck {
   }
 
   /**
-   * Checks a member's confirmation of the watch. Returns an error if the cluster was restored. It returns "behind" if the
-   * member reports an older revision or term than the watch has seen; call `checkByRead` then.
+   * Checks a member's confirmation of the watch. Returns an error if the cluster was restored. It returns "behind" if
+   * the member reports an older revision or term than the watch has seen; call `checkByRead` then.
    * @param knownRevision the value of `seenRevision` when the stream was opened.
    */
   checkCreated(created: WatchResponse, knownRevision: number): ClientError | "behind" | "ok" {
@@ -72,8 +72,8 @@ export class RestoreCheck {
 
   /**
    * A member that is behind may only be lagging, or the cluster was restored. A linearizable read shows which, and this
-   * throws if the cluster was restored. The read uses the watched key, because the user is known to have read permission
-   * for that key.
+   * throws if the cluster was restored. The read uses the watched key, because the user is known to have read
+   * permission for that key.
    */
   *checkByRead(watchedKey: Uint8Array): Task<void> {
     const key = watchedKey.length > 0 ? watchedKey : LOWEST_KEY;

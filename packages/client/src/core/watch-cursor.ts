@@ -1,6 +1,6 @@
 /**
- * Tracks how far a watch has come, so that each event is delivered once and in order. After a resumption two streams can
- * carry the same events, and a revision can arrive in several fragments.
+ * Tracks how far a watch has come, so that each event is delivered once and in order. After a resumption two streams
+ * can carry the same events, and a revision can arrive in several fragments.
  */
 import type { Event, WatchResponse } from "@quorate/proto";
 import type { WatchStream } from "./watch-stream.ts";

@@ -69,7 +69,7 @@ export type CloseReason = { readonly code: ErrorCode; readonly message: string }
 const TABLE_BYTES = 4096;
 /** The payloads of our PING frames. The first byte tells which kind of ping the peer acknowledges. */
 const DRAIN_PING: Uint8Array = Uint8Array.from([1, 0, 0, 0, 0, 0, 0, 0]);
-const KEEPALIVE_PING: Uint8Array = Uint8Array.from([2, 0, 0, 0, 0, 0, 0, 0]);
+export const KEEPALIVE_PING: Uint8Array = Uint8Array.from([2, 0, 0, 0, 0, 0, 0, 0]);
 const METER_PING: Uint8Array = Uint8Array.from([3, 0, 0, 0, 0, 0, 0, 0]);
 
 export class Connection<C, H> implements FrameEvents {
@@ -77,14 +77,12 @@ export class Connection<C, H> implements FrameEvents {
   readonly sender: Sender<C>;
   readonly intake: Intake<C>;
   readonly guard: Guard;
+  readonly pings: PingPolicy;
   readonly #options: ConnectionOptions;
   readonly #deps: ConnectionDeps<C, H>;
   readonly #input: FrameInput;
   readonly #decoder: HpackDecoder<H>;
   readonly #closed = new ClosedStreams();
-  readonly #pings: PingPolicy;
-  /** The value of `#chunks` at the last `askForSignOfLife`. */
-  #askedAtChunk = -1;
   readonly #meter: LinkMeter;
   readonly #startedAtMs: number;
   /** The highest stream ID that the peer has used. */
@@ -109,7 +107,7 @@ export class Connection<C, H> implements FrameEvents {
     this.#input = new FrameInput({ expectsPreface: isServer, limits, now: deps.now }, this);
     this.#decoder = new HpackDecoder({ tableBytes: TABLE_BYTES, maxListBytes: limits.maxHeaderListBytes });
     this.guard = new Guard(limits, deps.now);
-    this.#pings = new PingPolicy(options.keepalive, this.#startedAtMs);
+    this.pings = new PingPolicy(options.keepalive, this.#startedAtMs);
     this.#meter = new LinkMeter(deps.now);
     this.sender = new Sender({
       pool: deps.pool,
@@ -156,7 +154,7 @@ export class Connection<C, H> implements FrameEvents {
   receive(chunk: Uint8Array): void {
     if (this.#reason !== undefined) return;
     this.#chunks++;
-    this.#pings.read(this.#deps.now());
+    this.pings.read(this.#deps.now());
     try {
       this.#input.push(chunk);
     } catch (error) {
@@ -221,16 +219,6 @@ export class Connection<C, H> implements FrameEvents {
     this.sender.ping(DRAIN_PING, 0, false);
   }
 
-  get lastReadAtMs(): number {
-    return this.#pings.lastReadAtMs;
-  }
-
-  /** Makes a running peer send something. One ping is enough until more bytes have arrived. */
-  askForSignOfLife(): void {
-    if (this.#askedAtChunk !== this.#chunks) this.sender.ping(KEEPALIVE_PING, 0, false);
-    this.#askedAtChunk = this.#chunks;
-  }
-
   /** Ends the connection with a GOAWAY, and calls `onReset` for every open stream. */
   fail(code: ErrorCode, message: string): void {
     if (this.#reason !== undefined) return;
@@ -261,7 +249,7 @@ export class Connection<C, H> implements FrameEvents {
     if (nowMs > (this.#input.blockStartedAtMs ?? nowMs) + headerBlockTimeoutMs)
       return this.fail(ErrorCode.EnhanceYourCalm, "header block not finished in time");
     this.intake.tick();
-    const due = this.#pings.tick(nowMs, this.streams.size > 0);
+    const due = this.pings.tick(nowMs, this.streams.size > 0);
     if (due === "ping") this.sender.ping(KEEPALIVE_PING, 0, false);
     if (due === "dead") this.fail(ErrorCode.NoError, "keepalive ping not answered in time");
   }
@@ -435,9 +423,9 @@ export class Connection<C, H> implements FrameEvents {
     }
     this.sender.ping(bytes, start, true);
     // As in grpc-go, a ping does not count against the peer if we have sent headers or data since its last ping.
-    if (this.sender.hasSent) this.#pings.resetStrikes();
+    if (this.sender.hasSent) this.pings.resetStrikes();
     this.sender.hasSent = false;
-    if (this.#options.isServer && this.#pings.isTooMany(this.#deps.now(), this.streams.size > 0))
+    if (this.#options.isServer && this.pings.isTooMany(this.#deps.now(), this.streams.size > 0))
       throw new ConnectionError(ErrorCode.EnhanceYourCalm, "too_many_pings");
   }
 

@@ -42,6 +42,7 @@ export class PingPolicy {
   #lastPingAtMs = Number.NEGATIVE_INFINITY;
   #lastReadAtMs: number;
   #pingSentAtMs: number | undefined;
+  #isProbing = false;
 
   constructor(options: KeepaliveOptions, nowMs: number) {
     this.#options = options;
@@ -71,6 +72,14 @@ export class PingPolicy {
   read(nowMs: number): void {
     this.#lastReadAtMs = nowMs;
     this.#pingSentAtMs = undefined;
+    this.#isProbing = false;
+  }
+
+  /** Returns true if a ping must be sent to get a sign of life. One ping is enough until more bytes have arrived. */
+  beginProbe(): boolean {
+    const isNew = !this.#isProbing;
+    this.#isProbing = true;
+    return isNew;
   }
 
   /** Returns "ping" if a keepalive ping must be sent now, or "dead" if the last ping has timed out. */

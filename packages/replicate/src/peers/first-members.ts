@@ -15,8 +15,8 @@ export function listOf(ids: Iterable<bigint>): string {
 }
 
 /**
- * Returns the initial members, formatted by `listOf`. Returns undefined if the log no longer has its first entries, or if
- * it has no later entry. A crash or a small message may then have cut the list short.
+ * Returns the initial members, formatted by `listOf`. Returns undefined if the log no longer has its first entries, or
+ * if it has no later entry. A crash or a small message may then have cut the list short.
  */
 export function firstMembersIn(log: MemoryStorage): string | undefined {
   const ids: bigint[] = [];

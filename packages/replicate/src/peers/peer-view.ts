@@ -170,8 +170,9 @@ export class PeerView {
   }
 
   /**
-   * Handles a peer that has other first members, or was not restored from the same backup as this replica. The peer's storage id is deliberately
-   * not recorded. Restoring the right backup will give the peer a new storage id, which must not look like a wipe.
+   * Handles a peer that has other first members, or was not restored from the same backup as this replica. The peer's
+   * storage id is deliberately not recorded. Restoring the right backup will give the peer a new storage id, which must
+   * not look like a wipe.
    */
   #refuseForeign(id: bigint, peer: Peer, isNewRun: boolean): void {
     const { id: self, members, logger } = this.#deps;
