@@ -17,11 +17,7 @@ export { CorruptionChecker } from "./corruption/checker.ts";
 export { DIGESTS_PATH, type DigestReport, digestReportOf } from "./corruption/digest-report.ts";
 export { type InitialCheck, type InitialMismatch, initialCheck } from "./corruption/initial-check.ts";
 export { WHOLE_CLUSTER } from "./corruption/verdict.ts";
-export { DEFAULT_DEFRAG_OPTIONS, type DefragOptions } from "./defrag-policy.ts";
-export { checkForcedStart, membersInLog } from "./force-guard.ts";
-export { forceNewCluster } from "./force-new-cluster.ts";
-export { checkRivals, forceClaimPath } from "./force-rivals.ts";
-export { gather } from "./gather.ts";
+export { DEFAULT_DEFRAG_OPTIONS, type DefragOptions } from "./defrag/defrag-policy.ts";
 export { HistoryKeeper } from "./history/keeper.ts";
 export { formatLabel, HISTORY_HEADER, type HistoryLabel } from "./history/label.ts";
 export {
@@ -44,8 +40,8 @@ export { type MemberSet, nextShrinkStep, type ShrinkView, shrinkViewOf, surplusO
 export { DEFAULT_LEADER_TUNING, type LeaderTuning } from "./leadership/options.ts";
 export { LeaderPolicy } from "./leadership/policy.ts";
 export { SLOW_CAUSES, type SlowCause, type Slowness } from "./leadership/slowness.ts";
+export { rankSuccessors } from "./leadership/successor.ts";
 export { TRANSFER_REASONS, type TransferReason } from "./leadership/transfer-history.ts";
-export { membershipAfter, votersInLog } from "./log-membership.ts";
 export type { BlankLogGate } from "./lost-disk/blank-log-gate.ts";
 export { blankLogGateOf, checkFirstStart, checkRestart, isBlankLog, type LostDiskDeps } from "./lost-disk/guard.ts";
 export {
@@ -57,16 +53,17 @@ export {
   PROGRESS_REPORT_PATH,
   parseProgressReport,
 } from "./lost-disk/peer-acks.ts";
-export { planRecovery, type Recovery, rankSurvivors, type Survivor } from "./lost-quorum.ts";
 export { ControlledMember } from "./member/controlled-member.ts";
 export type { ControlOptions, ControlPorts, HandOverObserver } from "./member/ports.ts";
+export { ResourcePolicies } from "./member/resource-policies.ts";
 export { type ReportingMember, reportState, STATE_PATH } from "./member/state-report.ts";
-export { MEMORY_LEVELS, type MemberStatus, type MemoryLevel, STATUS_PATH } from "./member-status.ts";
-export { MemoryTuner, type Pace, TUNER_TICK_MS } from "./memory-tuner.ts";
+export { MemoryTuner, type Pace, TUNER_TICK_MS } from "./memory/memory-tuner.ts";
 export { SPACE_PATH, type SpaceReport } from "./nospace/space-report.ts";
-export { LONG_REQUEST_MS, PeerDistances, type PeerLimits, QUICK_REQUEST } from "./peer-distances.ts";
-export { MISDIRECTED, receptionOf } from "./peer-reception.ts";
-export { type AddressedRequest, type Addressee, type PeerAddress, requestPeer } from "./peer-request.ts";
+export { gather } from "./peers/gather.ts";
+export { MEMORY_LEVELS, type MemberStatus, type MemoryLevel, STATUS_PATH } from "./peers/member-status.ts";
+export { LONG_REQUEST_MS, PeerDistances, type PeerLimits, QUICK_REQUEST } from "./peers/peer-distances.ts";
+export { MISDIRECTED, receptionOf } from "./peers/peer-reception.ts";
+export { type AddressedRequest, type Addressee, type PeerAddress, requestPeer } from "./peers/peer-request.ts";
 export {
   MEMORY_KINDS,
   type MemoryPort,
@@ -78,6 +75,10 @@ export {
 export { dialFailureOf } from "./progress/dial-failure.ts";
 export { STALLS, type Stall, stallLimitMs } from "./progress/monitor.ts";
 export type { PeerLink } from "./progress/ports.ts";
+export { checkForcedStart, membersInLog } from "./recovery/force-guard.ts";
+export { forceNewCluster } from "./recovery/force-new-cluster.ts";
+export { checkRivals, forceClaimPath } from "./recovery/force-rivals.ts";
+export { planRecovery, type Recovery, rankSurvivors, type Survivor } from "./recovery/lost-quorum.ts";
 export { divergenceReason } from "./repair/monitor.ts";
 export { type RepairDeps, type RepairEnd, type RepairFiles, repairBackend } from "./repair/procedure.ts";
 export {
@@ -106,7 +107,6 @@ export {
   withPending,
 } from "./repair/record.ts";
 export { peerUrlsInLog } from "./repair/stored-log.ts";
-export { ResourcePolicies } from "./resource-policies.ts";
 export { RestoreAgreement, type RestoreDeps, type RestoreVerdict } from "./restore/agreement.ts";
 export { type BackupPoint, type RestorePlan, type Staged, startRevisionOf } from "./restore/plan.ts";
 export type { Founders } from "./restore/report.ts";
@@ -121,9 +121,9 @@ export {
   type Start,
   type StartFlags,
 } from "./start/decide.ts";
+export { membershipAfter, votersInLog } from "./start/log-membership.ts";
 export { RejoinToken } from "./start/rejoin-token.ts";
 export { type RestoreOutcome, type RestoreSteps, restoreOrJoin } from "./start/restore-or-join.ts";
-export { rankSuccessors } from "./successor.ts";
 export {
   type ClusterVersion,
   claimVersion,
@@ -131,4 +131,4 @@ export {
   skipsVersion,
   type VersionResponse,
   versionToJoin,
-} from "./version-claim.ts";
+} from "./start/version-claim.ts";

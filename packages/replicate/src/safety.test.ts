@@ -416,7 +416,10 @@ describe("replicate/lost data", () => {
     await cluster.start(3);
     for (const join of [false, false, true]) {
       await cluster.start(2, { join });
-      await assertFails(cluster, 2, { code: "LostData", message: /^replica 2 has lost its data: .* under a new id\. If .* recoverReplica$/ });
+      await assertFails(cluster, 2, {
+        code: "LostData",
+        message: /^replica 2 has lost its data: .* under a new id\. If .* recoverReplica$/,
+      });
     }
     await cluster.start(1);
     assert.equal(await cluster.wordsAt(3), "a b");

@@ -4,8 +4,8 @@ import { assert, idToHex } from "@quorate/base";
 import { type ClusterMember, withoutOtherReplicas } from "@quorate/machine";
 import type { HashResult } from "@quorate/mvcc";
 import { AlarmAction, AlarmType, newAlarmRequest } from "@quorate/proto";
-import { gather } from "../gather.ts";
-import type { PeerAddress } from "../peer-request.ts";
+import { gather } from "../peers/gather.ts";
+import type { PeerAddress } from "../peers/peer-request.ts";
 import type { Log, LogFields, PeerGet } from "../ports.ts";
 import {
   LONGEST_HASH_MS,

@@ -8,7 +8,7 @@
  */
 import { idToHex, messageOf } from "@quorate/base";
 import { AlarmType } from "@quorate/proto";
-import { gather } from "../gather.ts";
+import { gather } from "../peers/gather.ts";
 import { type CheckerDeps, type Comparison, connectedPeers, coverageOf, hashTogether } from "./comparison.ts";
 import { type DigestReport, digestReportOf, requestDigests } from "./digest-report.ts";
 import { areSame } from "./verdict.ts";

@@ -6,7 +6,7 @@ import type { EtcdServer } from "@quorate/api";
 import { idToHex } from "@quorate/base";
 import type { CompactionDigest } from "@quorate/mvcc";
 import { decodeUtf8 } from "@quorate/proto";
-import { type PeerAddress, requestPeer } from "../peer-request.ts";
+import { type PeerAddress, requestPeer } from "../peers/peer-request.ts";
 import { fieldsOf, wholeOf } from "../repair/json-fields.ts";
 import type { CheckerDeps } from "./comparison.ts";
 

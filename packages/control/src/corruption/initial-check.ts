@@ -10,7 +10,7 @@
 import { idToHex } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
 import type { HashResult, Store } from "@quorate/mvcc";
-import { gather } from "../gather.ts";
+import { gather } from "../peers/gather.ts";
 import type { Log, LogFields, PeerGet } from "../ports.ts";
 import { refer } from "../repair/referral.ts";
 import { HASH_TIMEOUT_MS, type PeerHash, requestPeerHash } from "./peer-hash.ts";

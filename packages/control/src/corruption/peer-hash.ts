@@ -1,7 +1,7 @@
 /** Requests the hash of a peer's data at a revision from /members/hashkv, which etcd serves too. */
 import { idToHex } from "@quorate/base";
 import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
-import { type PeerAddress, requestPeer } from "../peer-request.ts";
+import { type PeerAddress, requestPeer } from "../peers/peer-request.ts";
 import type { PeerGet } from "../ports.ts";
 
 /** The timeout for a hash request, for which the peer reads all its data. It equals etcd's request timeout. */

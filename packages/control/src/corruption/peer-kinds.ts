@@ -6,9 +6,9 @@
 import { isReplica } from "@quorate/api";
 import { idToHex, latin1FromBytes } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
-import { gather } from "../gather.ts";
 import { PROGRESS_REPORT_PATH, parseProgressReport } from "../lost-disk/peer-acks.ts";
-import { requestPeer } from "../peer-request.ts";
+import { gather } from "../peers/gather.ts";
+import { requestPeer } from "../peers/peer-request.ts";
 import { type CheckerDeps, comparedMembers } from "./comparison.ts";
 import { requestDigests } from "./digest-report.ts";
 

@@ -5,7 +5,7 @@
 import type { Cancel, Timers } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
 import type { DiskSpace } from "@quorate/member";
-import { gather } from "../gather.ts";
+import { gather } from "../peers/gather.ts";
 import { DiskMonitor, type DiskMonitorDeps } from "./monitor.ts";
 import { type DiskActions, DiskPolicy } from "./policy.ts";
 

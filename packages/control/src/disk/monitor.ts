@@ -10,7 +10,7 @@
  *     full    16 MiB         32 MiB
  */
 import { assert, messageOf } from "@quorate/base";
-import { gather } from "../gather.ts";
+import { gather } from "../peers/gather.ts";
 import type { Log } from "../ports.ts";
 
 /** At `low`, the member should not lead. At `full`, it should write nothing more. */

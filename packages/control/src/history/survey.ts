@@ -16,9 +16,9 @@
 import { idToHex, StartError } from "@quorate/base";
 import { type ClusterMember, isStarted } from "@quorate/machine";
 import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
-import { gather } from "../gather.ts";
 import { alreadyBootstrapped, othersWereRestored } from "../lost-disk/guard.ts";
-import { requestPeer } from "../peer-request.ts";
+import { gather } from "../peers/gather.ts";
+import { requestPeer } from "../peers/peer-request.ts";
 import type { PeerGet } from "../ports.ts";
 import { fieldsOf, textsOf } from "../repair/json-fields.ts";
 import { REPAIR_PATH } from "../repair/protocol.ts";

@@ -12,10 +12,10 @@
  */
 import { idToHex, runTask, type Task, wait } from "@quorate/base";
 import { ClusterService, decodeUtf8 } from "@quorate/proto";
-import { waitForAll } from "../gather.ts";
 import type { LostDiskDeps } from "../lost-disk/guard.ts";
 import { PROGRESS_REPORT_PATH, parseProgressReport } from "../lost-disk/peer-acks.ts";
-import { type PeerAddress, requestPeer } from "../peer-request.ts";
+import { waitForAll } from "../peers/gather.ts";
+import { type PeerAddress, requestPeer } from "../peers/peer-request.ts";
 import type { PeerResponse } from "../ports.ts";
 import { isDenied, type JoinRuntime } from "./ports.ts";
 import { retryPause } from "./retry.ts";

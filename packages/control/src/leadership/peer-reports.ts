@@ -1,6 +1,6 @@
 /** Polls the other voters for their delays and their fitness to lead, and keeps each voter's last response. */
 import { assert } from "@quorate/base";
-import { parseStatus } from "../member-status.ts";
+import { parseStatus } from "../peers/member-status.ts";
 import type { LeaderPolicyDeps } from "./ports.ts";
 import type { LeadershipReport } from "./report.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1, silentLogger } from "@quorate/base";
-import { parseStatus } from "../member-status.ts";
+import { parseStatus } from "../peers/member-status.ts";
 import type { PeerResponse } from "../ports.ts";
 import { DEFAULT_LEADER_TUNING } from "./options.ts";
 import { LeaderPolicy } from "./policy.ts";

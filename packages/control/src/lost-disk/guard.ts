@@ -12,9 +12,9 @@ import { type ClusterMember, parseMembers } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
 import { decodeUtf8 } from "@quorate/proto";
 import type { Storage as RaftStorage } from "@quorate/raft";
-import { membershipAfter } from "../log-membership.ts";
-import { type PeerAddress, requestPeer, responderOf } from "../peer-request.ts";
+import { type PeerAddress, requestPeer, responderOf } from "../peers/peer-request.ts";
 import type { PeerGet } from "../ports.ts";
+import { membershipAfter } from "../start/log-membership.ts";
 import { BlankLogGate } from "./blank-log-gate.ts";
 import {
   checkLogRegression,

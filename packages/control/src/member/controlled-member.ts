@@ -19,20 +19,20 @@ import { type HostEvents, type MemberHost, ServedMember } from "@quorate/host";
 import { REPLICA_FORMAT } from "@quorate/machine";
 import { CorruptionChecker } from "../corruption/checker.ts";
 import { DiskGuard } from "../disk/guard.ts";
-import { handOver } from "../hand-over.ts";
 import { HistoryKeeper } from "../history/keeper.ts";
+import { handOver } from "../leadership/hand-over.ts";
 import { DEFAULT_LEADER_TUNING } from "../leadership/options.ts";
 import { LeaderPolicy } from "../leadership/policy.ts";
-import { type MemberStatus, STATUS_PATH } from "../member-status.ts";
 import { NoSpaceDisarmer } from "../nospace/disarmer.ts";
 import { SPACE_PATH } from "../nospace/space-report.ts";
-import { type AddressedRequest, requestPeer } from "../peer-request.ts";
+import { type MemberStatus, STATUS_PATH } from "../peers/member-status.ts";
+import { type AddressedRequest, requestPeer } from "../peers/peer-request.ts";
 import type { BackendSize, ClusterPort, PeerResponse } from "../ports.ts";
 import { ProgressMonitor } from "../progress/monitor.ts";
 import { RepairMonitor } from "../repair/monitor.ts";
-import { ResourcePolicies } from "../resource-policies.ts";
 import { ServingPolicy } from "../serving/policy.ts";
 import type { ControlOptions, ControlPorts, OptionalPolicy } from "./ports.ts";
+import { ResourcePolicies } from "./resource-policies.ts";
 import { TickTimers } from "./tick-timers.ts";
 
 /** The time limits for forwarded requests and status requests to a peer. They are extended for distant peers. */

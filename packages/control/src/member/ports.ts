@@ -8,8 +8,8 @@ import type { BackendPort, Log, MemoryPort, PeerGet } from "../ports.ts";
 import type { ProgressDeps } from "../progress/ports.ts";
 import type { RepairMonitorDeps } from "../repair/monitor.ts";
 import type { RepairMode } from "../repair/record.ts";
-import type { ResourcePolicyOptions } from "../resource-policies.ts";
 import type { ServingOptions } from "../serving/policy.ts";
+import type { ResourcePolicyOptions } from "./resource-policies.ts";
 
 export type OptionalPolicy = "resources" | "disk" | "history" | "leadership" | "noSpace" | "corruption";
 

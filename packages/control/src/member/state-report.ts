@@ -17,8 +17,8 @@ import {
 } from "@quorate/proto";
 import type { LeaderPolicy } from "../leadership/policy.ts";
 import type { ProgressMonitor } from "../progress/monitor.ts";
-import type { ResourcePolicies } from "../resource-policies.ts";
 import type { ServingPolicy } from "../serving/policy.ts";
+import type { ResourcePolicies } from "./resource-policies.ts";
 
 /** The endpoint of the client port that serves this report, inside a `ReportedMember`. */
 export const STATE_PATH = "/quorate/state";

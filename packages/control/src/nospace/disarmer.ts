@@ -19,7 +19,7 @@ import type { EtcdServer } from "@quorate/api";
 import { assert, type Cancel, idToHex, type Timers } from "@quorate/base";
 import { type ClusterMember, isStarted } from "@quorate/machine";
 import { AlarmAction, AlarmType, newAlarmRequest } from "@quorate/proto";
-import { gather } from "../gather.ts";
+import { gather } from "../peers/gather.ts";
 import type { Log, PeerResponse } from "../ports.ts";
 import { parseSpaceReply, type SpaceReply, type SpaceReport, WELL_BELOW_SHARE } from "./space-report.ts";
 

@@ -21,7 +21,7 @@ import type { Snapshot, SnapshotMetadata } from "@quorate/proto";
 import type { DurableLog } from "@quorate/raft";
 import type { HistoryRecord } from "../history/record.ts";
 import { checkRestart } from "../lost-disk/guard.ts";
-import type { PeerAddress } from "../peer-request.ts";
+import type { PeerAddress } from "../peers/peer-request.ts";
 import type { Log, PeerGet } from "../ports.ts";
 import { post, type RepairState, SNAPSHOT_REQUEST_PATH } from "./protocol.ts";
 import { type Found, findSource } from "./source.ts";

@@ -13,7 +13,7 @@ import { idFromHex, idToHex } from "@quorate/base";
 import { decodeUtf8, encodeUtf8, type Message, MessageType, newMessage } from "@quorate/proto";
 import { type HistoryLabel, mayCopyFrom } from "../history/label.ts";
 import { type HistoryRecord, historyFromJson, historyToJson } from "../history/record.ts";
-import { type Addressee, type PeerAddress, requestPeer } from "../peer-request.ts";
+import { type Addressee, type PeerAddress, requestPeer } from "../peers/peer-request.ts";
 import type { PeerGet } from "../ports.ts";
 import { fieldsOf, textsOf, wholeOf } from "./json-fields.ts";
 

@@ -3,8 +3,8 @@
  * ordered to repair itself. It is asked to repeat the comparison, and begins a repair only if it finds the same
  * mismatch.
  */
-import { gather } from "../gather.ts";
-import type { PeerAddress } from "../peer-request.ts";
+import { gather } from "../peers/gather.ts";
+import type { PeerAddress } from "../peers/peer-request.ts";
 import { type Asker, CHECK_PATH, type ListedMember, post } from "./protocol.ts";
 import { askPeers, type PeerState } from "./source.ts";
 

@@ -7,9 +7,9 @@
  */
 import { idToHex, type Task, wait } from "@quorate/base";
 import { LONGEST_HASH_MS, requestMatchingHash, requestPeerHash } from "../corruption/peer-hash.ts";
-import { gather, waitForAll } from "../gather.ts";
 import { describeHistory } from "../history/record.ts";
-import type { PeerAddress } from "../peer-request.ts";
+import { gather, waitForAll } from "../peers/gather.ts";
+import type { PeerAddress } from "../peers/peer-request.ts";
 import {
   type Asker,
   isHealthy,

@@ -17,8 +17,8 @@ import {
   type SnapshotMetadata,
 } from "@quorate/proto";
 import { MemoryStorage } from "@quorate/raft";
-import { membershipAfter } from "../log-membership.ts";
 import type { RestartedLog } from "../lost-disk/guard.ts";
+import { membershipAfter } from "../start/log-membership.ts";
 import { fieldsOf, textsOf } from "./json-fields.ts";
 
 export type StoredLog = {

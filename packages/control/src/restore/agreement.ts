@@ -24,11 +24,11 @@
  */
 import { assert, idToHex, type Random, runTask, type Task, wait } from "@quorate/base";
 import { isStarted } from "@quorate/machine";
-import { waitForAll } from "../gather.ts";
 import { findCluster } from "../join/founding.ts";
 import type { JoinRuntime } from "../join/ports.ts";
 import { retryPause } from "../join/retry.ts";
-import type { PeerAddress } from "../peer-request.ts";
+import { waitForAll } from "../peers/gather.ts";
+import type { PeerAddress } from "../peers/peer-request.ts";
 import { type BackupPoint, describePoint, isSamePoint, mayFollow, type RestorePlan, startRevisionOf } from "./plan.ts";
 import {
   describePeer,

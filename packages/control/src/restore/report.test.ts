@@ -3,8 +3,8 @@ import { describe, it } from "node:test";
 import { idToHex } from "@quorate/base";
 import { formatMember, newMember } from "@quorate/machine";
 import { encodeUtf8 } from "@quorate/proto";
-import { MISDIRECTED } from "../peer-reception.ts";
-import { RESPONDER_HEADER } from "../peer-request.ts";
+import { MISDIRECTED } from "../peers/peer-reception.ts";
+import { RESPONDER_HEADER } from "../peers/peer-request.ts";
 import type { PeerGet } from "../ports.ts";
 import { viewPeer } from "./report.ts";
 

@@ -5,7 +5,7 @@
  * Waiting for all responses would let one dead voter delay the result until the request times out. So the survey ends
  * as soon as a majority is either reached or impossible.
  */
-import { parseStatus, type ServingReport } from "../member-status.ts";
+import { parseStatus, type ServingReport } from "../peers/member-status.ts";
 import type { ClusterPort } from "../ports.ts";
 
 export type MajorityQuery = {

@@ -45,7 +45,7 @@ import { type ClusterMember, isStarted } from "@quorate/machine";
 import { requestTimeoutMs } from "@quorate/member";
 import type { ConfState } from "@quorate/proto";
 import type { HistoryRecord } from "../history/record.ts";
-import type { ServingReport } from "../member-status.ts";
+import type { ServingReport } from "../peers/member-status.ts";
 import type { ClusterPort, Log } from "../ports.ts";
 import { type LagLimits, LagMeter } from "./lag-meter.ts";
 import { askMajority } from "./majority.ts";

@@ -7,9 +7,9 @@
  * next start is then decided here like any other.
  */
 import { assert, idToHex, messageOf, REPLACE_MEMBER, StartError } from "@quorate/base";
-import { IGNORE_QUORUM_FLAG } from "../force-guard.ts";
-import { membershipAfter } from "../log-membership.ts";
+import { IGNORE_QUORUM_FLAG } from "../recovery/force-guard.ts";
 import type { StoredLog } from "../repair/stored-log.ts";
+import { membershipAfter } from "./log-membership.ts";
 
 /** The configuration has already refused discovery together with --join or --restore-from. */
 export type StartFlags = {

@@ -49,7 +49,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "defragments-without-claim",
     bug: "A member showed its claim only once it was defragmenting, so two that checked at the same time both started.",
     expects: "C14 one automatic defragmentation at a time",
-    module: "control/dist/defragmenter.js",
+    module: "control/dist/defrag/defragmenter.js",
     find: 'return this.#state !== "idle" ||',
     replace: 'return this.#state === "running" ||',
     hint: { voters: 5, member: { memoryBytes: 2 ** 24, autoCompactionMs: 2_000 } },

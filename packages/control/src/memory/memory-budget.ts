@@ -14,8 +14,8 @@
  * While the data takes only a small part of the memory, the level is always "ok".
  */
 import { assert } from "@quorate/base";
-import { MEMORY_LEVELS, type MemoryLevel } from "./member-status.ts";
-import type { MemoryUsage } from "./ports.ts";
+import { MEMORY_LEVELS, type MemoryLevel } from "../peers/member-status.ts";
+import type { MemoryUsage } from "../ports.ts";
 
 /** The fractions of the memory limit at which the usage counts as "high" and as "exhausted". */
 export type Thresholds = { readonly high: number; readonly exhausted: number };

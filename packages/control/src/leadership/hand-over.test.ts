@@ -10,7 +10,7 @@ const STATUS = {
   progress: new Map([9, 7, 9, 8, 9, 9].map((match, i) => [BigInt(i + 1), { match, isLearner: i === 4 }])),
 };
 
-describe("control/hand-over", () => {
+describe("control/leadership/hand-over", () => {
   it("chooses the connected voter with the longest log", () => {
     assert.equal(rankSuccessors(STATUS, (id) => id !== 6n)[0], 3n);
     assert.equal(rankSuccessors(STATUS, (id) => id === 5n)[0], undefined);

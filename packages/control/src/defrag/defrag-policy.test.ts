@@ -24,7 +24,7 @@ function defragmentations(fileMib: number, inUseAt: (second: number) => number, 
   return seconds;
 }
 
-describe("control/defrag-policy", () => {
+describe("control/defrag/defrag-policy", () => {
   const cases: readonly (readonly [string, number, (second: number) => number, readonly number[]])[] = [
     ["reclaims the space of an idle member after ten seconds", 1_000, () => 550, [10]],
     ["leaves a small file alone", 30, () => 1, []],

@@ -3,9 +3,9 @@ import { describe, it } from "node:test";
 import { type ClusterMember, encodeMember, formatMember, newMember } from "@quorate/machine";
 import { ConfChangeType, encodeUtf8, newConfChange, newEntry } from "@quorate/proto";
 import { encodeConfChange } from "@quorate/raft";
+import { UNMARKED } from "../history/record.ts";
+import type { PeerGet } from "../ports.ts";
 import { checkForcedStart } from "./force-guard.ts";
-import { UNMARKED } from "./history/record.ts";
-import type { PeerGet } from "./ports.ts";
 
 /** Members are letters, and their own URLs; capitals are learners. The forced member is a. */
 function membersOf(letters: string): ClusterMember[] {
@@ -53,7 +53,7 @@ function verdict(inLog: string, up: string, given: Given = {}): string {
   return result;
 }
 
-describe("control/force-guard", () => {
+describe("control/recovery/force-guard", () => {
   const cases: readonly (readonly [string, Parameters<typeof verdict>, string])[] = [
     ["nobody responds", ["abc", ""], "proceeds"],
     ["this member and one of three respond", ["abc", "c"], "c"],

@@ -12,12 +12,12 @@
  */
 import { idToHex, runTask, StartError, type Task, wait } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
+import type { HistoryLabel } from "../history/label.ts";
+import { type HistoryReply, survey } from "../history/survey.ts";
+import { waitForAll } from "../peers/gather.ts";
+import { requestPeer } from "../peers/peer-request.ts";
+import type { PeerGet, PeerReply } from "../ports.ts";
 import { IGNORE_QUORUM_FLAG } from "./force-guard.ts";
-import { waitForAll } from "./gather.ts";
-import type { HistoryLabel } from "./history/label.ts";
-import { type HistoryReply, survey } from "./history/survey.ts";
-import { requestPeer } from "./peer-request.ts";
-import type { PeerGet, PeerReply } from "./ports.ts";
 
 /**
  * The pause between the two searches for peers that also have --force-new-cluster. A single search could miss such a

@@ -3,8 +3,8 @@
  * sets the limit for all. Learners do not count: adding one that is too small must not stop the cluster.
  */
 import { idToHex } from "@quorate/base";
-import { type MemoryLevel, type PeerStatus, parseStatus, UNSUPPORTED } from "./member-status.ts";
-import type { ClusterPort, Runtime } from "./ports.ts";
+import { type MemoryLevel, type PeerStatus, parseStatus, UNSUPPORTED } from "../peers/member-status.ts";
+import type { ClusterPort, Runtime } from "../ports.ts";
 
 const POLL_MS: Readonly<Record<MemoryLevel, number>> = { ok: 1_000, high: 250, exhausted: 1_000 };
 /**

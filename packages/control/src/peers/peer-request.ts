@@ -11,8 +11,8 @@
  */
 import { idFromHex, idToHex } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
+import type { PeerGet, PeerReply } from "../ports.ts";
 import { type PeerLimits, QUICK_REQUEST } from "./peer-distances.ts";
-import type { PeerGet, PeerReply } from "./ports.ts";
 
 /** Both headers hold a member ID in hex. A member that has no data yet uses the ID that its flags give it. */
 export const ADDRESSEE_HEADER = "x-quorate-addressee";

@@ -4,7 +4,7 @@ import { claimVersion, runningClusterVersion, versionToJoin } from "./version-cl
 
 const speaks = (version) => ({ version, by: "the cluster" });
 
-describe("control/version-claim", () => {
+describe("control/start/version-claim", () => {
   it("claims the cluster version, with a late patch", () => {
     for (const [cluster, claim] of [
       ["3.4.0", "3.4.45"],

@@ -10,7 +10,7 @@
 import { encodeContext, encodeMember, newMember } from "@quorate/machine";
 import { ConfChangeType, type ConfState, type Entry, type HardState, newConfChange, newEntry } from "@quorate/proto";
 import { encodeConfChange } from "@quorate/raft";
-import { membershipAfter } from "./log-membership.ts";
+import { membershipAfter } from "../start/log-membership.ts";
 
 export type ForcedLog = {
   /** The whole log, including `added`. */

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1, silentLogger } from "@quorate/base";
-import { DEFAULT_DEFRAG_OPTIONS } from "./defrag-policy.ts";
-import type { MemberStatus } from "./member-status.ts";
-import type { PeerResponse } from "./ports.ts";
+import { DEFAULT_DEFRAG_OPTIONS } from "../defrag/defrag-policy.ts";
+import type { MemberStatus } from "../peers/member-status.ts";
+import type { PeerResponse } from "../ports.ts";
 import { ResourcePolicies } from "./resource-policies.ts";
 
 const GIB = 2 ** 30;
@@ -89,7 +89,7 @@ class Scene {
   }
 }
 
-describe("control/resource-policies: memory", () => {
+describe("control/member/resource-policies: memory", () => {
   it("warns, refuses, and recovers only clearly below the threshold", () => {
     const scene = new Scene();
     const levels = [20, 36, 46, 42, 39, 20].map((data) => scene.after(1, { data }).status.memory);
@@ -154,7 +154,7 @@ describe("control/resource-policies: memory", () => {
   });
 });
 
-describe("control/resource-policies: defragmentation", () => {
+describe("control/member/resource-policies: defragmentation", () => {
   const etcd = { peerResponse: { status: 404, body: new Uint8Array(0) } };
   const obstacles: readonly (readonly [string, Partial<Scene>, Partial<Scene>])[] = [
     ["a compaction", { isCompacting: true }, { isCompacting: false }],

@@ -13,7 +13,7 @@ import { votersInLog } from "./log-membership.ts";
 
 const { ConfChangeAddNode, ConfChangeAddLearnerNode, ConfChangeRemoveNode, ConfChangeUpdateNode } = ConfChangeType;
 
-describe("control/log-membership", () => {
+describe("control/start/log-membership", () => {
   const entry = (index, type, nodeId) =>
     newEntry({ index, ...encodeConfChange({ kind: "v1", change: newConfChange({ type, nodeId }) }) });
   const entries = [

@@ -7,7 +7,7 @@
  * that rate, enough space will still be free after `horizonMs`. While writes are refused for lack of space, the policy
  * uses a lower threshold and ignores the growth rate.
  */
-import type { BackendSize } from "./ports.ts";
+import type { BackendSize } from "../ports.ts";
 
 export type DefragOptions = {
   /** A defragmentation needs at least `minFreeBytes`, and at least `minFreeShare` of the file, to be unused. */

@@ -21,9 +21,9 @@
  * runs.
  */
 import { assert, idToHex, messageOf } from "@quorate/base";
+import { parseStatus } from "../peers/member-status.ts";
+import type { BackendPort, ClusterPort, Runtime } from "../ports.ts";
 import { type DefragOptions, DefragPolicy } from "./defrag-policy.ts";
-import { parseStatus } from "./member-status.ts";
-import type { BackendPort, ClusterPort, Runtime } from "./ports.ts";
 
 /**
  * A postponed defragmentation is retried after one to three times this delay. The factor is random, so that two members

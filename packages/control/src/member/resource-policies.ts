@@ -3,13 +3,13 @@
  * the warning that nothing compacts old revisions. It exposes their state to the services and to peers.
  */
 import type { Cancel } from "@quorate/base";
-import type { DefragOptions } from "./defrag-policy.ts";
-import { Defragmenter, type DefragmenterDeps } from "./defragmenter.ts";
-import type { MemberStatus } from "./member-status.ts";
-import { MemoryGuard } from "./memory-guard.ts";
-import { RetentionAdvisor, type RetentionPort } from "./nospace/retention-advisor.ts";
-import { PeerMemory } from "./peer-memory.ts";
-import type { MemoryPort } from "./ports.ts";
+import type { DefragOptions } from "../defrag/defrag-policy.ts";
+import { Defragmenter, type DefragmenterDeps } from "../defrag/defragmenter.ts";
+import { MemoryGuard } from "../memory/memory-guard.ts";
+import { PeerMemory } from "../memory/peer-memory.ts";
+import { RetentionAdvisor, type RetentionPort } from "../nospace/retention-advisor.ts";
+import type { MemberStatus } from "../peers/member-status.ts";
+import type { MemoryPort } from "../ports.ts";
 
 const TICK_MS = 100;
 /** While no entries are applied and there is enough memory, memory usage is sampled only once in this many ticks. */

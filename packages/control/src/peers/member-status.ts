@@ -3,8 +3,8 @@
  * never receive it.
  */
 import { latin1FromBytes } from "@quorate/base";
-import { isLeadershipReport, type LeadershipReport } from "./leadership/report.ts";
-import type { PeerResponse } from "./ports.ts";
+import { isLeadershipReport, type LeadershipReport } from "../leadership/report.ts";
+import type { PeerResponse } from "../ports.ts";
 
 export const STATUS_PATH = "/quorate/status";
 

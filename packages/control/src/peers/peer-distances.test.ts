@@ -16,7 +16,7 @@ function distancesWith(electionMs) {
   return { distances, pings, endPing, limits: (url) => distances.limitsOf(url, QUICK_REQUEST) };
 }
 
-describe("control/peer-distances", () => {
+describe("control/peers/peer-distances", () => {
   it("follows an election timeout above the default", () => {
     assert.deepEqual(distancesWith(1_000).limits("a"), QUICK_REQUEST);
     assert.deepEqual(distancesWith(2_000).limits("a"), { connectMs: 1_500, timeoutMs: 4_500 });

@@ -7,7 +7,7 @@ import { forceNewCluster } from "./force-new-cluster.ts";
 const SELF = 1n;
 const TERM = 4;
 
-describe("control/force-new-cluster", () => {
+describe("control/recovery/force-new-cluster", () => {
   it("keeps what may have been acknowledged and removes everybody else", () => {
     const entries = [normal(1), normal(2), normal(3)];
     const forced = forceNewCluster({ ...base(), entries, hardState: state(2), appliedIndex: 1 });

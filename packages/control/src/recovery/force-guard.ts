@@ -12,12 +12,12 @@
 import { idFromHex, idToHex, StartError } from "@quorate/base";
 import { type ClusterMember, newMember, parseMembers } from "@quorate/machine";
 import { decodeUtf8 } from "@quorate/proto";
-import { gather } from "./gather.ts";
-import { formatLabel, HISTORY_HEADER, type HistoryLabel } from "./history/label.ts";
-import { membershipAfter, votersInLog } from "./log-membership.ts";
-import { responderOf } from "./peer-request.ts";
-import type { PeerGet } from "./ports.ts";
-import { type StoredLog, urlsInLog } from "./repair/stored-log.ts";
+import { formatLabel, HISTORY_HEADER, type HistoryLabel } from "../history/label.ts";
+import { gather } from "../peers/gather.ts";
+import { responderOf } from "../peers/peer-request.ts";
+import type { PeerGet } from "../ports.ts";
+import { type StoredLog, urlsInLog } from "../repair/stored-log.ts";
+import { membershipAfter, votersInLog } from "../start/log-membership.ts";
 
 /** There are at most two rounds of requests, so unreachable peers delay the start by four seconds at most. */
 const CONNECT_MS = 1_000;

@@ -6,9 +6,9 @@
  * guard normally takes cheap samples. It forces a collection when a sample suggests a higher level, and periodically
  * while writes are refused.
  */
-import type { MemoryLevel } from "./member-status.ts";
+import type { MemoryLevel } from "../peers/member-status.ts";
+import { MEMORY_KINDS, type MemoryKind, type MemoryPort, type MemorySample, type Runtime } from "../ports.ts";
 import { MemoryBudget, rank } from "./memory-budget.ts";
-import { MEMORY_KINDS, type MemoryKind, type MemoryPort, type MemorySample, type Runtime } from "./ports.ts";
 
 /**
  * The minimum interval between forced garbage collections while writes are refused. Little is allocated then, so V8

@@ -48,7 +48,7 @@ function settled() {
   return process;
 }
 
-describe("control/memory-tuner", () => {
+describe("control/memory/memory-tuner", () => {
   it("only releases free pages once a minute while nothing grows", () => {
     assert.deepEqual(settled().run(180), ["release", "release", "release"]);
   });
