@@ -50,11 +50,28 @@ export class MembershipPolicy {
     for (const [id, original] of members.urls)
       if (id !== change.nodeId && configured.get(id) === url && original !== url)
         return { kind: "refuse", problem: `member ${id} has moved to ${url}` };
+    const conflict = this.#urlConflict(change);
+    if (conflict !== undefined) return { kind: "refuse", problem: conflict };
     // Adding a learner again is an error, although the same entry from the leader is its promotion.
     const isAddition = change.type === ConfChangeType.ConfChangeAddNode;
     const problem = changeProblem(members, isAddition ? asLearner(change) : change);
     if (problem !== undefined && !this.#awaitsLearner(change)) return { kind: "refuse", problem };
     return this.#keepQuorum(change, requestedMs);
+  }
+
+  /**
+   * First members that started with different URLs in their options have different URLs in their logs. One of them
+   * would ignore an addition that the others apply, so such a change must not get into the log.
+   */
+  #urlConflict(change: ConfChange): string | undefined {
+    const { members, peers } = this.#deps;
+    const url = urlOf(change);
+    if ([...members.urls.values()].includes(url)) return undefined;
+    for (const peer of members.urls.keys())
+      for (const [holder, known] of peers.statusOf(peer)?.urls ?? [])
+        if (known === url && members.urls.has(BigInt(holder)))
+          return `replica ${peer} has the URL ${url} for member ${holder}`;
+    return undefined;
   }
 
   /** The only voter can be removed once a learner is promoted, which may be about to happen. */

@@ -362,6 +362,65 @@ describe("replicate/membership changes", () => {
     }
   });
 
+  it("refuses a URL that another replica has for a first member", async () => {
+    const cluster = await Cluster.of([1, 2]);
+    await cluster.start(3, { members: { ...MEMBERS, 1: url(11) } });
+    for (const [id, taken] of [
+      [3, url(1)],
+      [1, url(11)],
+    ] as const) {
+      await cluster.lead(id);
+      const adding = cluster.world.until(cluster.at(id).addMember(4, taken));
+      await assert.rejects(adding, { code: "Refused", message: /for member 1$/ });
+    }
+  });
+
+  describe("in a cluster that has forgotten its first members", () => {
+    /** Replicas 1 and 2 restart from snapshots, without the record that older releases do not keep. */
+    async function forget(cluster: Cluster): Promise<void> {
+      for (const id of [1, 2]) {
+        await cluster.wordsAt(id);
+        await cluster.world.until(cluster.at(id).snapshot());
+      }
+      for (const id of [1, 2]) await cluster.world.kill(id);
+      for (const id of [1, 2]) {
+        const storage = await cluster.world.disks.get(id).open(undefined as never);
+        const { firstMembers: _, ...rest } = JSON.parse(textOf(storage.restored.peerInfo));
+        await storage.savePeerInfo(text(JSON.stringify(rest)));
+      }
+    }
+
+    it("a replica that lists only itself follows no other leader", async () => {
+      const cluster = await Cluster.of([1, 2]);
+      await cluster.say(1, "a");
+      await forget(cluster);
+      const lines: string[] = [];
+      await cluster.start(3, { members: { 3: url(3) }, logger: loggerInto(lines) });
+      await cluster.say(3, "alone");
+      for (const id of [1, 2]) await cluster.start(id);
+      await cluster.say(1, "b");
+      await cluster.wait(2_000);
+      assert.deepEqual([cluster.machines.get(3).words, await cluster.wordsAt(2)], [["alone"], "a b"]);
+      assert.match(lines.join("\n"), /is the only voter of its cluster, and ignores replica/);
+    });
+
+    it("the list of a late member that gets a snapshot is not passed on", async () => {
+      const cluster = await Cluster.of([1, 2]);
+      await cluster.world.until(cluster.at(1).addMember(4, url(4)));
+      await cluster.join(4);
+      await cluster.wait(2_000);
+      await cluster.say(4, "a");
+      await forget(cluster);
+      await cluster.world.kill(4);
+      const members = { ...MEMBERS, 4: url(4) };
+      for (const id of [1, 2, 3]) await cluster.start(id, { members });
+      await cluster.lead(3);
+      await cluster.join(4);
+      await cluster.world.kill(2);
+      assert.equal(await cluster.say(4, "b"), "a b");
+    });
+  });
+
   it("fails a read if a later command fails halfway before its caller continues", async () => {
     class Failing extends Sentence {
       version = 1;

@@ -10,10 +10,10 @@ import { type Message, MessageType } from "@quorate/proto";
 import type { MemoryStorage } from "@quorate/raft";
 import { bad } from "../check-options.ts";
 import type { ReplicaError } from "../errors.ts";
-import type { Members } from "../members.ts";
-import { contradictsFirstMembers, isBootstrapEntry } from "./first-members.ts";
+import { type Members, votersOf } from "../members.ts";
+import { BOOTSTRAP_TERM, contradictsFirstMembers, isBootstrapEntry } from "./first-members.ts";
 import type { Lineage } from "./lineage.ts";
-import { REPLACE_IT } from "./lost-data.ts";
+import { mayHaveOtherVoters, REPLACE_IT } from "./lost-data.ts";
 import type { PeerStatus, StartCheck } from "./status.ts";
 
 type BootstrapDeps = {
@@ -21,6 +21,7 @@ type BootstrapDeps = {
   readonly isFounding: boolean;
   readonly log: MemoryStorage;
   readonly members: () => Members;
+  readonly appliedIndex: () => number;
   readonly logger: Logger;
 };
 
@@ -49,7 +50,7 @@ export class Bootstrap {
 
   checkVerdict(id: bigint, { problem }: StartCheck): ReplicaError | undefined {
     if (problem !== "mustJoin" || !this.#isFounding) return undefined;
-    const advice = "add it with addMember, and start it with join: true";
+    const advice = "if that is the right cluster, add it with addMember, and start it with join: true";
     return bad(`replica ${this.#deps.id} is not among the first members of replica ${id}'s cluster; ${advice}`);
   }
 
@@ -62,6 +63,23 @@ export class Bootstrap {
     if (!differs && !contradictsFirstMembers(message, log)) return undefined;
     const problem = `began with other first members than the cluster that replica ${message.from} leads`;
     return bad(`replica ${this.#deps.id} ${problem}; ${REPLACE_IT}, with join: true`);
+  }
+
+  /**
+   * Returns true if this replica is the only voter, and its log does not name the sender. It would have committed that
+   * addition itself, so the sender is in another cluster. That holds even if it has forgotten its first members.
+   */
+  isOfOtherCluster(sender: bigint): boolean {
+    const { id, log, members, appliedIndex, logger } = this.#deps;
+    const { urls, removed } = members();
+    if (urls.has(sender) || removed.has(sender)) return false;
+    if (votersOf(members()).join() !== `${id}` || mayHaveOtherVoters(this.#deps)) return false;
+    // A log that ends within the list of first members may lack the rest of that list.
+    if (this.#lineage.own.firstMembers !== `${id}` && log.term(appliedIndex()) <= BOOTSTRAP_TERM) return false;
+    const problem = `replica ${id} is the only voter of its cluster, and ignores replica ${sender} of another one`;
+    if (!this.#warned.has(sender)) logger.error(`${problem}; to join that cluster, ${REPLACE_IT}, with join: true`);
+    this.#warned.add(sender);
+    return true;
   }
 
   /**

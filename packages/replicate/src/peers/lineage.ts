@@ -16,10 +16,10 @@ export type LineageStatus = {
 
 export class Lineage {
   #own: LineageStatus;
-  readonly #onFirstMembers: (firstMembers: string) => void;
+  readonly #onFirstMembers: (firstMembers: string | undefined) => void;
 
   /** @param onFirstMembers saves the first members, which the log forgets when it is compacted. */
-  constructor(own: LineageStatus, onFirstMembers: (firstMembers: string) => void) {
+  constructor(own: LineageStatus, onFirstMembers: (firstMembers: string | undefined) => void) {
     this.#own = own;
     this.#onFirstMembers = onFirstMembers;
   }
@@ -39,9 +39,7 @@ export class Lineage {
 
   /** Has no effect if the first members are known already. */
   learnFirstMembers(firstMembers: string | undefined): void {
-    if (firstMembers === undefined || this.#own.firstMembers !== undefined) return;
-    this.#own = { ...this.#own, firstMembers };
-    this.#onFirstMembers(firstMembers);
+    if (this.#own.firstMembers === undefined) this.#setFirstMembers(firstMembers);
   }
 
   /**
@@ -57,7 +55,15 @@ export class Lineage {
     // status tells us its restore id.
     if (peer.isBlank) return false;
     if (this.#own.isBlank) this.#own = { restoreId: peer.restoreId };
-    this.learnFirstMembers(peer.firstMembers);
+    // A snapshot replaces the log. A list that only this replica's options have given must not outlive that log.
+    if (type === MessageType.MsgSnap) this.#setFirstMembers(peer.firstMembers);
+    else this.learnFirstMembers(peer.firstMembers);
     return true;
+  }
+
+  #setFirstMembers(firstMembers: string | undefined): void {
+    if (firstMembers === this.#own.firstMembers) return;
+    this.#own = { ...this.#own, firstMembers };
+    this.#onFirstMembers(firstMembers);
   }
 }

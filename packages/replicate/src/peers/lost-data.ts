@@ -58,7 +58,7 @@ export function regressionError(self: Self, peer: bigint, text: string): Replica
  * Returns true if the log may have unapplied membership changes. A crash can lose the latest commit index, because
  * that index is not synced to disk. A change that was applied before the crash may therefore be unapplied now.
  */
-function mayHaveOtherVoters({ log, appliedIndex }: Self): boolean {
+export function mayHaveOtherVoters({ log, appliedIndex }: Self): boolean {
   const [from, to] = [appliedIndex() + 1, log.lastIndex() + 1];
   if (from < log.firstIndex()) return true;
   return (

@@ -90,7 +90,7 @@ export class PeerStore {
     if (stored === undefined || usedCodec !== usesCodec || firstMembers !== this.#firstMembers) this.save();
   }
 
-  saveFirstMembers(firstMembers: string): void {
+  saveFirstMembers(firstMembers: string | undefined): void {
     this.#firstMembers = firstMembers;
     this.save();
   }

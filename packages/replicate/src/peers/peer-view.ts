@@ -19,7 +19,7 @@ import { firstMembersIn, isBootstrapEntry } from "./first-members.ts";
 import { Lineage, type LineageStatus } from "./lineage.ts";
 import { Liveness } from "./liveness.ts";
 import { isWiped, REPLACE_IT, regressionError, wipedError } from "./lost-data.ts";
-import { PeerStore } from "./peer-store.ts";
+import { PeerStore, withStringKeys } from "./peer-store.ts";
 import { MAX_PEERS, Records } from "./records.ts";
 import { isFromLegacy, type PeerStatus, type StartCheck, statusIn, statusMessage } from "./status.ts";
 
@@ -108,7 +108,7 @@ export class PeerView {
     if (isFromLegacy(message)) this.#noteLegacy(from, peer);
     if (peer.hasAccepted ? !this.#lineage.isForeign(peer.status) : this.#isOfOtherFounding(peer.status))
       this.#fail(this.#bootstrap.checkAppend(message, peer.status));
-    if (this.#isStopped || (peer.hasAccepted && !this.#lineage.admit(message, peer.status))) return false;
+    if (this.#isStopped || (peer.hasAccepted && !this.#admit(message, peer.status))) return false;
     this.#acks.note(message);
     // A request for a transfer names its target as the sender, whoever has sent it.
     if (peer.hasAccepted && message.type !== MessageType.MsgTransferLeader) this.liveness.received(from);
@@ -134,6 +134,10 @@ export class PeerView {
   stop(): Promise<void> {
     this.#isStopped = true;
     return this.#store.settled();
+  }
+
+  #admit(message: Message, sender: PeerStatus | undefined): boolean {
+    return !this.#bootstrap.isOfOtherCluster(message.from) && this.#lineage.admit(message, sender);
   }
 
   #peerOf(id: bigint): Peer | undefined {
@@ -274,6 +278,7 @@ export class PeerView {
       version,
       applied: appliedIndex(),
       acceptsStreams,
+      urls: withStringKeys(this.#deps.members().urls),
       records: this.records.report(),
       silentMs: this.liveness.report(),
       startCheck,

@@ -61,6 +61,8 @@ export type PeerStatus = LineageStatus & {
   readonly version: number;
   readonly applied: number;
   readonly acceptsStreams: boolean;
+  /** The members' URLs in the sender's log, where each first member has written its own options. Since 0.6.0. */
+  readonly urls?: readonly (readonly [string, string])[] | undefined;
   readonly records: readonly (readonly [string, PeerRecord])[];
   /**
    * The time since the sender's last contact with each peer. Followers of release 0.1.1 talk only to the leader, so the
