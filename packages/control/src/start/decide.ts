@@ -85,7 +85,7 @@ export type Force =
   | { readonly kind: "off" }
   /** There is no earlier data to continue with, so the flag has no effect, as in etcd. */
   | { readonly kind: "ignored" }
-  /** Removes all other members, unless a quorum or a rival responds (../force-guard.ts and ../force-rivals.ts). */
+  /** Removes all other members, unless a quorum or a rival responds (../recovery). */
   | { readonly kind: "checked"; readonly log: OwnLog }
   /** Removes all other members without asking them. */
   | { readonly kind: "unchecked" }
