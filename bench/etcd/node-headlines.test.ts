@@ -30,6 +30,19 @@ test("a new result changes the README's figures and baseline", () => {
   assert.ok(lines.includes("| writes at the peak | 2,000/s | 8,000/s (8) |"));
 });
 
+test("a load with deadlines is quoted if its ratio is lower, unless the generator limits it", () => {
+  for (const [generator, quoted] of [
+    ["60 %", "3 s"],
+    ["97 %", "1 s"],
+  ]) {
+    const rows = [
+      ["get3-go", "work", "3 s", "9 s", "0.33x", "etcd", "3"],
+      ["get3-go-gen", "work", generator, "20 %", "3.00x", "etcd", "3"],
+    ];
+    assert.ok(withHeadlines(readme, mergeResults(complete, rows, "a run")).includes(`reads at the peak | ${quoted} |`));
+  }
+});
+
 test("a result that has been withdrawn cannot be quoted", () => {
   assert.throws(() => withHeadlines(readme, complete.replace(/^\| get3 \|.*\n/m, "")), /--rows get3$/);
 });
