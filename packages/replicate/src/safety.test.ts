@@ -376,14 +376,14 @@ describe("replicate/membership changes", () => {
   });
 
   describe("in a cluster that has forgotten its first members", () => {
-    /** Replicas 1 and 2 restart from snapshots, without the record that older releases do not keep. */
-    async function forget(cluster: Cluster): Promise<void> {
-      for (const id of [1, 2]) {
+    /** Stops replicas with snapshots, and without the record that older releases do not keep. */
+    async function forget(cluster: Cluster, ids = [1, 2]): Promise<void> {
+      for (const id of ids) {
         await cluster.wordsAt(id);
         await cluster.world.until(cluster.at(id).snapshot());
       }
-      for (const id of [1, 2]) await cluster.world.kill(id);
-      for (const id of [1, 2]) {
+      for (const id of ids) await cluster.world.kill(id);
+      for (const id of ids) {
         const storage = await cluster.world.disks.get(id).open(undefined as never);
         const { firstMembers: _, ...rest } = JSON.parse(textOf(storage.restored.peerInfo));
         await storage.savePeerInfo(text(JSON.stringify(rest)));
@@ -402,6 +402,22 @@ describe("replicate/membership changes", () => {
       await cluster.wait(2_000);
       assert.deepEqual([cluster.machines.get(3).words, await cluster.wordsAt(2)], [["alone"], "a b"]);
       assert.match(lines.join("\n"), /is the only voter of its cluster, and ignores replica/);
+    });
+
+    it("the only voter does not follow learners that have begun a cluster of their own", async () => {
+      const members = { 1: url(1) };
+      const cluster = await Cluster.of([]);
+      await cluster.start(1, { members });
+      await cluster.say(1, "a");
+      for (const id of [2, 3]) await cluster.world.until(cluster.at(1).addMember(id, url(id)));
+      await forget(cluster, [1]);
+      for (const id of [2, 3]) await cluster.start(id);
+      for (const word of "uvwxyz") await cluster.say(2, word);
+      await cluster.lead(2);
+      await cluster.lead(3);
+      await cluster.start(1, { members });
+      await cluster.wait(2_000);
+      assert.deepEqual(cluster.machines.get(1).words, ["a"]);
     });
 
     it("the list of a late member that gets a snapshot is not passed on", async () => {

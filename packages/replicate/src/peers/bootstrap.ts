@@ -16,6 +16,8 @@ import type { Lineage } from "./lineage.ts";
 import { mayHaveOtherVoters, REPLACE_IT } from "./lost-data.ts";
 import type { PeerStatus, StartCheck } from "./status.ts";
 
+const FROM_LEADER: readonly MessageType[] = [MessageType.MsgApp, MessageType.MsgHeartbeat, MessageType.MsgSnap];
+
 type BootstrapDeps = {
   readonly id: bigint;
   readonly isFounding: boolean;
@@ -57,7 +59,7 @@ export class Bootstrap {
   /** A replica that has only its own list in its log, and finds that a leader has another, can never follow. */
   checkAppend(message: Message, sender: PeerStatus | undefined): ReplicaError | undefined {
     const { log } = this.#deps;
-    const isFromLeader = message.type === MessageType.MsgApp || message.type === MessageType.MsgHeartbeat;
+    const isFromLeader = FROM_LEADER.includes(message.type);
     const differs =
       isFromLeader && this.#lineage.hasOtherFirstMembers(sender) && isBootstrapEntry(log, log.lastIndex());
     if (!differs && !contradictsFirstMembers(message, log)) return undefined;
@@ -66,18 +68,21 @@ export class Bootstrap {
   }
 
   /**
-   * Returns true if this replica is the only voter, and its log does not name the sender. It would have committed that
-   * addition itself, so the sender is in another cluster. That holds even if it has forgotten its first members.
+   * Returns true if this replica is the only voter, and the sender is not in its log or acts as a leader. This replica
+   * would have committed the addition or promotion itself, so the sender is in another cluster. That holds even if
+   * the first members have been forgotten.
    */
-  isOfOtherCluster(sender: bigint): boolean {
+  isOfOtherCluster({ from: sender, type }: Message): boolean {
     const { id, log, members, appliedIndex, logger } = this.#deps;
-    const { urls, removed } = members();
-    if (urls.has(sender) || removed.has(sender)) return false;
+    const { urls, learners, removed } = members();
+    if (removed.has(sender) || (urls.has(sender) && !(learners.has(sender) && FROM_LEADER.includes(type))))
+      return false;
     if (votersOf(members()).join() !== `${id}` || mayHaveOtherVoters(this.#deps)) return false;
     // A log that ends within the list of first members may lack the rest of that list.
     if (this.#lineage.own.firstMembers !== `${id}` && log.term(appliedIndex()) <= BOOTSTRAP_TERM) return false;
     const problem = `replica ${id} is the only voter of its cluster, and ignores replica ${sender} of another one`;
-    if (!this.#warned.has(sender)) logger.error(`${problem}; to join that cluster, ${REPLACE_IT}, with join: true`);
+    const advice = "stop the cluster whose data you do not want, and add its replicas under new ids, with join: true";
+    if (!this.#warned.has(sender)) logger.error(`${problem}; ${advice}`);
     this.#warned.add(sender);
     return true;
   }

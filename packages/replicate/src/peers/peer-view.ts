@@ -137,7 +137,7 @@ export class PeerView {
   }
 
   #admit(message: Message, sender: PeerStatus | undefined): boolean {
-    return !this.#bootstrap.isOfOtherCluster(message.from) && this.#lineage.admit(message, sender);
+    return !this.#bootstrap.isOfOtherCluster(message) && this.#lineage.admit(message, sender);
   }
 
   #peerOf(id: bigint): Peer | undefined {
