@@ -77,7 +77,9 @@ const METHODS: { readonly [N in MethodName]: Half<Requests[N]> } = {
 const READS: ReadonlySet<MethodName> = new Set(["range", "leaseTimeToLive", "leaseLeases", "hashKV"]);
 
 /** An operation of a unary method. */
-export function operation<N extends MethodName>(name: N, request: Requests[N], oddity = "none"): Operation {
+export function operation<N extends MethodName>(name: N, request: Requests[N], wanted = "none"): Operation {
+  // The reference, etcd 3.5.30, reads every later key for such a Range. Quorate follows 3.5.37, which reads one key.
+  const oddity = name === "range" && wanted === "range_end of length 0" ? "none" : wanted;
   const method = METHODS[name];
   const bytes = Buffer.concat([method.encodeRequest(request), ODDITIES[oddity] ?? new Uint8Array()]);
   const descriptor = rawRequests(method);
