@@ -22,6 +22,13 @@ test("a run replaces only its own rows, and each row keeps the note of its run",
   assert.doesNotMatch(mergeResults(second, rowsOf("c", "put3"), "run C"), /run A/);
 });
 
+test("the rows of a single run have no column for it", () => {
+  const page = mergeResults(EMPTY, rowsOf("3", "put3", "get3"), "run A");
+  assert.deepEqual(numbered(page), ["| put3 | 3 |", "| get3 | 3 |", "1. run A", "| put3 | prose | 1 |"]);
+  assert.match(page, /\| rounds \|\n/);
+  assert.equal(mergeResults(page, [], "run B"), page);
+});
+
 test("a page without a section for results is refused", () => {
   assert.throws(() => mergeResults("text", [], "run"), /no section/);
 });

@@ -1,4 +1,7 @@
-/** Merges the rows of a run into the results of docs/guides/performance.md. Every row refers to a numbered note about the run that measured it. */
+/**
+ * Merges the rows of a run into the results of docs/guides/performance.md. A numbered note describes each run. If the
+ * rows come from several runs, a last column names each row's note.
+ */
 import { GROUPS, type RowName } from "./rows.ts";
 
 const BEGIN = "<!-- results: written by the command below -->";
@@ -40,24 +43,27 @@ export function sectionOf(page: string, opening: string = BEGIN): [begin: number
 function parse(section: string): Results {
   const notes = new Map([...section.matchAll(/^(\d+)\. (.*)$/gm)].map(([, number, note]) => [number, note]));
   const results: Results = new Map();
-  for (const [, line = "", number] of section.matchAll(/^\| (.*) \| (\d+) \|$/gm)) {
+  for (const [, line = ""] of section.matchAll(/^\| (.*) \|$/gm)) {
     const cells = line.split(" | ");
+    const number = notes.size > 1 ? cells.pop() : "1";
     results.set(cells[0], { cells, note: notes.get(number) ?? "unknown" });
   }
   return results;
 }
 
-/** Returns the paragraphs of the section: a heading and a table for each group, and the list of runs. */
+/** Returns the paragraphs of the section: a heading and a table for each group, and the notes. */
 function render(results: Results): string[] {
   const tables = GROUPS.map(({ name, title, rows }) => ({
     heading: `### ${title} (\`${name}\`)`,
     rows: rows.flatMap((row) => results.get(row.name) ?? []),
   })).filter(({ rows }) => rows.length > 0);
   const notes = [...new Set(tables.flatMap(({ rows }) => rows.map(({ note }) => note)))];
-  const head = [...COLUMNS, "run"];
+  const withRun = (cells: Cells, run: string): Cells => (notes.length > 1 ? [...cells, run] : cells);
+  const head = withRun(COLUMNS, "run");
   const paragraphs = tables.flatMap(({ heading, rows }) => {
-    const lines = [head, head.map(() => "---"), ...rows.map(({ cells, note }) => [...cells, notes.indexOf(note) + 1])];
+    const body = rows.map(({ cells, note }) => withRun(cells, `${notes.indexOf(note) + 1}`));
+    const lines = [head, head.map(() => "---"), ...body];
     return [heading, lines.map((line) => `| ${line.join(" | ")} |`).join("\n")];
   });
-  return [...paragraphs, "### Runs", notes.map((note, i) => `${i + 1}. ${note}`).join("\n")];
+  return [...paragraphs, "### How they were measured", notes.map((note, i) => `${i + 1}. ${note}`).join("\n")];
 }

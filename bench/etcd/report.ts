@@ -72,7 +72,7 @@ function comparisonWith(side: Side, { rows, figures, names }: Run): string[] {
     const isWorse = (one: number): boolean => (row.isMoreBetter ? one < 1 : one > 1);
     const remark = isWorse(ratio) ? `worse in ${ratios.filter(isWorse).length} of ${ratios.length} rounds` : "";
     const both = [formatFigure(figures, "ours", row), formatFigure(figures, side, row)];
-    return [[row.name, row.work, ...both, formatRatio(ratio), remark]];
+    return [[row.name, row.work, ...both, formatRatios(ratios), remark]];
   });
   if (lines.length === 0) return [];
   return [`against ${names[side]}:\n${padded(["row", "work", "Quorate", "other", "ratio", ""], lines)}`];
@@ -91,15 +91,15 @@ function measuredRows({ rows, figures }: Run): Row[] {
   return rows.filter(({ name }) => figures.values("ours", name).length > 0);
 }
 
-function formatRatio(ratio: number): string {
-  return `${ratio.toFixed(ratio < 0.01 ? 3 : 2)}x`;
+/** The median of the rounds' ratios can differ from the ratio of the two medians, but their range includes both. */
+function formatRatios(ratios: readonly number[]): string {
+  return formatRounds(ratios, (ratio) => ratio.toFixed(ratio < 0.01 ? 3 : 2)) ?? "-";
 }
 
 function cellsOf(row: Row, { figures, names }: Run): string[] {
   const baseline = figures.baselineOf(row.name);
   const ratios = figures.ratios(row.name);
-  const ratio = median(ratios);
-  const comparison = ratio === undefined ? ["-", "-"] : [formatRatio(ratio), names[baseline] ?? "-"];
+  const comparison = ratios.length === 0 ? ["-", "-"] : [formatRatios(ratios), names[baseline] ?? "-"];
   const rounds = ratios.length || figures.values("ours", row.name).length;
   const both = [formatFigure(figures, "ours", row), formatFigure(figures, baseline, row)];
   return [row.name, row.work, ...both, ...comparison, String(rounds)];
@@ -114,15 +114,17 @@ function goalsOf(row: Row, figures: Figures): string[] {
   return [must, goal(row.aim), outcome ?? "-"];
 }
 
-/** The median, and the range of the rounds if they differ by more than a tenth. */
 export function formatFigure(figures: Figures, side: Side, row: Row): string {
-  const values = figures.values(side, row.name);
+  const text = formatRounds(figures.values(side, row.name), (value) => value.toFixed(value < 100 ? 1 : 0));
+  return text === undefined ? "-" : `${text} ${row.unit}`.replace(" /s", "/s");
+}
+
+/** The median, and the range of the rounds if they differ by more than a tenth. */
+function formatRounds(values: readonly number[], text: (value: number) => string): string | undefined {
   const middle = median(values);
-  if (middle === undefined) return "-";
-  const text = (value: number): string => value.toFixed(value < 100 ? 1 : 0);
+  if (middle === undefined) return undefined;
   const [least, greatest] = [Math.min(...values), Math.max(...values)];
-  const range = greatest > least * 1.1 ? ` (${text(least)}-${text(greatest)})` : "";
-  return `${text(middle)}${range} ${row.unit}`.replace(" /s", "/s");
+  return text(middle) + (greatest > least * 1.1 ? ` (${text(least)}-${text(greatest)})` : "");
 }
 
 export function machineText(machine: Machine): string {

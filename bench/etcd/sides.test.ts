@@ -35,6 +35,14 @@ test("each row's baseline is the better etcd, and a further program has a table 
       figures.add(side, row, 1, value);
   const names = { "etcd-3.7": "newer", "etcd-3.5": "older", also: "the release", ours: "quorate" };
   const tables = textTable({ figures, names, rows: ROWS }).replace(/ +/g, " ").split("\n\n");
-  assert.match(tables[0], /400\/s 200\/s 2\.00x older.*\n.*400 us 100 us 4\.00x newer/);
-  assert.match(tables.at(-1), /^against the release:.*800\/s 0\.50x worse in 1 of 1 rounds\n.*800 us 0\.50x$/s);
+  assert.match(tables[0], /400\/s 200\/s 2\.00 older.*\n.*400 us 100 us 4\.00 newer/);
+  assert.match(tables.at(-1), /^against the release:.*800\/s 0\.50 worse in 1 of 1 rounds\n.*800 us 0\.50$/s);
+});
+
+test("a ratio that seems to contradict its two figures shows the range of its rounds", () => {
+  const figures = new Figures();
+  for (const [side, values] of Object.entries({ ours: [15, 36, 42], "etcd-3.7": [24, 108, 28] }))
+    for (const [round, value] of values.entries()) figures.add(side, "recompact-p99", round, value);
+  const table = textTable({ figures, names: { "etcd-3.7": "etcd", ours: "quorate" }, rows: ROWS });
+  assert.match(table, /36\.0 \(15\.0-42\.0\) ms +28\.0 \(24\.0-108\) ms +0\.63 \(0\.33-1\.50\)/);
 });
