@@ -1,7 +1,10 @@
 /**
- * Decides how a member starts, from its flags and what its data directory holds. `Way` lists every way to start,
- * `Force` every effect of --force-new-cluster, and `decideStart` the directories that are refused. The decision asks no
- * peer and changes nothing. The server and the simulator carry it out.
+ * Decides how a member starts, from its flags and what its data directory holds. `Way` lists every way to start, and
+ * `Force` what --force-new-cluster adds. The decision asks no peer and changes nothing. `findIdentity` in the server's
+ * bootstrap/node-identity.ts carries it out, and so does the simulator.
+ *
+ * A way can still fail. The peers may remember a member that has lost its disk, and opening the directory checks its
+ * files. That is also when a backend of etcd is imported.
  *
  * A repair (../repair) and --rejoin-token (rejoin-token.ts) are not ways to start. They change the directory, and the
  * next start is then decided here like any other.
@@ -72,24 +75,31 @@ type Way =
   | { readonly kind: "join-added"; readonly discovers: boolean; readonly ignoresRestore: boolean }
   /** Adds itself to the running cluster of --join. */
   | { readonly kind: "join"; readonly ignoresRestore: boolean }
-  /** Continues as `bootstrap` if all initial members are empty, or as `join` if a cluster runs. */
+  /**
+   * Waits until it has seen that all initial members are empty, and continues as `bootstrap`. If it finds a running
+   * cluster before that, or one that does not list it, it continues as `join`.
+   */
   | { readonly kind: "bootstrap-or-join" }
   /**
-   * If all initial members are empty, installs the backup and continues as `restart`, or as `bootstrap` if there is no
-   * backup. Continues as `join` if the endpoints of --join serve a cluster (restore-or-join.ts).
+   * Waits until all initial members are empty, installs the backup, and continues as `restart`. It continues as
+   * `bootstrap` if there is no backup and none is required, or if running peers still await this member's first start.
+   * It continues as `join` if the endpoints of --join serve a cluster (restore-or-join.ts).
    */
   | { readonly kind: "restore" };
 
 /** What --force-new-cluster adds to a way to start. */
 export type Force =
   | { readonly kind: "off" }
-  /** There is no earlier data to continue with, so the flag has no effect, as in etcd. */
+  /** There is no earlier data, so nobody is removed, as in etcd. A bootstrap is refused beside a forcing peer. */
   | { readonly kind: "ignored" }
-  /** Removes all other members, unless a quorum or a rival responds (../recovery). */
+  /**
+   * Removes all other members, and begins a new history. It is refused if a quorum responds, if a peer is forcing
+   * too, or if the flag is left over from the last start and voters have been added since (../recovery).
+   */
   | { readonly kind: "checked"; readonly log: OwnLog }
   /** Removes all other members without asking them. */
   | { readonly kind: "unchecked" }
-  /** The start fails with this error, unless one of the checks that every restart makes has failed first. */
+  /** The start fails with this error, after the early checks of every start, such as that of the free space. */
   | { readonly kind: "refused"; readonly error: StartError };
 
 /** Returns how the member starts, or why it must not start on this directory. */
