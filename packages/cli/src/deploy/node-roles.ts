@@ -3,6 +3,7 @@
  * roles, and a member without peers never uses its peer port, so those roles are not tried.
  */
 import { isDateRefusal, type KeyPair, type TrialRole, trialHandshake } from "@quorate/tls";
+import { list as listIn } from "../ctl/values.ts";
 import { ETC } from "./settings.ts";
 
 export type Installation = {
@@ -27,7 +28,7 @@ export async function roleProblem(installation: Installation): Promise<string | 
 
 function rolesOf({ name, variables, units }: Installation): TrialRole[] {
   const isOurs = (variable: string): boolean => variables.get(variable) === `${ETC}/${name}.crt`;
-  const list = (variable: string): string[] => variables.get(variable)?.match(/[^,]+/g) ?? [];
+  const list = (variable: string): string[] => listIn(variables.get(variable) ?? "");
   const roles: TrialRole[] = [];
   if (isOurs("ETCDCTL_CERT")) roles.push({ side: "client", commonNames: [] });
   if (isOurs("ETCD_CERT_FILE")) roles.push({ side: "server", host: undefined });

@@ -85,7 +85,11 @@ ${memberUnit.slice(memberUnit.indexOf("UMask="))}`;
 /** Returns a drop-in for the backup's unit, which opens the sandbox for the paths in the backup's settings. */
 export function backupPaths(variables: ReadonlyMap<string, string>): string {
   const written = ["QUORATE_BACKUP_TO", "TMPDIR"].flatMap((name) => variables.get(name)?.match(/^\/.*/) ?? []);
-  const uses = (place: RegExp): boolean => [...variables.values()].some((value) => place.test(value));
+  // The sandbox has its own /tmp and /var/tmp, which are enough for temporary files.
+  const values = [...variables].flatMap(([name, value]) =>
+    name === "TMPDIR" && /^(\/var)?\/tmp\/?$/.test(value) ? [] : value,
+  );
+  const uses = (place: RegExp): boolean => values.some((value) => place.test(value));
   const lines = [
     ...written.map((path) => `ReadWritePaths=${JSON.stringify(`-${path.replaceAll("%", "%%")}`)}`),
     ...(uses(/^\/(home|root|run\/user)(\/|$)/) ? ["ProtectHome=read-only"] : []),

@@ -3,7 +3,16 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { ETCD_RELEASES, LabMember, newPlace, put, SERVER_MAIN, suiteCluster, writeIn } from "@quorate/harness";
+import {
+  ETCD_RELEASES,
+  LabMember,
+  newPlace,
+  put,
+  SERVER_MAIN,
+  suiteCluster,
+  tlsFlags,
+  writeIn,
+} from "@quorate/harness";
 import { AlarmAction, AlarmType, KVService, MaintenanceService } from "@quorate/proto";
 import { createCertificateAuthority, tempFolder } from "@quorate/testkit";
 import { Ctl, type Ended } from "../testing/node-ctl.ts";
@@ -225,5 +234,27 @@ for (const { title, program, skip } of SERVERS) {
     expect(expired, 1, /The server certificate of \S+ expired at/);
     assert.match(/^Error: .*/m.exec(expired.out)![0], /certificate of \S+ expired at/);
     assert.doesNotMatch(expired.out, /Start it|No member responds/);
+  });
+
+  it(`cli/process-admin finds the expired certificate that isolates a member of ${title}`, { skip }, async (t) => {
+    const [dir, authority] = [tempFolder(), createCertificateAuthority("test CA")];
+    const places = [await newPlace(dir, "one"), await newPlace(dir, "two")];
+    const [one, two] = places.map((place) => new LabMember(place, "spawned", program));
+    t.after(() => Promise.all([one.dispose(), two.dispose()]));
+    const peerUrlOf = ({ peerPort }) => `https://127.0.0.1:${peerPort}`;
+    const start = (member, leftMs) =>
+      member.start([
+        `--initial-cluster=${places.map((place) => `${place.name}=${peerUrlOf(place)}`)}`,
+        ...["listen", "initial-advertise"].map((flag) => `--${flag}-peer-urls=${peerUrlOf(member.place)}`),
+        ...tlsFlags(authority.issue("peer", undefined, { untilMs: Date.now() + leftMs }), authority.ca, "peer-"),
+      ]);
+    await Promise.all([start(one, 864e5), start(two, 864e5)]);
+    await Promise.all([one.ready(), two.ready()]);
+    await two.kill();
+    await start(two, -60_000);
+    await one.waitAlive("status names the certificate", async () => {
+      const { out } = await run(["status", `--endpoints=${one.clientUrl}`, "--command-timeout=2s"]);
+      return /The peer certificate of two expired at/.test(out) || undefined;
+    });
   });
 }

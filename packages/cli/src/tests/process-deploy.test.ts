@@ -414,6 +414,7 @@ describe("cli/process-deploy", { skip }, () => {
       ["ETCD_PEER_CLIENT_CERT_FILE=/etc/own.crt", "quorate-member", ADDRESS, "extendedKeyUsage=serverAuth"],
       ["ETCD_JOIN=\nETCD_INITIAL_CLUSTER=m1=https://10.0.0.1:2380", "m1", ADDRESS, "extendedKeyUsage=serverAuth"],
       ["ETCD_PEER_CERT_ALLOWED_CN=m2,m1", "m1", ADDRESS],
+      ['ETCD_PEER_CERT_ALLOWED_CN="m2, m1"', "m1", ADDRESS],
     ]) {
       const { ok, shell, install, settings, m1 } = released();
       shell(signM1(...terms));
@@ -498,6 +499,14 @@ describe("cli/process-deploy", { skip }, () => {
       const dropIn = readFileSync(join(root, "etc/systemd/system/quorate-backup.service.d/deploy-paths.conf"), "utf8");
       assert.match(dropIn, /^PrivateTmp=no\nReadWritePaths=\/tmp$/m);
     }
+  });
+
+  it("keeps the private /var/tmp of a backup that uses it only for temporary files", async () => {
+    const { ok, path, root, install } = released();
+    appendFileSync(path("machines/admin/quorate-backup.env"), "TMPDIR=/var/tmp\n");
+    await ok(install, path("machines/admin"));
+    const dropIn = readFileSync(join(root, "etc/systemd/system/quorate-backup.service.d/deploy-paths.conf"), "utf8");
+    assert.doesNotMatch(dropIn, /PrivateTmp/);
   });
 
   it("does not take an application's folder that it cannot read for a missing one", async () => {

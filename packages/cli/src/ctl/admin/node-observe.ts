@@ -44,6 +44,8 @@ const DEFAULT_TIMEOUT_MS = 5_000;
  * login takes several round trips, both to the cluster and between members.
  */
 const DISTANT_TIMEOUT_MS = 20_000;
+/** The machine of a member that has not responded may be off, and `status` has already waited for it once. */
+const SILENT_TIMEOUT_MS = 2_000;
 
 export async function observe(options: ConnectOptions): Promise<Observed & { readonly warnings: MemberWarnings[] }> {
   // A request's timeout includes the time to connect, so the default is at least the dial timeout.
@@ -239,17 +241,17 @@ function areOfTwoClusters(a: MemberStatus, b: MemberStatus): boolean {
 
 /**
  * Reads the certificates at the peer ports of a member that does not report them, such as one of etcd. The member may
- * log a rejected connection, so one that keeps its warnings is left alone. So is one that has shown no sign of life.
+ * log a rejected connection, so one that keeps its warnings is left alone.
  */
 async function withPeerCertificates(
   member: ObservedMember,
   warnings: readonly MemberWarnings[],
-  dialing: Dialing,
+  { tls, timeoutMs: timeout }: Dialing,
 ): Promise<ObservedMember> {
   const { id, state, peerUrls, certificates } = member;
-  const isSilent = state === undefined && certificates.length === 0;
-  if (isSilent || certificates.some(({ use }) => use === "peer") || warnings.some(({ ID }) => ID === id)) return member;
-  const found = await Promise.all(parsed(peerUrls).map((url) => certificatesAt(url, "peer", dialing)));
+  if (certificates.some(({ use }) => use === "peer") || warnings.some(({ ID }) => ID === id)) return member;
+  const timeoutMs = state === undefined ? Math.min(timeout, SILENT_TIMEOUT_MS) : timeout;
+  const found = await Promise.all(parsed(peerUrls).map((url) => certificatesAt(url, "peer", { tls, timeoutMs })));
   return { ...member, certificates: [...certificates, ...found.flat()] };
 }
 
