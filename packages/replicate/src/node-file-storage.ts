@@ -12,7 +12,10 @@ import type { OpenStorage } from "./ports.ts";
  */
 export function fileStorage(folder: string): OpenStorage {
   if (typeof folder !== "string" || folder === "") throw bad("fileStorage takes the path of a folder");
-  // The program may change its working directory later.
-  const path = resolve(folder);
-  return (owner) => (owner.mustExist ? readFolder : openFolder)(nodeFileSystem, path, owner);
+  let path: string | undefined;
+  return (owner) => {
+    // The program may change its working directory, before or after the folder is first opened.
+    path ??= resolve(folder);
+    return (owner.mustExist ? readFolder : openFolder)(nodeFileSystem, path, owner);
+  };
 }

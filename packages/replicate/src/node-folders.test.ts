@@ -187,11 +187,13 @@ describe("replicate/node-folders", () => {
     assert.equal(await (await start("check", { storage })).propose(text("d")), "a b c d");
   });
 
-  it("keeps its folder when the working directory changes", async (t) => {
+  it("finds a relative folder when it starts, and keeps it when the working directory changes", async (t) => {
     const original = process.cwd();
     t.after(() => process.chdir(original));
+    process.chdir(tempFolder());
+    const storage = current.fileStorage("relative");
     process.chdir(root);
-    const replica = await start("relative", { storage: current.fileStorage("relative") });
+    const replica = await start("relative", { storage });
     process.chdir("relative");
     await replica.propose(text("a"));
     await replica.snapshot();

@@ -3,6 +3,7 @@ import { describe, it } from "node:test";
 import { MessageType, newEntry, newMessage } from "@quorate/proto";
 import { ProgressState } from "@quorate/raft";
 import { Pacing } from "./pacing.ts";
+import { Cluster, text } from "./testing/cluster.ts";
 
 /** Runs 40 commands in 4 ms, in which member 2 is faster than member 3. Returns how often each was written to. */
 function series(sliceMs, proposer) {
@@ -54,4 +55,21 @@ describe("replicate/pacing", () => {
   it("holds nothing back from a follower with a caller", () => assert.equal(series(0.01, 3n)[1], 80));
 
   it("holds nothing back if commands are slow", () => assert.deepEqual(series(1), [80, 80]));
+
+  for (const caller of [1, 3])
+    it(`tells a member of its removal by ${caller} before the transport forgets it`, async () => {
+      const cluster = await Cluster.of([1, 2, 3], { heartbeatMs: 20 });
+      const { world } = cluster;
+      await cluster.lead(1);
+      const hasForgotten = (id) => cluster.at(id).status().members[3] === undefined;
+      world.filter = (m) => (m.to === 3n && hasForgotten(Number(m.from)) ? undefined : m);
+      let removal;
+      for (let n = 0; n < 1_000 && !hasForgotten(1); n++) {
+        if (n === 30) removal = cluster.at(caller).removeMember(3);
+        void cluster.at(1).propose(text("a"));
+        await world.pass(0.5);
+      }
+      await world.until(removal);
+      assert.equal((await cluster.ended(3)).reason, "removed");
+    });
 });

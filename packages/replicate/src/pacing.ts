@@ -71,6 +71,15 @@ export class Pacing {
     if (leaving.messages.length > 0) this.#deps.send(leaving.messages);
   }
 
+  /** Sends everything that is waiting. */
+  flush(): void {
+    const leaving: { messages: Message[]; stepAgainMs: undefined } = { messages: [], stepAgainMs: undefined };
+    this.#appends.reset();
+    this.#commits.release(Number.POSITIVE_INFINITY, leaving);
+    this.#appends.pace(this.#deps.host.now(), leaving);
+    if (leaving.messages.length > 0) this.#deps.send(leaving.messages);
+  }
+
   /** Drops what is waiting, which raft tolerates like any lost message. */
   stop(): void {
     this.#timer?.cancel();

@@ -82,7 +82,10 @@ export type Restored = {
   readonly peerInfo?: Uint8Array | undefined;
 };
 
-/** Starts to receive messages; resolves once peers can reach this replica. */
+/**
+ * Starts to receive messages; resolves once peers can reach this replica. A start that finds a damaged state closes the
+ * transport, and calls this again.
+ */
 export type OpenTransport = (self: Identity, receiver: Receiver) => Promise<ReplicaTransport>;
 
 /** Sends messages to the other replicas. It may lose messages, but must not change or duplicate them. */

@@ -190,6 +190,8 @@ export class ReadyLoop {
     // once that entry is on its disk (raft thesis 10.2.1).
     this.#send(messages);
     if (apply !== undefined) {
+      // Once a removal is applied, the transport forgets that member, so the member must hear of the commit first.
+      if (this.#isLeader && apply.entries.some(({ type }) => type !== EntryType.EntryNormal)) this.#pacing.flush();
       this.#deps.storage.evict(apply.entries.at(-1)!.index);
       this.#applies.add(apply);
     }
