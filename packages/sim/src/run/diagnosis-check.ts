@@ -107,14 +107,16 @@ export class DiagnosisCheck {
   }
 
   #checkMember(listed: ClusterMember, problems: readonly Problem[]): void {
-    const process = this.#cluster.roster.byId(listed.id)?.running;
+    const { running: process, slowness } = this.#cluster.roster.byId(listed.id) ?? {};
     const known = this.#silences.get(listed.id);
     // A new process knows nothing of the requests that have failed so far, even if no poll has seen its member down.
     const silence = known !== undefined && known.process === process ? known : { read: 0, write: 0, process };
     this.#silences.set(listed.id, silence);
     const isNamed = problems.some((problem) => OF_ALL.has(problem.code) || isAbout(problem, listed));
+    // A member times its stalls in ticks, so that a pause is no stall. A starved member therefore needs longer.
+    const passedMs = Math.round(POLL_MS * (slowness?.tickShare(this.#plan.options.member.tickMs) ?? 1));
     for (const request of REQUESTS) {
-      if (!isNamed) silence[request] += POLL_MS;
+      if (!isNamed) silence[request] += passedMs;
       if (silence[request] <= this.#limitMs) continue;
       const found = problems.map(({ summary }) => summary).join("; ") || "no problem";
       this.#violate("missed", `${listed.name} has served no ${request} for ${silence[request]} ms; found: ${found}`);

@@ -23,6 +23,11 @@ export class Slowness {
     this.#starved = undefined;
   }
 
+  /** The share of its ticks that the process gets. A starved one has at least one tick in each of its turns. */
+  tickShare(tickMs: number): number {
+    return Math.min(1, tickMs / (this.#starved?.periodMs ?? 0));
+  }
+
   /** How long work that is due at the world's time `atMs` waits for the CPU. */
   cpuWaitMs(atMs: number): number {
     if (this.#starved === undefined) return 0;
