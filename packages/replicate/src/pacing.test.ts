@@ -63,7 +63,7 @@ describe("replicate/pacing", () => {
       await cluster.lead(1);
       const hasForgotten = (id) => cluster.at(id).status().members[3] === undefined;
       world.filter = (m) => (m.to === 3n && hasForgotten(Number(m.from)) ? undefined : m);
-      let removal;
+      let removal: Promise<void> | undefined;
       for (let n = 0; n < 1_000 && !hasForgotten(1); n++) {
         if (n === 30) removal = cluster.at(caller).removeMember(3);
         void cluster.at(1).propose(text("a"));
