@@ -117,7 +117,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: backup
-          image: quorate:0.6.0
+          image: quorate:0.7.0
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -206,7 +206,7 @@ spec:
           labelSelector: { matchLabels: { app.kubernetes.io/name: quorate } }
       containers:
         - name: quorate
-          image: quorate:0.6.0
+          image: quorate:0.7.0
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
