@@ -13,7 +13,13 @@ export type Limits = {
   readonly resultsLength: number;
   /** The command ids that are serialized or parsed in one turn of the event loop. */
   readonly idsPerTurn: number;
+  /** The commands that wait for their result at one replica, and their size. */
   readonly pendingCommands: number;
+  readonly pendingBytes: number;
+  /** The rate that a link is assumed to have at least, until it has shown more. */
+  readonly slowBytesPerMs: number;
+  /** Commands that are forwarded together are not split into smaller messages than this. */
+  readonly forwardBytes: number;
   /** The entries in one message. `probeBytes` applies instead while the end of the follower's log is unknown. */
   readonly messageBytes: number;
   readonly probeBytes: number;
@@ -38,6 +44,8 @@ export type Limits = {
   readonly stateFileBytes: number;
   /** The data under one checksum, in a state file or a backup. Readers refuse more than the production value. */
   readonly blockBytes: number;
+  /** The disk space that snapshots leave free. It covers what the WAL preallocates at once. */
+  readonly logReserveBytes: number;
 };
 
 export const LIMITS: Limits = {
@@ -47,6 +55,9 @@ export const LIMITS: Limits = {
   resultsLength: 16 * 1024 * 1024,
   idsPerTurn: 2_000,
   pendingCommands: 16_384,
+  pendingBytes: 1 << 30,
+  slowBytesPerMs: 250,
+  forwardBytes: 16 * 1024,
   messageBytes: 1024 * 1024,
   probeBytes: 16 * 1024,
   inflightMessages: 512,
@@ -62,4 +73,5 @@ export const LIMITS: Limits = {
   digests: 64,
   stateFileBytes: 1024 * 1024,
   blockBytes: 256 * 1024,
+  logReserveBytes: 10 * 1024 * 1024,
 };

@@ -16,8 +16,6 @@ import type { Verdict } from "./version-gate.ts";
 
 /** A command without a result is proposed again after this delay. A shorter delay would add load to a slow disk. */
 const RETRY_MS = 2_000;
-/** A large command gets the time that it needs at this rate of 2 Mbit/s, or its copies would fill a slow link. */
-const SLOW_BYTES_PER_MS = 250;
 /** Commands are encoded into shared blocks of this size. That wastes little, because the log frees entries in order. */
 const BLOCK_BYTES = 64 * 1024;
 
@@ -49,6 +47,7 @@ export type ProposalsOptions = {
   readonly now: () => number;
   readonly timeoutMs: number;
   readonly maxPending: number;
+  readonly slowBytesPerMs: number;
   readonly propose: (data: Uint8Array, term: number | undefined, done: ProposalDone) => Proposal;
   /** Decides whether a command with these conditions may be proposed now. */
   readonly check: (conditions: Conditions, requestedAt: number) => Verdict;
@@ -163,7 +162,7 @@ export class Proposals<Result> {
   #retryMs({ data }: Waiter<Result>): number {
     return (
       RETRY_MS +
-      Math.min(Math.floor(data.length / SLOW_BYTES_PER_MS), Math.max(0, this.#options.timeoutMs - 2 * RETRY_MS))
+      Math.min(Math.floor(data.length / this.#options.slowBytesPerMs), Math.max(0, this.#options.timeoutMs - 2 * RETRY_MS))
     );
   }
 

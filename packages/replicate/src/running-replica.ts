@@ -87,6 +87,7 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
       now: host.now,
       timeoutMs,
       maxPending: host.limits.pendingCommands,
+      slowBytesPerMs: host.limits.slowBytesPerMs,
       propose: (data, term, done) =>
         term === undefined ? this.member.node.propose(data, done) : this.member.node.proposeAsLeader(data, term, done),
       check: (conditions, requestedAt) =>

@@ -36,6 +36,10 @@ export class MemoryDisk implements Disk {
   readonly operations: DiskOperation[] = [];
   /** Injects `IoFailed`: true fails the operation without effect, and a number fails a write after that many bytes. */
   fails: (operation: DiskOperation) => boolean | number = () => false;
+  /** A write that would make all files together larger stores what fits, and fails with `NoSpace`. */
+  capacityBytes: number = Number.POSITIVE_INFINITY;
+  /** Called before such a write. */
+  onFull: (path: string, missingBytes: number) => void = () => {};
   readonly #options: MemoryDiskOptions;
   readonly #keptOperations: number;
   #begun = 0;
@@ -56,6 +60,11 @@ export class MemoryDisk implements Disk {
   /** The number of operations started so far, recorded or not. */
   get begun(): number {
     return this.#begun;
+  }
+
+  get freeBytes(): number {
+    const { capacityBytes } = this;
+    return capacityBytes === Number.POSITIVE_INFINITY ? capacityBytes : Math.max(0, capacityBytes - sizeOf(this.#root));
   }
 
   /** Cuts the power after this many more operations; Infinity for never. */
@@ -204,7 +213,7 @@ export class MemoryDisk implements Disk {
       write: (bytes, position) => {
         use();
         const verdict = this.#verdict({ kind: "write", path: file.path, length: bytes.length });
-        if (verdict === false) return file.write(bytes, position);
+        if (verdict === false) return this.#write(file, bytes, position);
         if (verdict !== true) file.write(bytes.subarray(0, wholeSectors(position, verdict)), position);
         throw failure("IoFailed", path);
       },
@@ -224,6 +233,14 @@ export class MemoryDisk implements Disk {
         isOpen = false;
       },
     };
+  }
+
+  #write(file: MemoryFile, bytes: Uint8Array, position: number): void {
+    const missing = position + bytes.length - file.size - this.freeBytes;
+    if (missing <= 0) return file.write(bytes, position);
+    this.onFull(file.path, missing);
+    file.write(bytes.subarray(0, wholeSectors(position, bytes.length - missing)), position);
+    throw failure("NoSpace", file.path);
   }
 
   #next(root: DirNode): MemoryDisk {
@@ -290,10 +307,14 @@ function wholeSectors(position: number, length: number): number {
   return Math.max(0, length - ((position + length) % SECTOR_BYTES));
 }
 
+function sizeOf(node: Node): number {
+  return isFile(node) ? node.size : [...node.live.values()].reduce((sum, child) => sum + sizeOf(child), 0);
+}
+
 function partsOf(path: string): string[] {
   return path.split("/").filter((part) => part !== "" && part !== ".");
 }
 
-function failure(code: "NotFound" | "Exists" | "IoFailed", path: string): Error {
+function failure(code: "NotFound" | "Exists" | "IoFailed" | "NoSpace", path: string): Error {
   return new CodedError(`${path}: ${code}`, { code });
 }

@@ -1,5 +1,5 @@
 /** The programs on the replicas, which make every public call, and check what it gives them. */
-import { messageOf } from "@quorate/base";
+import { hasCode, messageOf } from "@quorate/base";
 import { BackupReader } from "../../backup-format.ts";
 import { ReplicaError } from "../../errors.ts";
 import type { CallOptions } from "../../replica.ts";
@@ -39,7 +39,7 @@ export class Callers {
     const controller = context.goesWrong(context.plan.abortRate) ? new AbortController() : undefined;
     if (controller !== undefined) run.loop.after(context.delay(500), () => controller.abort());
     const failed = (error: unknown): void => {
-      if (!(error instanceof ReplicaError) && !messageOf(error).includes(INJECTED))
+      if (!(error instanceof ReplicaError) && !hasCode(error, "NoSpace") && !messageOf(error).includes(INJECTED))
         context.fail("progress", `${call}() at replica ${run.id} fails with: ${messageOf(error)}`);
     };
     this.#pending.add(pending);

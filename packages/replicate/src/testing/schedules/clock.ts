@@ -7,6 +7,7 @@ export class Clock {
   nowMs = 0;
   /** The next event is last. Events of the same time run in the order in which they were added. */
   readonly #events: Event[] = [];
+  #realWork: Promise<unknown> | undefined;
 
   at(atMs: number, run: () => void): void {
     const events = this.#events;
@@ -29,6 +30,12 @@ export class Clock {
     return true;
   }
 
+  /** Stops the simulated time while some work takes real time. */
+  outside<T>(work: Promise<T>): Promise<T> {
+    this.#realWork = work;
+    return work;
+  }
+
   /** Runs events until `isDone` returns true. */
   run(isDone: () => boolean): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -37,6 +44,11 @@ export class Clock {
       const next = (): void => process.nextTick(step);
       const step = (): void => {
         if (isDone()) return resolve();
+        if (this.#realWork !== undefined) {
+          this.#realWork.then(next, reject);
+          this.#realWork = undefined;
+          return;
+        }
         const event = this.#events.pop();
         if (event === undefined) return reject(new Error("the schedule waits for something that cannot happen"));
         this.nowMs = Math.max(this.nowMs, event.atMs);

@@ -4,6 +4,10 @@ import { Rejection, ReplicaError } from "../../errors.ts";
 import type { CallOptions } from "../../replica.ts";
 import type { Fleet, Serving } from "./fleet.ts";
 import type { Command } from "./journal.ts";
+import { type Copy, countRetained, withCopy } from "./meters.ts";
+
+/** V8 itself can keep a few dead objects, for example in the registers of a suspended function. */
+const MAX_RETAINED = 4;
 
 export class Commands {
   /** All commands of the schedule, by number. */
@@ -11,6 +15,9 @@ export class Commands {
   readonly #fleet: Fleet;
   /** The errors that said that a call has changed nothing, by the number of its command. */
   readonly #denials = new Map<number, string>();
+  /** The copies of the commands whose callers gave up before raft had them. */
+  readonly #abandoned: { readonly run: Serving; readonly copy: Copy; readonly atMs: number }[] = [];
+  readonly #pendingBytes = new Map<Serving, number>();
 
   constructor(fleet: Fleet, earlier: readonly Command[]) {
     this.#fleet = fleet;
@@ -38,12 +45,11 @@ export class Commands {
     const { id, version, term } = command;
     const { voters } = this.#fleet.ledger;
     this.all.push(command);
+    const proposer = term === undefined ? run.replica : run.task!;
+    const [result, copy] = withCopy(() => proposer.propose(command, { ...options, id, version }));
+    if (copy !== undefined) this.#countPending(run, copy, result);
     try {
-      const position = await (term === undefined ? run.replica : run.task!).propose(command, {
-        ...options,
-        id,
-        version,
-      });
+      const position = await result;
       this.#checkResult(command, position, false);
       if (version !== undefined) this.#checkVersions(command, voters);
       return true;
@@ -53,11 +59,39 @@ export class Commands {
     }
   }
 
+  async checkAbandoned(): Promise<void> {
+    const { context } = this.#fleet;
+    const copies = this.#abandoned
+      .splice(0)
+      .filter(({ run, atMs }) => run.loop.isAlive && atMs < context.clock.nowMs - 500)
+      .map(({ copy }) => copy);
+    if (copies.length <= MAX_RETAINED) return;
+    context.note("abandoned commands", copies.length);
+    if ((await context.clock.outside(countRetained(copies))) > MAX_RETAINED)
+      context.fail("memory", "commands that were never proposed stay in memory after their callers have given up");
+  }
+
   checkDenials(): void {
     const { context, ledger } = this.#fleet;
     for (const { n } of ledger.applied)
       if (this.#denials.has(n))
         context.fail("outcomes", `command ${n} is applied, although its caller got: ${this.#denials.get(n)}`);
+  }
+
+  #countPending(run: Serving, copy: Copy, result: Promise<unknown>): void {
+    const { context } = this.#fleet;
+    const add = (bytes: number): unknown => this.#pendingBytes.set(run, (this.#pendingBytes.get(run) ?? 0) + bytes);
+    add(copy.bytes);
+    // The promises of the calls that have just ended settle first.
+    run.loop.nextTurn(() => {
+      if (this.#pendingBytes.get(run)! > context.plan.limits.pendingBytes + 2 * copy.bytes)
+        context.fail("memory", `replica ${run.id} holds ${this.#pendingBytes.get(run)} bytes of pending commands`);
+    });
+    const failed = (error: unknown): void => {
+      add(-copy.bytes);
+      if (messageOf(error).includes("was not proposed")) this.#abandoned.push({ run, copy, atMs: run.loop.now() });
+    };
+    result.then(() => add(-copy.bytes), failed);
   }
 
   #checkResult(command: Command, position: number, isRejected: boolean): void {

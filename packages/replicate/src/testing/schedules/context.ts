@@ -4,7 +4,7 @@ import { Clock } from "./clock.ts";
 import { drawPlan, type Plan } from "./plan.ts";
 
 /** The promises of the README, which lists them in its section "Guarantees". */
-export type Rule = "reads" | "outcomes" | "states" | "members" | "progress";
+export type Rule = "reads" | "outcomes" | "states" | "members" | "progress" | "load" | "leaders" | "memory" | "disk";
 
 export type Finding = { readonly seed: number; readonly rule: Rule; readonly sentence: string };
 
@@ -21,8 +21,8 @@ export class Context {
   readonly plan: Plan;
   readonly watcher: Watcher;
   finding: Finding | undefined;
-  /** While this is true, nothing is slow, lost or broken. */
-  isCalm = false;
+  /** With "calm", nothing is slow, lost or broken. With "scarce", only the resources of the plan are limited. */
+  conditions: "faulty" | "scarce" | "calm" = "faulty";
   readonly #seed: number;
 
   constructor(seed: number, watcher: Watcher) {
@@ -30,6 +30,11 @@ export class Context {
     this.prng = new Prng(seed);
     this.plan = drawPlan(this.prng.fork("plan"));
     this.watcher = watcher;
+  }
+
+  /** True while no fault occurs. */
+  get isCalm(): boolean {
+    return this.conditions !== "faulty";
   }
 
   fail(rule: Rule, sentence: string): void {

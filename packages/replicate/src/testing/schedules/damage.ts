@@ -1,11 +1,11 @@
 /** Damages the folder of a stopped replica, and tells what a folder still holds. */
 import { type Prng, silentLogger } from "@quorate/base";
-import { dataDir, decodeSnapshotFile, MemberStorage, parseSnapFileName } from "@quorate/storage";
+import { type DataDir, dataDir, decodeSnapshotFile, MemberStorage, parseSnapFileName } from "@quorate/storage";
 import type { MemoryDisk } from "@quorate/testkit";
 import type { Restored } from "../../ports.ts";
 
 export const FOLDER = "/data";
-const DIR = dataDir(FOLDER);
+export const DIR: DataDir = dataDir(FOLDER);
 export const PEERS: string = `${DIR.snap}/peers`;
 
 /** What a replica has promised to keep. */

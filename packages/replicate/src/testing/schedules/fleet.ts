@@ -1,4 +1,5 @@
 /** The sites and the network of one cluster. A restore or a recovery begins a new fleet. */
+import type { Message } from "@quorate/proto";
 import type { Replica } from "../../replica.ts";
 import { url } from "../cluster.ts";
 import type { Context } from "./context.ts";
@@ -25,6 +26,7 @@ export class Fleet {
   readonly sites: Map<number, Site> = new Map();
   /** When each replica sent the newest message that has reached another. */
   readonly respondedMs: Map<number, number> = new Map();
+  onSent: (from: number, message: Message) => void = () => {};
   readonly #losses: Losses;
 
   constructor(context: Context, name: string, voters: number) {
@@ -35,6 +37,7 @@ export class Fleet {
     this.#losses = new Losses(context, this.sites);
     this.network = new Network(context, {
       mayConnect: (from, to) => this.#losses.mayConnect(from, to),
+      onSent: (from, message) => this.onSent(from, message),
       onDelivered: (from, message, sentMs) => {
         this.respondedMs.set(from, Math.max(sentMs, this.respondedMs.get(from) ?? 0));
         this.#losses.delivered(from, message, sentMs);
@@ -63,6 +66,11 @@ export class Fleet {
     return [...this.sites.values()]
       .map(({ run }) => run)
       .filter((run): run is Serving => run?.replica !== undefined && run.remains === undefined && !run.isMisconfigured);
+  }
+
+  /** The serving processes that belong to the cluster. */
+  get members(): Serving[] {
+    return this.serving.filter(({ id }) => this.ledger.members.urls.has(BigInt(id)));
   }
 
   /** The process whose leader task is running. If there are several, it is the one with the highest term. */

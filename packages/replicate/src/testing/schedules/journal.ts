@@ -19,12 +19,18 @@ export type Command = {
   readonly isRejected?: true | undefined;
   /** The term of the leader task that proposed the command. */
   readonly term?: number | undefined;
+  /** The time that `apply` takes on the slowest replica or, with `isEven`, on all. */
+  readonly ms?: number;
+  readonly isEven?: true;
+  readonly pad?: string;
 };
 
 export type JournalDeps = {
   readonly context: Context;
   readonly loop: EventLoop;
   readonly version: number;
+  /** How many times faster than the slowest replica this one applies a command. */
+  readonly speed?: number;
   /** Called before the command is added to the state. */
   readonly onApply?: (command: Command, index: number) => void;
 };
@@ -57,7 +63,7 @@ export class Journal {
   }
 
   #apply(command: Command, index: number): number {
-    const { context, loop, version, onApply } = this.#deps;
+    const { context, loop, version, speed = 1, onApply } = this.#deps;
     this.#checkWhole("apply");
     if ((command.version ?? 1) > version) throw new Error("an unknown kind of command");
     if (context.goesWrong(context.plan.applyFailRate)) {
@@ -65,7 +71,8 @@ export class Journal {
       throw new Error(INJECTED);
     }
     onApply?.(command, index);
-    loop.block(context.delay(context.plan.applyMs));
+    if (command.ms === undefined) loop.block(context.conditions === "scarce" ? 0 : context.delay(context.plan.applyMs));
+    else if (context.conditions !== "calm") loop.block(command.isEven ? command.ms : command.ms / speed);
     const position = this.state.push(command.n) - 1;
     if (command.isRejected) throw new Rejection(`${position}`);
     return position;
@@ -76,7 +83,7 @@ export class Journal {
     const { prng, plan } = context;
     this.#checkWhole("snapshot");
     const list = version > 1 ? { newestFirst: this.state.toReversed() } : { oldestFirst: this.state };
-    const bytes = toJson({ ...list, padding: " ".repeat(prng.below(30)) });
+    const bytes = toJson({ ...list, padding: " ".repeat(prng.below(30) + (plan.scarcity.disks?.ballast ?? 0)) });
     if (prng.chance(0.5)) return this.#inChunks(bytes);
     return prng.chance(0.5) ? bytes : this.#pause(plan.snapshotMs).then(() => bytes);
   }

@@ -31,6 +31,7 @@ export class MemberChanges {
     const request: Request = { kind, id, calledMs: context.clock.nowMs };
     this.#requests.push(request);
     context.print(`${kind} ${id} at ${caller}`);
+    if (kind === "adding" && id >= this.unusedId) this.#maybeStartEarly(id);
     try {
       await (kind === "adding" ? replica.addMember(id, url(id), options) : replica.removeMember(id, options));
       const { urls, removed } = ledger.members;
@@ -51,6 +52,15 @@ export class MemberChanges {
         );
   }
 
+  /** The operator starts the new replica too early, and deletes its folder when it has been added. */
+  #maybeStartEarly(id: number): void {
+    const { context, sites } = this.#fleet;
+    const { earlyStartRate } = context.plan.scarcity;
+    if (earlyStartRate === 0 || sites.has(id) || !context.goesWrong(earlyStartRate)) return;
+    context.note("early start", id);
+    this.#fleet.add(id).start();
+  }
+
   #committed({ type, nodeId, id: changeId }: ConfChange, by: number): void {
     const { context, ledger, respondedMs, founders } = this.#fleet;
     const id = Number(nodeId);
@@ -69,6 +79,8 @@ export class MemberChanges {
         "members",
         `${kind} member ${id} leaves the voters ${voters}, of which only [${responders}] responded`,
       );
+    if (kind === "adding") this.#fleet.sites.get(id)?.retire();
+    if (kind === "adding") this.#fleet.sites.delete(id);
     if (kind === "removing" || (!voters.includes(id) && context.goesWrong(context.plan.absentRate))) return;
     const site = this.#fleet.add(id);
     context.clock.at(context.clock.nowMs + context.delay(context.plan.faultMs), () => site.start());

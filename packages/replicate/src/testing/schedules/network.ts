@@ -1,11 +1,24 @@
 /**
  * The simulated network, which behaves like the HTTP transport. Each link has its own delay, and keeps the order of its
  * messages. A snapshot has a connection of its own, so it can overlap with others and outlive its sender's leadership.
+ *
+ * If links are scarce, each has a rate, and only the messages that share a stream in `rafthttp` keep their order.
  */
-import { type Message, MessageType } from "@quorate/proto";
+import { type Message, MessageType, sizeMessage } from "@quorate/proto";
+import { payloadsSize } from "@quorate/raft";
+import { pickChannel } from "@quorate/rafthttp";
 import type { OpenTransport, Receiver, StateSink } from "../../ports.ts";
 import type { EventLoop } from "./clock.ts";
 import type { Context } from "./context.ts";
+import { entriesReadBy } from "./meters.ts";
+import { SCALE } from "./scarcity.ts";
+import { ThinLink } from "./thin-link.ts";
+
+const STREAMS = { msgapp: true, message: true };
+/** The work for one message must not grow with the log. */
+const MAX_ENTRIES_READ = 10;
+/** While a cluster is checked under load, its links delay by no more than this. */
+const LOADED_DELAY_MS = 15;
 
 type Endpoint = {
   readonly id: number;
@@ -17,10 +30,16 @@ type Endpoint = {
   readonly incoming: Set<() => void>;
 };
 
-type Link = { readonly delayMs: number; lastArrivalMs: number; cutUntilMs: number };
+type Link = {
+  readonly delayMs: number;
+  readonly thin: ThinLink | undefined;
+  lastArrivalMs: number;
+  cutUntilMs: number;
+};
 
 export type NetworkDeps = {
   readonly mayConnect: (from: number, to: number) => boolean;
+  readonly onSent: (from: number, message: Message) => void;
   readonly onDelivered: (from: number, message: Message, sentMs: number) => void;
 };
 
@@ -61,6 +80,8 @@ export class Network {
     if (closed === undefined) return;
     this.#endpoints.delete(id);
     for (const fail of closed.incoming) fail();
+    for (const link of [...(this.#links[id] ?? []), ...this.#links.map((links) => links[id])])
+      if (!isNoticed) for (const stream of Object.keys(STREAMS)) link?.thin?.drop(stream);
     for (const peer of isNoticed ? this.#endpoints.values() : [])
       if (this.#isUp(id, peer.id)) this.#carry(closed, peer, () => peer.receiver.reportDown?.(BigInt(id)));
   }
@@ -72,8 +93,21 @@ export class Network {
   #link(from: number, to: number): Link {
     const { plan, prng } = this.#context;
     this.#links[from] ??= [];
-    this.#links[from][to] ??= { delayMs: prng.below(prng.pick([2, plan.linkMs])), lastArrivalMs: 0, cutUntilMs: 0 };
+    this.#links[from][to] ??= {
+      delayMs: prng.below(prng.pick([2, plan.linkMs])),
+      thin: this.#newThinLink(),
+      lastArrivalMs: 0,
+      cutUntilMs: 0,
+    };
     return this.#links[from][to];
+  }
+
+  #newThinLink(): ThinLink | undefined {
+    const context = this.#context;
+    const { links } = context.plan.scarcity;
+    if (links === undefined) return undefined;
+    const bytesPerMs = links.bytesPerMs * context.prng.pick([1, 1, 1, 2]);
+    return new ThinLink(context.clock, () => (context.conditions === "calm" ? 1e6 : bytesPerMs));
   }
 
   #isUp(from: number, to: number): boolean {
@@ -91,20 +125,30 @@ export class Network {
   }
 
   #carry(from: Endpoint, to: Endpoint, arrive: () => void): void {
-    const { clock, isCalm } = this.#context;
+    const { clock, conditions, plan } = this.#context;
     const link = this.#link(from.id, to.id);
-    link.lastArrivalMs = Math.max(link.lastArrivalMs, clock.nowMs + 1 + (isCalm ? 0 : link.delayMs));
+    const delayMs = { faulty: link.delayMs, scarce: Math.min(link.delayMs, LOADED_DELAY_MS), calm: 0 }[conditions];
+    const routerMs = link.thin?.isBusy ? (plan.scarcity.links?.routerMs ?? 0) : 0;
+    link.lastArrivalMs = Math.max(link.lastArrivalMs, clock.nowMs + 1 + delayMs + routerMs);
     clock.at(link.lastArrivalMs, () => to.loop.post(() => this.#isOpen(to) && arrive()));
   }
 
   #send(from: Endpoint, message: Message): void {
     const to = this.#dial(from, message.to);
     if (to === undefined) return from.receiver.reportUnreachable(message.to);
-    const {
-      clock: { nowMs },
-      plan,
-    } = this.#context;
-    if (!this.#context.goesWrong(plan.lossRate)) this.#carry(from, to, () => this.#deliver(from, to, message, nowMs));
+    const { clock, plan, isCalm } = this.#context;
+    const { nowMs } = clock;
+    const { thin } = this.#link(from.id, to.id);
+    const carry = (): void => this.#carry(from, to, () => this.#deliver(from, to, message, nowMs));
+    this.#deps.onSent(from.id, message);
+    if (this.#context.goesWrong(plan.lossRate)) return;
+    if (thin === undefined) return carry();
+    const stream = pickChannel(message, STREAMS);
+    if (!isCalm && thin.queued(stream) >= plan.scarcity.links!.queue) {
+      this.#context.note("full stream");
+      return from.receiver.reportUnreachable(message.to);
+    }
+    thin.send(stream, sizeMessage(message) + (SCALE - 1) * payloadsSize(message.entries), carry);
   }
 
   #deliver(from: Endpoint, to: Endpoint, message: Message, sentMs: number): boolean {
@@ -114,7 +158,8 @@ export class Network {
     }
     to.peers.add(BigInt(from.id));
     try {
-      to.receiver.process(message);
+      const count = entriesReadBy(() => to.receiver.process(message));
+      if (count > MAX_ENTRIES_READ) this.#context.fail("load", `replica ${to.id} reads ${count} entries for one message`);
     } catch (error) {
       // A replica that is starting or stopping refuses messages with a coded error.
       if (!("code" in (error as object))) throw error;
@@ -146,6 +191,7 @@ export class Network {
       const isBroken = context.goesWrong(this.#isUp(from.id, to.id) ? context.plan.breakRate : 0.2);
       if (isBroken || !this.#isOpen(to)) throw new Error("the connection broke");
     };
+    const { thin } = this.#link(from.id, to.id);
     let sink: StateSink | undefined;
     try {
       const chunks: Uint8Array[] = [];
@@ -153,6 +199,7 @@ export class Network {
       await travel();
       for (const chunk of chunks) {
         sink ??= await to.receiver.createState!(message.snapshot!.metadata.index);
+        if (thin !== undefined) await new Promise<void>((sent) => thin.send(message, SCALE * chunk.length, sent));
         await sink.write(chunk);
         chunk.fill(0);
         await travel();

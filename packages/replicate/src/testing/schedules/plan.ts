@@ -1,6 +1,7 @@
 /** Draws what a seed's schedule is like: its cluster, its limits, and which faults and calls happen how often. */
 import type { Prng } from "@quorate/base";
 import { LIMITS, type Limits } from "../../limits.ts";
+import { drawScarcity, limitsFor, type Scarcity } from "./scarcity.ts";
 
 export const CALLS = [
   "propose",
@@ -72,9 +73,25 @@ export type Plan = {
   readonly lateStep: number;
   /** The late member's operator lists other first members. */
   readonly hasWrongMembers: boolean;
+  readonly scarcity: Scarcity;
 };
 
 export function drawPlan(prng: Prng): Plan {
+  const own = prng.fork("scarcity");
+  const scarcity = drawScarcity(own);
+  const plan = drawFaults(prng);
+  const { demand, disks } = scarcity;
+  const loadOptions = { snapshotEvery: own.pick([100, undefined]), snapshotEveryBytes: 1 << 26, timeoutMs: 7_000 };
+  return {
+    ...plan,
+    scarcity,
+    limits: { ...plan.limits, ...limitsFor(scarcity, own) },
+    options: demand ? loadOptions : plan.options,
+    log: disks ? { ...plan.log, segmentSizeBytes: 1_024 } : plan.log,
+  };
+}
+
+function drawFaults(prng: Prng): Omit<Plan, "scarcity"> {
   const weighted = <T>(kinds: readonly T[]): T[] =>
     kinds.flatMap((kind) => new Array<T>(prng.pick([0, 0, 1, 1, 4])).fill(kind));
   const changesMembers = prng.chance(0.6);
@@ -124,7 +141,7 @@ export function drawPlan(prng: Prng): Plan {
 }
 
 function drawLimits(prng: Prng): Limits {
-  const tiny: Record<keyof Limits, readonly number[]> = {
+  const tiny = {
     commandIds: [4, 8, 16],
     sessions: [1, 2, 4],
     resultLength: [12, 30, 60],
@@ -148,6 +165,6 @@ function drawLimits(prng: Prng): Limits {
     blockBytes: [40, 80, 160],
   };
   const limits = { ...LIMITS };
-  for (const name of Object.keys(tiny) as (keyof Limits)[]) limits[name] = prng.pick([...tiny[name], LIMITS[name]]);
+  for (const name of Object.keys(tiny) as (keyof typeof tiny)[]) limits[name] = prng.pick([...tiny[name], LIMITS[name]]);
   return limits;
 }

@@ -12,9 +12,12 @@ export async function checkRecovery(fleet: Fleet, callers: Callers): Promise<voi
   const { context } = fleet;
   const { clock } = context;
   const endMs = clock.nowMs + RECOVERY_MS;
-  context.isCalm = true;
+  context.conditions = "calm";
   context.note("the faults end");
-  for (const site of fleet.sites.values()) site.disk.armPowerLoss(Number.POSITIVE_INFINITY);
+  for (const site of fleet.sites.values()) {
+    site.disk.armPowerLoss(Number.POSITIVE_INFINITY);
+    site.resizeDisk(Number.POSITIVE_INFINITY);
+  }
   for (;;) {
     for (const site of fleet.sites.values()) await attend(fleet, callers, site);
     const problem = waitingFor(fleet, callers) ?? (await tryCalls(fleet, callers));
@@ -24,7 +27,7 @@ export async function checkRecovery(fleet: Fleet, callers: Callers): Promise<voi
   }
   callers.commands.checkDenials();
   callers.changes.checkDenials();
-  context.isCalm = false;
+  context.conditions = "faulty";
 }
 
 /** Starts a replica. One that has lost data is replaced if the others can do that, or gets its folder back. */
@@ -89,6 +92,9 @@ async function unlessExited<T>({ context }: Fleet, { loop }: Serving, call: Prom
 export async function checkHandover(fleet: Fleet, callers: Callers): Promise<void> {
   const { context, ledger } = fleet;
   const { voters, committed } = ledger;
+  const { demand, disks } = context.plan.scarcity;
+  // A command would wait for the backlog, or find a full disk.
+  if (demand !== undefined || disks !== undefined) return;
   // A replica that is still starting votes too.
   const staying = [...fleet.sites.values()]
     .flatMap(({ run, undamaged }) => (run && !undamaged && !run.isMisconfigured ? [run] : []))
@@ -97,7 +103,7 @@ export async function checkHandover(fleet: Fleet, callers: Callers): Promise<voi
   const isChanging = callers.pending.some((call) => call === "removeMember" || call === "transferLeadership");
   if (staying.length <= voters.length / 2 || !hasCurrent || isChanging) return;
   context.note("handover");
-  context.isCalm = true;
+  context.conditions = "calm";
   let hasServed = false;
   const isOver = (): boolean => {
     const { leading } = fleet;
@@ -113,5 +119,5 @@ export async function checkHandover(fleet: Fleet, callers: Callers): Promise<voi
   };
   if (!(await context.clock.within(HANDOVER_MS, isOver)))
     context.fail("progress", `no leader task serves ${HANDOVER_MS} ms after a planned stop\n${fleet.describe()}`);
-  context.isCalm = false;
+  context.conditions = "faulty";
 }

@@ -7,6 +7,8 @@ import { Callers } from "./callers.ts";
 import { Context, type Finding, type Watcher } from "./context.ts";
 import { beginAgain } from "./disaster.ts";
 import { Fleet, membersOf } from "./fleet.ts";
+import { Load } from "./load.ts";
+import { Overload } from "./overload.ts";
 import type { Fault } from "./plan.ts";
 import { checkHandover, checkRecovery } from "./progress.ts";
 import type { Site } from "./site.ts";
@@ -30,6 +32,8 @@ async function play(context: Context): Promise<void> {
   const { plan, prng } = context;
   const first = new Schedule(new Fleet(context, "first", plan.voters));
   await first.run(plan.steps);
+  const { demand } = plan.scarcity;
+  if (demand !== undefined) return new Overload(first.fleet, first.callers.commands, demand).run();
   if (!plan.hasDisaster) return;
   await first.takeSteps(prng.below(30));
   await new Schedule(await beginAgain(first.fleet, first.callers), first).run(30);
@@ -53,9 +57,14 @@ class Schedule {
     if (late !== undefined) late.service = "retired";
     for (const site of sites.values()) site.start();
     if (context.prng.chance(0.8)) await context.clock.within(3_000, () => this.fleet.leading !== undefined);
+    const { demand } = context.plan.scarcity;
+    const load = demand && context.prng.chance(0.5) ? new Load(this.fleet, this.callers.commands, demand) : undefined;
+    load?.start();
     await this.takeSteps(Math.min(lateStep, steps));
     if (late !== undefined) this.#startLate(late);
     await this.takeSteps(steps - lateStep);
+    load?.stop();
+    await this.callers.commands.checkAbandoned();
     // Pauses add up, and the time for the recovery begins only when the last fault has ended.
     await context.clock.sleep(Math.max(0, this.#hangsUntilMs - context.clock.nowMs));
     await checkRecovery(this.fleet, this.callers);

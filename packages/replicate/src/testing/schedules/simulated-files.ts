@@ -2,7 +2,7 @@
  * A `FileSystem` on testkit's disk. The WAL, the storage thread's order of work and the file sinks are the shipped
  * code. Every operation takes time, and the process can crash before any of them.
  */
-import { concatBytes } from "@quorate/base";
+import { concatBytes, hasCode } from "@quorate/base";
 import {
   type DurableStorage,
   LogRequests,
@@ -91,7 +91,12 @@ function sinkFiles(drive: Drive, number: number, fails: boolean): SinkFiles {
       const file = await perform(drive, () => disk.open(own(path), "create"));
       const write = (bytes: Uint8Array, position: number) => {
         if (fails) throw new Error(INJECTED);
-        file.write(bytes, position);
+        // Node's own code for a full disk, which the sink translates.
+        try {
+          file.write(bytes, position);
+        } catch (error) {
+          throw hasCode(error, "NoSpace") ? Object.assign(new Error("no space left"), { code: "ENOSPC" }) : error;
+        }
         return { bytesWritten: bytes.length };
       };
       return {

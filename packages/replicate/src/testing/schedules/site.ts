@@ -22,6 +22,7 @@ import {
   snapshotIndexOf,
   withSnapshotsOf,
 } from "./damage.ts";
+import { judgeFullDisk } from "./full-disk.ts";
 import { type Command, Journal } from "./journal.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Network } from "./network.ts";
@@ -44,6 +45,9 @@ export type Run = {
   /** The process has other first members than its cluster, so it must never take part. */
   readonly isMisconfigured: boolean;
   hasWritten?: true;
+  hasFilledDisk?: true;
+  /** The last index that the replica has released. It is undefined until the storage is open. */
+  released?: number;
   /** What the replica has left, if it has opened a folder that lacks some of its promises. */
   remains?: Promised | undefined;
 };
@@ -75,6 +79,8 @@ export class Site {
   wrongMembers: Record<number, string> | undefined;
   readonly #deps: SiteDeps;
   readonly #hasStates: boolean;
+  readonly #speed: number;
+  #diskBytes: number;
 
   constructor(id: number, deps: SiteDeps) {
     const { prng, plan } = deps.context;
@@ -82,6 +88,14 @@ export class Site {
     this.#deps = deps;
     this.version = prng.chance(plan.newVersionRate) ? 2 : 1;
     this.#hasStates = !prng.chance(plan.plainRate);
+    const { cpu, disks } = plan.scarcity;
+    this.#speed = cpu === undefined ? 1 : prng.pick([1, cpu.spread]);
+    this.#diskBytes = disks === undefined || deps.context.isCalm ? Number.POSITIVE_INFINITY : disks.bytes;
+  }
+
+  resizeDisk(bytes: number): void {
+    this.#diskBytes = bytes;
+    this.disk.capacityBytes = bytes;
   }
 
   start(): void {
@@ -98,11 +112,13 @@ export class Site {
       loop,
       startedMs: loop.now(),
       files: filesOn(this.disk),
-      journal: new Journal({ context, loop, version, onApply }),
+      journal: new Journal({ context, loop, version, speed: this.#speed, onApply }),
       isStopping: false,
       isMisconfigured: wrongMembers !== undefined,
     };
     this.run = run;
+    this.disk.capacityBytes = this.#diskBytes;
+    this.disk.onFull = (path, missing) => this.#diskIsFull(run, path, missing);
     context.note("start", `${id} with version ${version}`);
     const options: ReplicaOptions<number, Command> = {
       id,
@@ -206,6 +222,7 @@ export class Site {
     const open = this.storageOn(run.loop);
     return async (owner) => {
       const storage = await open(owner);
+      run.released = 0;
       const found = promisedIn(storage.restored);
       run.remains = this.undamaged && !run.hasWritten && hasLost(this.undamaged, storage.restored) ? found : undefined;
       if (run.remains !== undefined || run.isMisconfigured) return storage;
@@ -220,8 +237,20 @@ export class Site {
         if (this.undamaged?.exists(PEERS) === false) run.hasWritten = true;
         await storage.savePeerInfo?.(bytes);
       };
-      return { ...watched, save, savePeerInfo };
+      const release = async (index: number): Promise<void> => {
+        await storage.release(index);
+        run.released = index;
+      };
+      return { ...watched, save, savePeerInfo, release };
     };
+  }
+
+  #diskIsFull(run: Run, path: string, missing: number): void {
+    const { context } = this.#deps;
+    context.note("full disk", `${this.id}: ${path}`);
+    if (!path.endsWith(".state")) run.hasFilledDisk = true;
+    const problem = run.released === undefined ? undefined : judgeFullDisk(this.disk, path, missing, run.released);
+    if (problem !== undefined) context.fail("disk", `at replica ${this.id}, ${problem}`);
   }
 
   async #lead(run: Run, task: LeaderTerm<number, Command>): Promise<void> {
@@ -253,6 +282,7 @@ export class Site {
     const { context, ledger } = this.#deps;
     context.note(`ended with ${(error as { code?: string }).code}`, `${this.id}: ${error.message}`);
     if (error.message.includes(INJECTED)) return;
+    if (this.run?.hasFilledDisk) return this.resizeDisk(this.#diskBytes * context.prng.pick([1, 1.5]));
     if (hasCode(error, "Outdated") && this.run?.journal.machine.version === 1) this.version = 2;
     else if (ledger.members.removed.has(BigInt(this.id)) && /was removed|join: true/.test(error.message))
       this.service = "retired";

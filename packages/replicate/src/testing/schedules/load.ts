@@ -1,0 +1,97 @@
+/** Callers who offer more commands than the cluster can apply. They give up, and they retry. */
+import type { Commands } from "./commands.ts";
+import type { Fleet, Serving } from "./fleet.ts";
+import type { Command } from "./journal.ts";
+import { type Demand, PLAIN_BYTES, SCALE } from "./scarcity.ts";
+
+type Draft = Omit<Command, "n">;
+
+export class Load {
+  /** The calls whose callers have got a result. */
+  successes = 0;
+  readonly #fleet: Fleet;
+  readonly #commands: Commands;
+  readonly #demand: Demand;
+  /** Picks the replica that gets all calls, unless they go to every replica. */
+  readonly #favourite: number;
+  #failed: Draft | undefined;
+  #isStopped = false;
+
+  constructor(fleet: Fleet, commands: Commands, demand: Demand) {
+    this.#fleet = fleet;
+    this.#commands = commands;
+    this.#demand = demand;
+    this.#favourite = fleet.context.prng.below(60);
+  }
+
+  /** The time that the slowest resource needs for a mean command. It is 0 if only links are scarce and none is used. */
+  get costMs(): number {
+    const { links, cpu, commandBytes } = this.#fleet.context.plan.scarcity;
+    const linkMs = links && this.#fleet.members.length > 1 ? (commandBytes * SCALE) / links.bytesPerMs : 0;
+    return Math.max(linkMs, cpu?.applyMs ?? 0);
+  }
+
+  get patienceMs(): number {
+    return this.#demand.abortMs ?? this.#fleet.context.plan.options.timeoutMs;
+  }
+
+  start(): void {
+    const { factor, isClosed } = this.#demand;
+    const gapMs = (this.costMs || 200) / factor;
+    if (!isClosed) return void this.#arrive(gapMs);
+    for (let callers = this.patienceMs / gapMs; callers > 0; callers--) void this.#repeat();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  /** Draws a command whose size and cost are within a half of the mean. */
+  draw(): Draft {
+    const { prng, plan } = this.#fleet.context;
+    const { commandBytes, cpu } = plan.scarcity;
+    const vary = (mean: number): number => Math.round((mean * (50 + prng.below(101))) / 100);
+    return {
+      id: prng.chance(0.5) ? `${this.#commands.all.length}` : undefined,
+      ms: vary(cpu?.applyMs ?? 0),
+      pad: " ".repeat(vary(commandBytes - PLAIN_BYTES)),
+    };
+  }
+
+  pickReplica(): Serving | undefined {
+    const { members, context } = this.#fleet;
+    return this.#demand.atAllReplicas ? context.prng.pick(members) : members[this.#favourite % members.length];
+  }
+
+  async #arrive(gapMs: number): Promise<void> {
+    const { clock, prng } = this.#fleet.context;
+    while (!this.#isStopped) {
+      void this.#call();
+      await clock.sleep((gapMs * prng.below(201)) / 100);
+    }
+  }
+
+  async #repeat(): Promise<void> {
+    const { clock, prng } = this.#fleet.context;
+    while (!this.#isStopped) if (!(await this.#call())) await clock.sleep(1 + prng.below(300));
+  }
+
+  #call(): Promise<boolean> {
+    const run = this.pickReplica();
+    if (run === undefined) return Promise.resolve(false);
+    return new Promise((resolve) => run.loop.post(() => resolve(this.#propose(run))));
+  }
+
+  async #propose(run: Serving): Promise<boolean> {
+    const { abortMs } = this.#demand;
+    const draft = this.#failed ?? this.draw();
+    this.#failed = undefined;
+    const controller = abortMs === undefined ? undefined : new AbortController();
+    const cancel = controller && run.loop.after(this.patienceMs, () => controller.abort("the caller gives up"));
+    const hasResult = await this.#commands.propose(run, draft, { signal: controller?.signal });
+    cancel?.();
+    if (hasResult) this.successes++;
+    else if (draft.id !== undefined) this.#failed = draft;
+    return hasResult;
+  }
+}

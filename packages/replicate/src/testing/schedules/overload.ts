@@ -1,0 +1,166 @@
+/**
+ * Checks a healthy cluster whose resources are scarce. No fault occurs, so nothing may cause an election or be sent
+ * twice, and the callers must get most of what the slowest resource allows.
+ */
+import { type Message, MessageType } from "@quorate/proto";
+import { decodeCommand } from "../../command-codec.ts";
+import type { Commands } from "./commands.ts";
+import type { Fleet, Serving } from "./fleet.ts";
+import type { Command } from "./journal.ts";
+import { Load } from "./load.ts";
+import { type Demand, LARGEST_BYTES } from "./scarcity.ts";
+
+const MIN_SUCCESS = 0.7;
+const MAX_REPEATED = 0.1;
+/** The overload lasts this many times as long as a caller waits. */
+const PATIENCES = 6;
+const SLOW_COMMAND_MS = 3_000;
+/** What a command may take beyond its wait for the scarce resource. */
+const SLACK_MS = 1_000;
+
+export class Overload {
+  readonly #fleet: Fleet;
+  readonly #commands: Commands;
+  readonly #load: Load;
+  /** Each command that has crossed a link, with that link. */
+  readonly #crossings = new Set<string>();
+  #sentBytes = 0;
+  #repeatedBytes = 0;
+
+  constructor(fleet: Fleet, commands: Commands, demand: Demand) {
+    this.#fleet = fleet;
+    this.#commands = commands;
+    this.#load = new Load(fleet, commands, demand);
+  }
+
+  async run(): Promise<void> {
+    const fleet = this.#fleet;
+    const { context } = fleet;
+    context.conditions = "calm";
+    if (fleet.ledger.voters.length >= 3 && context.prng.chance(0.3))
+      fleet.sites.get(context.prng.pick(fleet.ledger.voters))?.retire();
+    // The calls from the time of the faults end meanwhile.
+    await context.clock.sleep(context.plan.options.timeoutMs + SLACK_MS);
+    context.conditions = "scarce";
+    fleet.onSent = (from, message) => this.#countCrossing(from, message);
+    await this.#withoutElection("single commands", () => this.#proposeOneByOne());
+    if (this.#load.costMs === 0) return;
+    await this.#withoutElection("a burst", () => this.#proposeBurst());
+    await this.#withoutElection("an overload", () => this.#overload());
+    if (this.#repeatedBytes > MAX_REPEATED * this.#sentBytes)
+      context.fail("load", `${this.#repeatedBytes} of ${this.#sentBytes} bytes of commands cross a link again`);
+    await this.#drainOrStopLeader();
+  }
+
+  async #withoutElection(what: string, work: () => Promise<void>): Promise<void> {
+    const { context } = this.#fleet;
+    const term = (): number => Math.max(...this.#fleet.members.map(({ replica }) => replica.status()?.term ?? 0));
+    await this.#untilCurrent();
+    const before = term();
+    context.note(what);
+    await work();
+    if (term() !== before) context.fail("leaders", `the term changes from ${before} to ${term()} during ${what}`);
+  }
+
+  /** Most commands are cheap. A few are as large as the links allow, or slow on all replicas alike. */
+  async #proposeOneByOne(): Promise<void> {
+    const { context, members } = this.#fleet;
+    const { links, cpu } = context.plan.scarcity;
+    const run = context.prng.pick(members);
+    for (let count = 0; count < 60; count++) {
+      const isRare = context.prng.chance(0.04);
+      const isSlow = isRare && cpu !== undefined && (links === undefined || context.prng.chance(0.5));
+      const draft = isSlow ? { ms: SLOW_COMMAND_MS, isEven: true as const } : {};
+      if (!(await this.#propose(run, isRare && !isSlow ? { pad: " ".repeat(LARGEST_BYTES) } : draft)))
+        this.#failUnlessElection(`a single command fails at replica ${run.id}`);
+      if (isRare) await this.#untilCurrent();
+    }
+  }
+
+  async #proposeBurst(): Promise<void> {
+    const { plan, prng } = this.#fleet.context;
+    const count = Math.floor((plan.options.timeoutMs * prng.pick([0.3, 0.6, 0.8])) / this.#load.costMs);
+    const calls = Array.from({ length: count }, () =>
+      this.#propose(this.#load.pickReplica()!, { ...this.#load.draw(), id: undefined }),
+    );
+    const failures = (await Promise.all(calls)).filter((hasResult) => !hasResult).length;
+    if (failures > 0) this.#failUnlessElection(`${failures} of a burst of ${count} commands fail, which all had time`);
+  }
+
+  async #overload(): Promise<void> {
+    const { context } = this.#fleet;
+    const load = this.#load;
+    const ms = PATIENCES * load.patienceMs;
+    load.start();
+    await context.clock.sleep(ms);
+    const share = (load.successes * load.costMs) / ms;
+    context.print(`share ${share.toFixed(2)}`);
+    if (share < MIN_SUCCESS)
+      this.#failUnlessElection(`calls succeed at ${Math.round(100 * share)} % of what the slowest resource allows`);
+  }
+
+  async #drainOrStopLeader(): Promise<void> {
+    const { context, members, leading, ledger, sites } = this.#fleet;
+    if (leading && members.length > ledger.voters.length / 2 + 1 && context.prng.chance(0.5)) {
+      context.note("stop under load");
+      this.#fleet.onSent = (from, message) => void this.#judgeHandover(from, message);
+      sites.get(leading.id)?.stop();
+      await context.clock.sleep(2 * this.#load.patienceMs);
+      return this.#load.stop();
+    }
+    this.#load.stop();
+    await Promise.all(members.map((run) => this.#checkDrain(run)));
+  }
+
+  /** The backlog is what callers still wait for, and the committed commands that this replica has yet to apply. */
+  async #checkDrain(run: Serving): Promise<void> {
+    const { context, ledger } = this.#fleet;
+    const { patienceMs, costMs } = this.#load;
+    const lag = ledger.committed - (run.replica.status()?.applied ?? 0);
+    const endMs = context.clock.nowMs + patienceMs + 1.2 * lag * costMs + SLACK_MS;
+    while (!(await this.#propose(run, {})) && context.clock.nowMs <= endMs) await context.clock.sleep(50);
+    if (context.clock.nowMs > endMs)
+      context.fail("load", `after the load, a command at replica ${run.id} waits for more than the backlog`);
+  }
+
+  /** A leader that hands over by itself goes on applying, which shows when it would have served. */
+  async #judgeHandover(from: number, { type, to, term }: Message): Promise<void> {
+    const { context, sites, ledger } = this.#fleet;
+    const run = sites.get(from)?.run;
+    if (type !== MessageType.MsgTimeoutNow || run === undefined || run.isStopping) return;
+    context.note("own handover", `${from} to ${to}`);
+    await context.clock.within(60_000, () => run.journal.state.length >= ledger.countBeforeTerm(term));
+    if (!(await context.clock.within(SLACK_MS, () => this.#fleet.leading !== undefined)))
+      context.fail("leaders", `replica ${from} hands over to replica ${to}, which serves later`);
+  }
+
+  #countCrossing(from: number, { type, to, entries }: Message): void {
+    for (const { data } of entries) {
+      if (!data?.length) continue;
+      const { origin, sequence } = decodeCommand(data).id;
+      const crossing = `${from} ${to} ${type} ${origin} ${sequence}`;
+      this.#sentBytes += data.length;
+      if (this.#crossings.has(crossing)) this.#repeatedBytes += data.length;
+      this.#crossings.add(crossing);
+    }
+  }
+
+  /** An election makes calls fail too, and is then the better explanation. */
+  #failUnlessElection(sentence: string): void {
+    const { context } = this.#fleet;
+    context.clock.at(context.clock.nowMs, () => context.fail("load", sentence));
+  }
+
+  #propose(run: Serving, draft: Omit<Command, "n">): Promise<boolean> {
+    return new Promise((resolve) => run.loop.post(() => resolve(this.#commands.propose(run, draft))));
+  }
+
+  async #untilCurrent(): Promise<void> {
+    const fleet = this.#fleet;
+    const { context, ledger } = fleet;
+    const isCurrent = ({ replica, loop }: Serving): boolean =>
+      replica.status()?.applied === ledger.committed && loop.now() <= context.clock.nowMs;
+    if (!(await context.clock.within(30_000, () => fleet.leading !== undefined && fleet.members.every(isCurrent))))
+      context.fail("progress", `a replica does not catch up\n${fleet.describe()}`);
+  }
+}
