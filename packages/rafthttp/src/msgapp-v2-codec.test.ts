@@ -147,6 +147,22 @@ describe("rafthttp/msgapp-v2-codec", () => {
     });
   }
 
+  const proposal = app({ type: MessageType.MsgProp, entries: [entry(0, 0, "put")] });
+
+  it("writes proposals whole, although their term and index are those of a new stream", () => {
+    const frames = encodeEach([proposal, proposal]);
+    assert.deepEqual(frames, [whole(proposal), whole(proposal)]);
+    assertSame(createDecoder().push(Buffer.concat(frames)), [proposal, proposal]);
+  });
+
+  it("writes the append after a proposal whole, because etcd's decoder has then forgotten the last append", () => {
+    const second = app({ term: 2, logTerm: 2, index: 5, entries: [entry(2, 6)], commit: 4 });
+    const third = app({ term: 2, logTerm: 2, index: 6, entries: [entry(2, 7)], commit: 5 });
+    const frames = encodeEach([base, proposal, second, third]);
+    assert.deepEqual(frames, [whole(base), whole(proposal), whole(second), shortened(third.entries, 5)]);
+    assertSame(createDecoder().push(Buffer.concat(frames)), [base, proposal, second, third]);
+  });
+
   it("shortens again after a whole append of a later term", () => {
     const messages = [
       base,

@@ -1,13 +1,15 @@
 /**
- * The codec of the msgapp stream, which carries only appends, like etcd's msgAppV2Encoder and msgAppV2Decoder. An
- * append that directly continues the previous append has a short form, with only its entries and the commit index.
+ * The codec of the msgapp stream, like etcd's msgAppV2Encoder and msgAppV2Decoder. The stream carries appends and
+ * forwarded proposals. An append that directly continues the previous append has a short form, with only its entries
+ * and the commit index.
  *
  *   | 0 |                                                              link heartbeat
  *   | 1 | count u64 | (length u64 | raftpb.Entry)* | commit u64 |      append that continues the last one
- *   | 2 | length u64 | raftpb.Message |                                any append
+ *   | 2 | length u64 | raftpb.Message |                                any message
  *
  * Both ends remember the term and last index of the previous append. For example, after an append of entries 4 and 5 in
  * term 2, an append that starts with entry 6 in the same term needs to send neither its term nor its index.
+ * etcd's decoder takes both from every message in full form, even from a proposal, so we must do the same.
  */
 import {
   type Entry,
@@ -36,7 +38,7 @@ const FrameType = { LinkHeartbeat: 0, AppEntries: 1, App: 2 } as const;
 /** Limit on the entries in one frame. It is far above the number that fit in a size-limited append. */
 const MAX_ENTRIES = 1_000_000;
 
-/** The term and last index of the previous append on the connection. Both are 0 on a new connection. */
+/** The term and last index of the previous message on the connection. Both are 0 on a new connection. */
 type Position = { term: number; index: number };
 
 /**
@@ -49,7 +51,7 @@ export function createMsgAppV2Encoder(shares = false): StreamEncoder {
     encode: (out, m) => {
       if (m === undefined) {
         out.uint8(FrameType.LinkHeartbeat);
-      } else if (m.index === position.index && m.logTerm === position.term && m.logTerm === m.term) {
+      } else if (continues(position, m)) {
         appendEntries(out, m, shares);
         position.index += m.entries.length;
       } else {
@@ -59,6 +61,12 @@ export function createMsgAppV2Encoder(shares = false): StreamEncoder {
       }
     },
   };
+}
+
+/** The short form is always decoded as a MsgApp. A proposal's term and index are 0, which can match the position. */
+function continues(position: Position, m: Message): boolean {
+  if (m.type !== MessageType.MsgApp) return false;
+  return m.index === position.index && m.logTerm === position.term && m.logTerm === m.term;
 }
 
 function appendEntries(out: OutputBuffer, m: Message, shares: boolean): void {

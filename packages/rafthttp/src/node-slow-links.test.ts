@@ -57,6 +57,30 @@ describe("rafthttp: slow links", () => {
     await until(() => to.received.length > 20, "all entries", WITHIN_MS);
   });
 
+  it("lets the response to a heartbeat overtake a large proposal, and keeps proposals in order", async (t) => {
+    const { link, from, to } = await connected(t);
+    link.shape = { bytesPerSecond: 250_000 };
+    const ends = { from: 1n, to: 2n };
+    const proposal = (bytes) =>
+      newMessage({ type: MessageType.MsgProp, ...ends, entries: [newEntry({ data: new Uint8Array(bytes) })] });
+    const response = newMessage({ type: MessageType.MsgHeartbeatResp, ...ends, term: 1 });
+    from.transport.send([proposal(1_500_000), proposal(1), response]);
+    await until(() => to.received.length > 0, "the first message", WITHIN_MS);
+    const bytesAtFirst = link.carriedBytes;
+    link.shape = {};
+    await until(() => to.received.length === 3, "all messages", WITHIN_MS);
+    assert.deepEqual(
+      to.received.map(({ type, entries }) => [type, entries[0]?.data.length]),
+      [
+        [MessageType.MsgHeartbeatResp, undefined],
+        [MessageType.MsgProp, 1_500_000],
+        [MessageType.MsgProp, 1],
+      ],
+    );
+    // The receiver handles proposals last if they arrive together with other messages, so the order proves too little.
+    assert.ok(bytesAtFirst < 1_500_000, `the response arrived after ${bytesAtFirst} bytes`);
+  });
+
   it("finds a peer active again when it sends after a failed POST", async (t) => {
     const { from } = await connected(t);
     // The receiver has no store for a backend, and refuses it.

@@ -74,6 +74,7 @@ describe("rafthttp/peer-state", () => {
     ];
     const expected = new Map<number, string[]>([
       [MessageType.MsgApp, ["msgapp", "msgapp", "message", "pipeline"]],
+      [MessageType.MsgProp, ["msgapp", "msgapp", "message", "pipeline"]],
       [MessageType.MsgSnap, ["pipeline", "pipeline", "pipeline", "pipeline"]],
     ]);
 

@@ -88,12 +88,17 @@ export class PeerStatus {
 export type Channel = "msgapp" | "message" | "pipeline";
 
 /**
- * Chooses the channel for a message. A snapshot always uses the pipeline (one POST per message). An append uses the
- * msgapp stream if that is connected. Everything else uses the message stream, or the pipeline while that stream is
- * down.
+ * Chooses the channel for a message. A snapshot always uses the pipeline (one POST per message). An append or a
+ * forwarded proposal uses the msgapp stream if that is connected. Everything else uses the message stream, or the
+ * pipeline while that stream is down.
+ *
+ * etcd forwards proposals on the message stream. On a thin link, a large proposal then delays the follower's responses
+ * to heartbeats until the leader steps down. The msgapp stream from a follower to its leader is otherwise idle. Small
+ * proposals use it too, so that they do not overtake large ones.
  */
 export function pickChannel(m: Message, isWorking: { readonly msgapp: boolean; readonly message: boolean }): Channel {
   if (m.type === MessageType.MsgSnap) return "pipeline";
-  if (m.type === MessageType.MsgApp && isWorking.msgapp) return "msgapp";
+  const mayBeLarge = m.type === MessageType.MsgApp || m.type === MessageType.MsgProp;
+  if (mayBeLarge && isWorking.msgapp) return "msgapp";
   return isWorking.message ? "message" : "pipeline";
 }

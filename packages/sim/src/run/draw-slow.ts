@@ -68,7 +68,7 @@ export function drawSlow(prng: Prng, hint: PlanHint): PlanHint {
   const electionTicks = Math.max(10, Math.ceil((2 * delayMs * between(prng, 4, 7)) / tickMs));
   const electionMs = tickMs * electionTicks;
   const valueBytes = prng.chance(0.1) ? 1_000_000 : logBetween(prng, 10_000, 1_000_000);
-  // A follower forwards a value on the stream that also carries its responses to heartbeats.
+  // A forwarded value crosses a link twice within a call's timeout, which can be as short as one election timeout.
   const rateFor = (transferMs: number): number => Math.max(100_000, Math.round((valueBytes * MS) / transferMs));
   const slow = {
     peerBytesPerSecond: rateFor(electionMs / between(prng, 4, 12)),

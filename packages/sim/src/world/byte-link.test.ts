@@ -30,8 +30,9 @@ describe("sim/world/byte-link", () => {
       }
       lab.run(10_000);
       const got = lab.arrivals.map(({ message }) => message);
-      for (const isAppend of [true, false]) {
-        const of = (m: { type: number }): boolean => (m.type === MessageType.MsgApp) === isAppend;
+      for (const isMsgApp of [true, false]) {
+        const of = ({ type }: { type: number }): boolean =>
+          (type === MessageType.MsgApp || type === MessageType.MsgProp) === isMsgApp;
         assert.deepEqual(textsOf(got.filter(of)), textsOf(messages.filter(of)));
       }
     });
