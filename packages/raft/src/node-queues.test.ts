@@ -113,6 +113,19 @@ describe("raft/node-queues", () => {
     assert.deepEqual([log, host.appliedTexts()], [["kept ok"], ["kept"]]);
   });
 
+  it("frees the places of cancelled proposals at a tick, also without a leader", () => {
+    const host = new TurnHost();
+    const { log, done } = outcomes();
+    host.node.propose(textBytes("kept"), done("kept"));
+    for (let i = 1; i < MAX_QUEUED_PROPOSALS; i++) host.node.cancel(host.node.propose(new Uint8Array()));
+    host.node.tick();
+    host.settle();
+    host.node.propose(textBytes("later"), done("later"));
+    host.node.campaign();
+    host.settle();
+    assert.deepEqual(log, ["kept ok", "later ok"]);
+  });
+
   it("queues proposals up to its bound, and rejects the next at once", () => {
     const host = new TurnHost();
     const { log, done } = outcomes();

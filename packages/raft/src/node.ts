@@ -222,6 +222,7 @@ export class Node {
    */
   run(): void {
     if (this.#stopped) return;
+    if (this.#ticks > 0) this.#dropCancelled();
     for (; this.#ticks > 0; this.#ticks--) this.#raw.tick();
     for (let n = this.#recvc.length; n > 0; n--) this.#stepReceived(this.#recvc.shift() as Message);
     this.#updateLeader();
@@ -234,6 +235,12 @@ export class Node {
     this.#deps.onReady(ready);
     // Raft may have work left, such as more entries to apply. Without another run, that work would wait for new input.
     if (!this.#advancePending && this.#raw.hasReady()) this.#wake();
+  }
+
+  /** Without a leader nothing leaves the queue, so cancelled proposals would fill it. */
+  #dropCancelled(): void {
+    if (this.#lead !== NONE) return;
+    for (const proposal of this.#propc.drain()) if (!proposal.cancelled) this.#propc.push(proposal);
   }
 
   #enqueueProposal(proposal: Proposal): Proposal {
