@@ -23,7 +23,7 @@ export type DurableStorage = {
   readonly saveSnapshot: (snapshot: Snapshot) => Promise<void>;
   /** Reads a prefix of the entries in [lo, hi). The result is undefined if they cannot be read. */
   readonly read: (lo: number, hi: number) => Promise<EntryBatch | undefined>;
-  readonly release: (index: number) => Promise<void>;
+  readonly release: (index: number, options?: { readonly keepsSpares: boolean }) => Promise<void>;
   /** Fails the writes that are waiting for disk space, so that the member can stop. They were never acknowledged. */
   readonly endWaits?: () => void;
   readonly stats: () => WalStats;
@@ -49,7 +49,7 @@ export function directStorage(storage: MemberStorage): DurableStorage {
     save: (hardState, entries, mustSync) => settled(() => storage.append(encodeBatch(hardState, entries, mustSync))),
     saveSnapshot: (snapshot) => settled(() => storage.saveSnapshot(snapshot)),
     read: (lo, hi) => Promise.resolve(storage.read(lo, hi)),
-    release: (index) => settled(() => storage.release(index)),
+    release: (index, options) => settled(() => storage.release(index, options?.keepsSpares)),
     stats: () => storage.stats,
     close: () => settled(() => storage.close()),
   };

@@ -114,7 +114,8 @@ export class LogRequests {
         new Promise((resolve, reject) => this.save(hardState, entries, mustSync, resolve, reject)),
       saveSnapshot: (snapshot) => new Promise((resolve, reject) => this.saveSnapshot(snapshot, resolve, reject)),
       read: (lo, hi) => new Promise((resolve, reject) => this.read(lo, hi, resolve, reject)),
-      release: (index) => new Promise((resolve, reject) => this.release(index, resolve, reject)),
+      release: (index, options) =>
+        new Promise((done, failed) => this.#request({ kind: "release", index, ...options }, { done, failed })),
       close: () => new Promise((resolve, reject) => this.close(resolve, reject)),
     };
   }

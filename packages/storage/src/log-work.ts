@@ -120,7 +120,7 @@ export class LogWork {
         return { ...step, sync: () => this.#reply({ kind: "read", id, batch: this.#storage.read(lo, hi) }) };
       }
       case "release":
-        return { ...step, sync: () => this.#storage.release(request.index) };
+        return { ...step, sync: () => this.#storage.release(request.index, request.keepsSpares) };
       case "close":
         return {
           ...step,

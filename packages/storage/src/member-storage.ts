@@ -112,10 +112,14 @@ export class MemberStorage {
     };
   }
 
-  /** A durable snapshot covers everything up to `index`: removes older segments and snapshots. */
-  release(index: number): void {
-    this.#wal.release(index);
-    this.#snapshotter.purge(this.#keepSnapshots);
+  /**
+   * A durable snapshot covers everything up to `index`: removes older segments and snapshots.
+   * @param keepsSpares false also removes those that the options keep.
+   */
+  release(index: number, keepsSpares = true): void {
+    this.#wal.release(index, keepsSpares ? undefined : 1);
+    if (keepsSpares) this.#snapshotter.purge(this.#keepSnapshots);
+    else this.#snapshotter.removeBefore(index);
   }
 
   /** Whether the WAL needs more preallocated space, which `idle` provides. */

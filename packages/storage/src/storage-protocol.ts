@@ -36,7 +36,7 @@ export type StorageRequest =
       readonly data: Uint8Array | undefined;
     }
   | { readonly id: number; readonly kind: "read"; readonly lo: number; readonly hi: number }
-  | { readonly id: number; readonly kind: "release"; readonly index: number }
+  | { readonly id: number; readonly kind: "release"; readonly index: number; readonly keepsSpares?: boolean }
   | { readonly id: number; readonly kind: "close" };
 
 /** The seconds spent writing and syncing. A field is undefined if there was no write, or no sync. */

@@ -65,7 +65,14 @@ export class Snapshotter {
 
   /** Deletes all but the newest `keep` files. */
   purge(keep: number = DEFAULT_KEEP_SNAPSHOTS): void {
-    const old = this.#newestFirst().slice(keep);
+    this.#remove(this.#newestFirst().slice(keep));
+  }
+
+  removeBefore(index: number): void {
+    this.#remove(this.#newestFirst().filter((name) => parseSnapFileName(name)!.index < index));
+  }
+
+  #remove(old: readonly string[]): void {
     for (const name of old) this.#disk.remove(`${this.#dir}/${name}`);
     if (old.length > 0) this.#disk.syncDir(this.#dir);
   }

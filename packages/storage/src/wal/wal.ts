@@ -258,10 +258,10 @@ export class Wal {
   }
 
   /** Deletes the segments that hold nothing after `index`, but always keeps the newest `keepSegments`. */
-  release(index: number): void {
+  release(index: number, keepSegments: number = this.#keepSegments): void {
     this.#guard(() => {
       const needed = this.#segments.findLastIndex((segment) => segment.index <= index);
-      const count = Math.min(needed, this.#segments.length - this.#keepSegments);
+      const count = Math.min(needed, this.#segments.length - keepSegments);
       for (let i = 0; i < count; i++) {
         const oldest = this.#segments.shift();
         assert(oldest !== undefined, "segments that are needed stay");
