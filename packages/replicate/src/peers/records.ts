@@ -2,7 +2,7 @@
  * Keeps a durable record of each peer: the id of its storage, the version of its machine, and whether it runs release
  * 0.1.1 ("legacy"). Replicas share their records, so a replica also knows peers that it has never met.
  */
-import type { Members } from "../members.ts";
+import { type Members, votersOf } from "../members.ts";
 import { type PeerStore, withStringKeys } from "./peer-store.ts";
 import type { PeerRecord, PeerStatus } from "./status.ts";
 
@@ -50,11 +50,13 @@ export class Records {
     this.#record(id, { disk: this.of(id)?.disk ?? "", version: 0, isLegacy: true });
   }
 
-  learn(id: bigint, { disk, isDurable, version, records }: PeerStatus): void {
+  learn(id: bigint, { disk, isDurable, isBlank, version, records }: PeerStatus): void {
     // A peer that has lost its records has a new id for the same storage. The first id stays, so that the peer can see
     // its loss in our status, and so that its old records can be put back.
     const firstDisk = this.of(id)?.disk || disk;
-    this.#record(id, { disk: isDurable ? firstDisk : undefined, version, isLegacy: false });
+    // A peer without data or a vote has nothing to lose, so it may still come back with another storage.
+    const isBound = !isBlank || this.of(id)?.disk !== undefined || votersOf(this.#deps.members()).includes(id);
+    this.#record(id, { disk: isDurable && isBound ? firstDisk : undefined, version, isLegacy: false });
     this.#checkOwn(records);
     for (const [other, record] of records) {
       if (firstDisk !== disk && isGuess(record)) continue;
