@@ -17,7 +17,7 @@ import {
   type Snapshot,
 } from "@quorate/proto";
 import { type Node, type Ready, startNode } from "@quorate/raft";
-import { newMembers, ReadyLoop, SizedLog } from "@quorate/replicate";
+import { newMembers, nodeHost, ReadyLoop, SizedLog } from "@quorate/replicate";
 import { Channel } from "./channel.ts";
 import type { Commit, ProposeRequest } from "./kv-store.ts";
 import { RaftNode, type RaftNodeDeps, SNAPSHOT_CATCH_UP_ENTRIES } from "./raft-node.ts";
@@ -108,7 +108,7 @@ class Harness {
     };
     const start = { confState: newConfState(), appliedIndex: 0, snapshotIndex: 0 };
     const publish = (entries: Commit): void => void commitC.send(entries);
-    const host = { now: () => 0, nextTurn: (turn: () => void) => void this.#turns.push(turn) };
+    const host = { now: () => 0, nextTurn: (turn: () => void) => void this.#turns.push(turn), limits: nodeHost.limits };
     this.raftNode = loop === "RaftNode" ? new RaftNode(deps, start) : new ReadyLoop({ ...deps, publish }, start, host);
     if (this.raftNode instanceof RaftNode) this.raftNode.serveChannels();
     else

@@ -3,7 +3,8 @@
  *
  * A committed entry waits for the next turn of the event loop, because a transport sends its messages only at the end
  * of a turn. Without that delay, a slow command would hold back the leader's messages to its followers. With the delay,
- * the followers learn of the commit first, and run the command at the same time as the leader.
+ * the followers learn of the commit first, and run the command at the same time as the leader. For the same reason, no
+ * message is held back to share a later write, as the server does: any command may block the timer that would send it.
  */
 import { EntryType, type Message, type Snapshot } from "@quorate/proto";
 import type { ReadyParts } from "@quorate/raft";
@@ -20,7 +21,10 @@ export type ApplyQueueDeps = {
   readonly host: Pick<Host, "now" | "nextTurn">;
   /** Reports to raft that a batch is done. */
   readonly respond: (responses: readonly Message[]) => void;
-  /** Called whenever the queue stops applying entries and yields to the event loop. */
+  /**
+   * Called whenever the queue stops applying entries and yields to the event loop. If the entries were already waiting
+   * at the previous call, `sliceMs` is the time since then, in which the program's other work has run too.
+   */
   readonly afterSlice: (sliceMs: number) => void;
   readonly onFailed: (error: unknown) => void;
 };
@@ -35,6 +39,8 @@ export class ApplyQueue {
   #restoring: Promise<void> | undefined;
   /** The newest snapshot that arrived while another snapshot was being restored. */
   #nextSnapshot: Snapshot | undefined;
+  /** When the last slice ended, if it has left entries waiting. */
+  #yieldedMs: number | undefined;
   #isScheduled = false;
   #isStopped = false;
 
@@ -55,6 +61,7 @@ export class ApplyQueue {
   /** Restores a snapshot from the leader. It covers all waiting entries, so they are dropped. */
   restore(snapshot: Snapshot): void {
     this.#position = 0;
+    this.#yieldedMs = undefined;
     for (const { responses } of this.#batches.splice(0)) this.#deps.respond(responses);
     if (this.isRestoring) this.#nextSnapshot = snapshot;
     else this.#pauseFor(this.#deps.publisher.publishSnapshot(snapshot));
@@ -97,7 +104,10 @@ export class ApplyQueue {
       if (host.now() >= startMs + SLICE_MS && next?.type === EntryType.EntryNormal) break;
     }
     if (this.#batches.length > 0) this.wake();
-    afterSlice(host.now() - startMs);
+    const endMs = host.now();
+    const sliceMs = endMs - (this.#yieldedMs ?? startMs);
+    this.#yieldedMs = this.#batches.length > 0 ? endMs : undefined;
+    afterSlice(sliceMs);
   }
 
   #pauseFor(restoring: Promise<void> | undefined): void {

@@ -7,7 +7,7 @@
 import { bigFromHalves, type Slab } from "@quorate/base";
 import type { CommandId } from "./sessions.ts";
 
-const HEAD_BYTES = 20;
+export const HEAD_BYTES = 20;
 const CONDITIONS_BYTES = 6;
 const HAS_CONDITIONS = 2 ** 31;
 

@@ -7,7 +7,7 @@ export type ReplicaErrorCode =
    * the only code that leaves the outcome uncertain.
    */
   | "OutcomeUnknown"
-  /** Too many commands, reads or changes are pending on this replica. */
+  /** Too many commands, reads or changes are pending on this replica, or the cluster is overloaded. */
   | "Busy"
   /** The call timed out: there is no leader or no quorum. */
   | "TimedOut"

@@ -19,6 +19,8 @@ export type FileSystem = Pick<Host, "limits" | "nextTurn"> & {
   readonly create: (dir: string, name: string) => Promise<StateSink>;
   /** Removes a file if it exists. */
   readonly remove: (path: string) => Promise<void>;
+  /** Returns Infinity if the file system does not tell. */
+  readonly freeBytes: (dir: string) => Promise<number>;
   readonly syncDir: (dir: string) => Promise<void>;
 };
 

@@ -2,15 +2,16 @@
 
 import { concatBytes, equalBytes, hasCode, messageOf } from "@quorate/base";
 import { decodeWalMetadata, encodeWalMetadata, newWalMetadata } from "@quorate/proto";
-import { crc32, type DurableStorage, dataDir, parseSnapFileName, StorageError, withRemedy } from "@quorate/storage";
+import { crc32, type DurableStorage, dataDir, StorageError, withRemedy } from "@quorate/storage";
 import { ReplicaError } from "./errors.ts";
 import { type FileSystem, readWhole } from "./file-system.ts";
 import { checkLogEnd, hasLog } from "./folder-losses.ts";
+import { openWriters } from "./folder-writers.ts";
 import { checkLog, REPLACE_REPLICA } from "./intact-storage.ts";
 import { restoreMarkOf } from "./peers/peer-store.ts";
 import type { Identity, ReplicaStorage } from "./ports.ts";
 import { isEmpty } from "./start-raft.ts";
-import { removeOldStates, stateFiles } from "./state-files.ts";
+import { stateFiles } from "./state-files.ts";
 
 /**
  * The name of the file that stores what this replica knows about its peers. The file is in the snapshot directory. It
@@ -34,25 +35,27 @@ export async function openFolder(
   let opened: DurableStorage | undefined;
   try {
     await hasLog(files, dir);
+    // Opening the log needs space, which the files of unfinished snapshots may hold.
+    for (const name of await files.list(dir.snap))
+      if (name.startsWith("tmp")) await files.remove(`${dir.snap}/${name}`);
     const metadata = encodeWalMetadata(newWalMetadata({ nodeId, clusterId }));
     const storage = await files.openLog({ dir, metadata, logger, snapshotBefore });
     opened = storage;
     checkOwner(folder, owner, storage.restored.metadata);
     checkLog(storage.restored, folder);
-    const names = await files.list(dir.snap);
-    for (const name of names) if (name.startsWith("tmp")) await files.remove(`${dir.snap}/${name}`);
     // Extend the object instead of copying it, because `dropRestoredEntries` clears the entries of the original.
     const restored = Object.assign(storage.restored, { peerInfo: await readPeerInfo(files, dir.snap) });
     // An interrupted restore leaves a snapshot beside an empty log, and is simply repeated.
     if (!isEmpty(restored) || restoreMarkOf(restored) === undefined) await checkLogEnd(files, dir, restored, owner);
+    const writers = await openWriters(files, dir.snap, storage);
     return {
       ...storage,
-      ...snapshotWriters(files, dir.snap, storage, names),
+      ...writers,
       restored,
-      savePeerInfo: (bytes) => writePeerInfo(files, dir.snap, bytes),
-      release: (index) => storage.release(index).then(() => removeOldStates(files, dir.snap, index)),
+      savePeerInfo: (bytes) => writers.space.forLog(bytes.length, () => writePeerInfo(files, dir.snap, bytes)),
       close: async () => {
         try {
+          await writers.space.settled();
           await storage.close();
         } finally {
           await lock.release();
@@ -98,37 +101,6 @@ export async function readFolder(files: FileSystem, folder: string, owner: Ident
     await lock.release();
     throw replicaError(error);
   }
-}
-
-/**
- * Returns the functions that write snapshots and their states. A crash or a damaged state can leave a snapshot file
- * that is newer than the one in use. It is removed before its index is written again, because a later start could
- * otherwise take the new state for that of the old snapshot.
- */
-function snapshotWriters(
-  files: FileSystem,
-  dir: string,
-  storage: DurableStorage,
-  names: readonly string[],
-): Required<Pick<ReplicaStorage, "states" | "saveSnapshot">> {
-  const states = stateFiles(files, dir);
-  const removals = new Map<string, Promise<void>>();
-  const vacate = (index: number): Promise<void> | undefined => {
-    const name = names.find((found) => parseSnapFileName(found)?.index === index);
-    if (name === undefined || index <= (storage.restored.snapshot?.metadata.index ?? 0)) return undefined;
-    if (!removals.has(name))
-      removals.set(
-        name,
-        files.remove(`${dir}/${name}`).then(() => files.syncDir(dir)),
-      );
-    return removals.get(name);
-  };
-  const after = <T>(removal: Promise<void> | undefined, write: () => Promise<T>): Promise<T> =>
-    removal?.then(write) ?? write();
-  return {
-    states: { ...states, create: (index) => after(vacate(index), () => states.create(index)) },
-    saveSnapshot: (snapshot) => after(vacate(snapshot.metadata.index), () => storage.saveSnapshot(snapshot)),
-  };
 }
 
 /** Gives a storage's error the advice for a replica, and reports a lost snapshot like any other damage. */

@@ -2,6 +2,7 @@
 import { type FileHandle, open, readdir } from "node:fs/promises";
 import { hasCode, messageOf } from "@quorate/base";
 import {
+  freeBytes,
   lockDataDir,
   lockDataDirForReading,
   nodeSinkFiles,
@@ -13,12 +14,15 @@ import {
 import type { FileSystem } from "./file-system.ts";
 import { nodeHost } from "./node-host.ts";
 
+/** Space is freed a segment at a time, so they are smaller than etcd's. Together, the kept ones hold as much. */
+const SEGMENTS = { segmentSizeBytes: 8_000_000, keepSegments: 40 };
+
 export const nodeFileSystem: FileSystem = {
   limits: nodeHost.limits,
   nextTurn: nodeHost.nextTurn,
   lock: lockDataDir,
   lockForReading: lockDataDirForReading,
-  openLog: startStorageThread,
+  openLog: (options) => startStorageThread({ ...options, ...SEGMENTS }),
   readLog: readStorageOnThread,
   list: (dir) =>
     readdir(dir).catch((error: unknown) => {
@@ -37,6 +41,7 @@ export const nodeFileSystem: FileSystem = {
   },
   create: openFileSink,
   remove: nodeSinkFiles.remove,
+  freeBytes,
   syncDir: nodeSinkFiles.syncDir,
 };
 

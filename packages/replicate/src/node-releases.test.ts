@@ -57,7 +57,7 @@ describe("replicate/node-releases", () => {
         assert.equal(await three.propose(text("b"), { id: "b" }), "a b");
         await assert.rejects(
           three.propose(text(""), { id: "long" }),
-          leader === "new" ? /rejected earlier/ : /applied earlier/,
+          leader === "new" || version === "0.6.0" ? /rejected earlier/ : /applied earlier/,
         );
         // Only a voter can take over, so this waits for both promotions.
         for (const id of [2, 3, 1]) await one.transferLeadership(id);

@@ -1,10 +1,11 @@
 /** Opens a replica's storage and transport, and starts the replica on them. */
 import { bad, checkOptions } from "./check-options.ts";
+import { withSpace } from "./disk-space.ts";
 import { identityOf } from "./identity.ts";
 import { checkState, isUnreadable, openIntact } from "./intact-storage.ts";
 import { restoreMarkOf } from "./peers/peer-store.ts";
 import type { Host, ReplicaStorage, ReplicaTransport } from "./ports.ts";
-import { receiverFor } from "./receiver.ts";
+import { checkingTransfers, receiverFor } from "./receiver.ts";
 import type { Replica, ReplicaOptions } from "./replica.ts";
 import { RunningReplica } from "./running-replica.ts";
 import { isEmpty } from "./start-raft.ts";
@@ -55,7 +56,9 @@ async function startOn<Result, Command>(
     const committed = (): number | undefined => running?.member.status()?.hardState.commit;
     const claims = storage.states && new StateClaims({ store: storage.states, host, committed });
     const receiver = receiverFor(() => running?.member);
-    transport = await options.transport(identityOf(options), claims?.extend(receiver) ?? receiver);
+    const onFailed = (index: number, error: unknown): void => running?.reportFailedTransfer(index, error);
+    const checked = checkingTransfers(claims?.extend(receiver) ?? receiver, withSpace(storage).space, onFailed);
+    transport = await options.transport(identityOf(options), checked);
     running = new RunningReplica(options, { host, storage, transport, states: claims?.own, check });
   } catch (error) {
     await transport?.close();

@@ -6,11 +6,12 @@
 import { type Cancel, EMPTY_BYTES, messageOf } from "@quorate/base";
 import { Succession } from "@quorate/member";
 import { type Message, MessageType } from "@quorate/proto";
-import { type MemoryStorage, NONE, type Node, RaftError, type Ready, type Status } from "@quorate/raft";
+import { NONE, type Node, RaftError, type Ready, type Status } from "@quorate/raft";
 import { ChangeGate } from "./change-gate.ts";
 import { Changes } from "./changes.ts";
 import { ReplicaError } from "./errors.ts";
 import { Handover } from "./handover.ts";
+import { Intake } from "./intake.ts";
 import { LeaderTransfers } from "./leader-transfers.ts";
 import { LinearizableReads } from "./linearizable-reads.ts";
 import { type Members, newMembers, votersOf } from "./members.ts";
@@ -41,7 +42,7 @@ export type RaftMemberOptions = RaftOptions & {
 
 /** The loop that handles raft's Readys. Only a loop that overlaps several Readys needs the optional parts. */
 type Loop = Pick<ReadyLoop, "serveReady" | "isLeader" | "appliedIndex" | "stop"> &
-  Partial<Pick<ReadyLoop, "takesReady" | "tick" | "proposedBy">>;
+  Partial<Pick<ReadyLoop, "takesReady" | "tick" | "transferEnded" | "allowance">>;
 
 /** The state machine on top of the log. */
 export type Application = {
@@ -63,7 +64,8 @@ export type Application = {
   readonly sendSnapshot?: (message: Message) => Promise<void>;
   /** Called when the leader changes; 0 means none. */
   readonly onLeader?: (id: bigint) => void;
-  /** Fails requests that have timed out. Called at each tick. */
+  readonly tick?: () => void;
+  /** Retries or fails the requests that are due. Called after each tick, and when the members have been confirmed. */
   readonly expire: () => void;
   /** Fails all pending requests; resolves once their callers are notified. */
   readonly stop: () => Promise<void>;
@@ -92,6 +94,10 @@ export class RaftMember {
   readonly #policy: MembershipPolicy;
   readonly #gate: ChangeGate;
   readonly #handover: Handover;
+  readonly #intake = new Intake(
+    () => this.#loop.allowance ?? Number.POSITIVE_INFINITY,
+    (message) => this.#step(message),
+  );
   readonly #succession = new Succession();
   readonly #firstMembers: Members;
   readonly #restoring: Promise<void> | undefined;
@@ -216,9 +222,13 @@ export class RaftMember {
   /** Handles a message from the transport. Throws to reject it. */
   receive(message: Message): void {
     if (!this.peers.receive(message)) return;
-    if (message.type === MessageType.MsgProp) this.#loop.proposedBy?.(message.from);
     const rest = this.#gate.filter(message);
-    if (rest !== undefined) this.node.step(rest);
+    if (rest !== undefined) this.#intake.receive(rest);
+  }
+
+  reportSnapshot(id: bigint, outcome: "finish" | "failure"): void {
+    this.#loop.transferEnded?.(id, outcome);
+    this.node.reportSnapshot(id, outcome);
   }
 
   /**
@@ -254,7 +264,7 @@ export class RaftMember {
     });
   }
 
-  #createPeerView(log: MemoryStorage): PeerView {
+  #createPeerView(log: SizedLog): PeerView {
     const { id, origin, firstMembers, isJoining, logger } = this.#options;
     const { storage, transport, application, host } = this.#parts;
     const bootstraps = isEmpty(storage.restored) && !isJoining;
@@ -321,6 +331,16 @@ export class RaftMember {
     if (ready.snapshot !== undefined) this.reads.holdUntil(ready.snapshot.metadata.index);
     this.#gate.noteReady(ready);
     this.#loop.serveReady(ready);
+    this.#passHeld();
+  }
+
+  #step(message: Message): void {
+    if (message.type === MessageType.MsgProp) this.peers.receipts.arrived(message);
+    this.node.step(message);
+  }
+
+  #passHeld(): void {
+    ignoringRefusal(() => this.#intake.advance());
   }
 
   #leaderChanged(leader: bigint): void {
@@ -338,7 +358,7 @@ export class RaftMember {
     if (application.sendSnapshot === undefined) return transport.send([message]);
     application.sendSnapshot(message).catch((error: unknown) => {
       this.#options.logger.warn(`sending a snapshot to member ${message.to} failed: ${messageOf(error)}`);
-      this.node.reportSnapshot(message.to, "failure");
+      this.reportSnapshot(message.to, "failure");
     });
   }
 
@@ -373,9 +393,15 @@ export class RaftMember {
 
   #handOverIfBehind(): void {
     const status = this.isLeader ? this.node.status() : undefined;
-    const isCurrent = (index: number): boolean =>
-      this.#termAt(Math.min(index, this.log.lastIndex())) === status?.hardState.term;
-    const successor = this.#handover.tick(status, this.appliedIndex, isCurrent);
+    if (status === undefined || status.lead !== status.id || this.appliedTerm >= status.hardState.term)
+      return this.#handover.rest();
+    const last = this.log.lastIndex();
+    const termStart = this.log.firstIndexOfTerm(status.hardState.term);
+    const successor = this.#handover.tick(status, {
+      applied: this.appliedIndex,
+      termStart,
+      last: Math.max(last, termStart),
+    });
     if (successor !== undefined) this.node.transferLeadership(successor);
   }
 
@@ -394,8 +420,10 @@ export class RaftMember {
     if (!this.peers.isFounding) this.node.tick();
     if (this.#succession.tick()) this.node.campaign();
     this.#gate.advance();
+    if (this.#loop.takesReady !== false) this.#passHeld();
     this.#handOverIfBehind();
     this.#promoteLearner();
+    this.#parts.application.tick?.();
     this.#expire();
   }
 
@@ -417,12 +445,7 @@ export class RaftMember {
   }
 
   #readIndex(number: number): void {
-    try {
-      this.node.readIndex(encodeReadContext(this.#options.origin, number));
-    } catch (error) {
-      // Raft's queue is full. Ignore that, because an unanswered ReadIndex request is retried.
-      if (!(error instanceof RaftError)) throw error;
-    }
+    ignoringRefusal(() => this.node.readIndex(encodeReadContext(this.#options.origin, number)));
   }
 
   /** Transfers leadership, then stops pending requests and raft, then the transport, and last the storage. */
@@ -450,5 +473,14 @@ export class RaftMember {
     // Begin at once, without a new sign of life: this member must give up the leadership in any case.
     this.node.transferLeadership(successor);
     await this.transfers.to(successor, ELECTION_TICKS * tickMs).catch(() => undefined);
+  }
+}
+
+/** Raft refuses input when its queue is full or it has stopped. That is like a lost message, which is sent again. */
+function ignoringRefusal(work: () => void): void {
+  try {
+    work();
+  } catch (error) {
+    if (!(error instanceof RaftError)) throw error;
   }
 }

@@ -16,11 +16,16 @@ const COMMON_EVENTS = [
   "promotion",
   "removing a member",
   "repair",
+  "an overload",
 ];
 const RARE_EVENTS = [
   "overlapping transfers",
   "broken transfer",
   "handover",
+  "full disk",
+  "early start",
+  "abandoned commands",
+  "stop under load",
   "wrong members",
   "ended with Corrupt",
   "ended with LostData",

@@ -20,6 +20,7 @@ import {
   AppendLine,
   LogBacklog,
   type Node,
+  payloadsSize,
   type Ready,
   StateType,
   type Status,
@@ -27,11 +28,13 @@ import {
 } from "@quorate/raft";
 import { withCallbacks } from "@quorate/storage";
 import { ApplyQueue } from "./apply-queue.ts";
-import { Pacing } from "./pacing.ts";
+import type { DiskPressure } from "./disk-pressure.ts";
+import { splitForwarded } from "./forwarding.ts";
 import type { Host } from "./ports.ts";
 import { Publisher, type PublisherDeps } from "./publisher.ts";
 import { Snapshots, type SnapshotsDeps } from "./snapshots.ts";
 import { ELECTION_TICKS } from "./start-raft.ts";
+import { TransferPauses } from "./transfer-pauses.ts";
 
 /** Durable storage: the WAL and the snapshot files. Calls take effect in order; a rejection is fatal. */
 export type DurableLog = SnapshotsDeps["log"] & {
@@ -55,6 +58,9 @@ export type ReadyLoopDeps = PublisherDeps &
     readonly onReadState: (requestCtx: Uint8Array, index: number) => void;
     /** Called when raft's soft state changes, with the leader or 0. */
     readonly onLeader?: (id: bigint) => void;
+    readonly pressure?: DiskPressure | undefined;
+    /** Called whenever applying pauses, with the time that it has taken. */
+    readonly onSlice?: (ms: number) => void;
     /** Called when the disk or an assertion has failed, and the member must stop. It corresponds to etcd's errorC. */
     readonly onFatal: (error: unknown) => void;
     readonly logger: Logger;
@@ -78,15 +84,18 @@ export class ReadyLoop {
   readonly #appends: AppendLine;
   readonly #publisher: Publisher;
   readonly #applies: ApplyQueue;
-  readonly #pacing: Pacing;
+  readonly #forwardBytes: number;
+  readonly #pauses = new TransferPauses();
   readonly #acks = new RepeatedAcks();
   #commitIndex = 0;
+  #unsavedBytes = 0;
   #isLeader = false;
   readonly #backlog = new LogBacklog(ELECTION_TICKS);
   #stopped = false;
 
-  constructor(deps: ReadyLoopDeps, start: StartPoint, host: Pick<Host, "now" | "nextTurn" | "after">) {
+  constructor(deps: ReadyLoopDeps, start: StartPoint, host: Pick<Host, "now" | "nextTurn" | "limits">) {
     this.#deps = deps;
+    this.#forwardBytes = host.limits.forwardBytes;
     this.#publisher = new Publisher(deps, start);
     this.snapshots = new Snapshots(deps, start, {
       applied: () => (this.#stopped || this.#applies.isRestoring ? undefined : this.#publisher),
@@ -99,15 +108,13 @@ export class ReadyLoop {
         host,
         respond: (responses) => this.#respond(responses),
         afterSlice: (sliceMs) => {
-          this.#pacing.applied(sliceMs);
+          deps.onSlice?.(sliceMs);
           this.snapshots.maybeSave();
         },
         onFailed: (error) => this.#fatal(error),
       },
       start.restoring,
     );
-    const { memberId, node, peers } = deps;
-    this.#pacing = new Pacing({ memberId, node, host, send: peers.send, onFailed: (error) => this.#fatal(error) });
     const log = withCallbacks(deps.log, (error) => this.#fatal(error));
     this.#appends = new AppendLine(
       {
@@ -123,6 +130,10 @@ export class ReadyLoop {
     return this.#publisher.appliedIndex;
   }
 
+  get unapplied(): number {
+    return this.#commitIndex - this.appliedIndex;
+  }
+
   get isLeader(): boolean {
     return this.#isLeader;
   }
@@ -135,16 +146,35 @@ export class ReadyLoop {
     return !this.#backlog.isLong && !this.#backlog.isStuck;
   }
 
+  /** The bytes that the log may take now. */
+  get allowance(): number {
+    const { pressure, storage: log } = this.#deps;
+    if (pressure === undefined) return Number.POSITIVE_INFINITY;
+    const { savedIndex, savingIndex } = this.snapshots;
+    // A restore can take long, and frees no space.
+    const commitIndex = this.#applies.isRestoring ? 0 : this.#commitIndex;
+    const { appliedIndex } = this;
+    return pressure.allowance({
+      log,
+      unsavedBytes: this.#unsavedBytes,
+      savedIndex,
+      savingIndex,
+      appliedIndex,
+      commitIndex,
+    });
+  }
+
   status(): Status | undefined {
     return this.#deps.node.status();
   }
 
-  proposedBy(follower: bigint): void {
-    this.#pacing.proposedBy(follower);
+  transferEnded(follower: bigint, outcome: "finish" | "failure"): void {
+    this.#pauses.ended(follower, outcome);
   }
 
   tick(): void {
     this.#backlog.tick();
+    this.#pauses.tick();
     this.snapshots.tick();
   }
 
@@ -170,7 +200,6 @@ export class ReadyLoop {
   /** Stops taking Readys; resolves once no snapshot is being saved or restored. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    this.#pacing.stop();
     this.#deps.node.stop();
     await Promise.all([this.snapshots.settled(), this.#applies.stop()]);
   }
@@ -178,34 +207,27 @@ export class ReadyLoop {
   #serve(ready: Ready): void {
     if (ready.softState !== undefined) {
       this.#isLeader = ready.softState.raftState === StateType.Leader;
-      this.#pacing.leaderChanged();
       this.#deps.onLeader?.(ready.softState.lead);
     }
     const { append, apply, messages } = splitReady(ready);
     const commit = ready.hardState?.commit ?? 0;
     const isCommitAdvanced = commit > this.#commitIndex;
-    if (isCommitAdvanced) this.#committed(commit);
+    if (isCommitAdvanced) this.#commitIndex = commit;
     if (append !== undefined) this.#append(this.#acks.omit(append, isCommitAdvanced));
     // Send without waiting for the disk. This is safe because a leader counts itself towards an entry's quorum only
     // once that entry is on its disk (raft thesis 10.2.1).
     this.#send(messages);
     if (apply !== undefined) {
-      // Once a removal is applied, the transport forgets that member, so the member must hear of the commit first.
-      if (this.#isLeader && apply.entries.some(({ type }) => type !== EntryType.EntryNormal)) this.#pacing.flush();
       this.#deps.storage.evict(apply.entries.at(-1)!.index);
       this.#applies.add(apply);
     }
     for (const { requestCtx, index } of ready.readStates) this.#deps.onReadState(requestCtx, index);
   }
 
-  #committed(index: number): void {
-    this.#commitIndex = index;
-    if (this.#isLeader) this.#pacing.committed(index, this.#publisher.confState.voters.length);
-  }
-
   #append(append: Append): void {
     if (append.snapshot !== undefined) this.snapshots.received(append.snapshot.metadata.index);
     this.#backlog.add(append);
+    this.#unsavedBytes += payloadsSize(append.entries);
     this.#appends.add(append);
     this.#trace("wal.save", append.entries);
   }
@@ -215,6 +237,7 @@ export class ReadyLoop {
     if (this.#stopped) return;
     const { snapshot, entries, responses } = append;
     this.#backlog.remove(append);
+    this.#unsavedBytes -= payloadsSize(entries);
     this.#deps.storage.save({ ...append, snapshot: snapshot && { ...snapshot, data: undefined } });
     if (snapshot !== undefined) {
       this.snapshots.saved(snapshot);
@@ -235,15 +258,16 @@ export class ReadyLoop {
     const plain: Message[] = [];
     for (const m of messages) {
       if (m.type === MessageType.MsgSnap) this.#sendSnapshot(m);
+      else if (m.type === MessageType.MsgProp) plain.push(...splitForwarded(m, this.#forwardBytes));
       else plain.push(m);
     }
     if (plain.length === 0) return;
     this.#traceSend(plain);
-    this.#pacing.send(plain);
+    this.#deps.peers.send(plain);
   }
 
   #sendSnapshot(m: Message): void {
-    const full = this.snapshots.withSaved(m);
+    const full = this.#pauses.isPaused(m.to) ? undefined : this.snapshots.withSaved(m);
     if (full === undefined) this.#deps.node.reportSnapshot(m.to, "failure");
     else this.#deps.peers.sendSnapshot(full);
   }
@@ -251,7 +275,6 @@ export class ReadyLoop {
   #fatal(error: unknown): void {
     if (this.#stopped) return;
     this.#stopped = true;
-    this.#pacing.stop();
     void this.#applies.stop();
     this.#deps.logger.error(`raft node stops: ${messageOf(error)}`);
     this.#deps.onFatal(error);

@@ -181,7 +181,7 @@ export type ReplicaStatus = {
   readonly logBytes: number;
   /** The newest snapshot, and the size of the machine's state in it. */
   readonly snapshot: (SnapshotPoint & { readonly bytes: number }) | undefined;
-  /** Why the last snapshot failed or cannot be read. The next successful snapshot clears this error. */
+  /** Why the last snapshot failed, or cannot be read or received. The next successful snapshot clears this error. */
   readonly snapshotError: string | undefined;
   /** Why the last `digest` failed. States are not compared until a digest succeeds. */
   readonly digestError?: string | undefined;

@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Disk } from "./simulation/world.ts";
 import { collect } from "./state-stream.ts";
-import { Cluster, Sentence, url } from "./testing/cluster.ts";
+import { Cluster, Sentence, text, url } from "./testing/cluster.ts";
+import { entriesReadBy } from "./testing/schedules/node-meters.ts";
 
 describe("replicate/restarts", () => {
   async function* generator() {}
@@ -54,5 +55,35 @@ describe("replicate/restarts", () => {
     assert.equal((await cluster.ended(1)).error.code, "LostData");
     await cluster.wait(500);
     assert.notEqual(cluster.at(2).status(), undefined);
+  });
+
+  it("adds a replica whose folder was deleted after a start that came too early", async () => {
+    const cluster = await Cluster.of([1, 2, 3]);
+    await cluster.say(1, "a");
+    await cluster.join(4);
+    await cluster.wait(1_000);
+    await cluster.world.kill(4);
+    cluster.world.disks.delete(4);
+    await cluster.world.until(cluster.at(1).addMember(4, url(4)));
+    await cluster.join(4);
+    assert.equal(await cluster.wordsAt(4), "a");
+  });
+
+  it("reads no entries for a message while it replays the log from when it was the only voter", async () => {
+    const cluster = await Cluster.of([1], { members: { 1: url(1) } });
+    await cluster.say(1, "a");
+    await cluster.world.until(cluster.at(1).snapshot());
+    await cluster.world.until(Promise.all(Array.from({ length: 50 }, () => cluster.at(1).propose(text("b")))));
+    await cluster.world.until(cluster.at(1).addMember(2, url(2)));
+    await cluster.join(2, { members: { 1: url(1), 2: url(2) } });
+    await cluster.lead(2);
+    await cluster.world.kill(1);
+    const machine = Object.assign(new Sentence(), { restore: () => cluster.world.sleep(1, 1_000) });
+    const counts = [];
+    const { transport } = cluster.world.network;
+    cluster.world.network.transport = (self, receiver) =>
+      transport(self, { ...receiver, process: (m) => counts.push(entriesReadBy(() => receiver.process(m))) });
+    await cluster.start(1, { make: () => machine });
+    assert.deepEqual(new Set(counts), new Set([0]));
   });
 });

@@ -7,6 +7,8 @@ import { encodeBackup } from "./backup-format.ts";
 import type { ChangeError } from "./changes.ts";
 import { checkCommand, checkedUrl, conditionsOf, idOf, membersOf, signalOf } from "./check-options.ts";
 import { decodeCommand } from "./command-codec.ts";
+import { DiskPressure } from "./disk-pressure.ts";
+import { withSpace } from "./disk-space.ts";
 import { ReplicaError } from "./errors.ts";
 import { DEFAULT_CLUSTER } from "./identity.ts";
 import { Leadership } from "./leadership.ts";
@@ -84,10 +86,13 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
     this.#runner = new MachineRunner({ machine, codec, members, host, onOutcome, logger });
     this.#proposals = new Proposals({
       origin: new DataView(origin.buffer, origin.byteOffset).getBigUint64(0),
-      now: host.now,
+      host,
+      tickMs,
       timeoutMs,
-      maxPending: host.limits.pendingCommands,
-      slowBytesPerMs: host.limits.slowBytesPerMs,
+      allowance: () => this.#loop.allowance,
+      unapplied: () => this.#loop.unapplied,
+      appliedTerm: () => this.member.appliedTerm,
+      memberCount: () => members.urls.size,
       propose: (data, term, done) =>
         term === undefined ? this.member.node.propose(data, done) : this.member.node.proposeAsLeader(data, term, done),
       check: (conditions, requestedAt) =>
@@ -128,7 +133,13 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
     const bytes = codec === undefined ? command : codec.encode(command);
     checkCommand(bytes);
     const signal = this.#begin("propose", options, PROPOSE_OPTIONS);
-    const { result, giveUp } = this.#proposals.propose(bytes, options && conditionsOf(options), term);
+    const request = {
+      command: bytes,
+      conditions: options && conditionsOf(options),
+      term,
+      hasSignal: signal !== undefined,
+    };
+    const { result, giveUp } = this.#proposals.propose(request);
     return unlessAborted(result, signal, () => giveUp("the signal was aborted"));
   }
 
@@ -209,6 +220,10 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
     };
   }
 
+  reportFailedTransfer(index: number, error: unknown): void {
+    this.#loop.snapshots.reportNotReceived(index, error);
+  }
+
   async stop(): Promise<void> {
     this.member.end({ reason: "stopped" });
     this.leadership.update();
@@ -278,19 +293,17 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
       restoreId: () => this.#runner.restoreId,
       createLoop: (deps, start) => this.#createLoop(deps, start),
       getSnapshot: (index) => this.#serialize(index),
-      recover: (data, index) => this.#runner.restore(data, index, states, index === storedIndex ? check : undefined),
+      recover: (data, index) => {
+        this.#proposals.restored();
+        return this.#runner.restore(data, index, states, index === storedIndex ? check : undefined);
+      },
       sendSnapshot: (message) => {
         const acceptsStreams = this.member.peers.statusOf(message.to)?.acceptsStreams ?? false;
         return sendSnapshot(message, this.#saved, this.#parts.transport, acceptsStreams);
       },
-      onLeader: (leader) => {
-        this.leadership.update();
-        if (leader !== NONE) this.#proposals.leaderChanged();
-      },
-      expire: () => {
-        this.leadership.update();
-        this.#proposals.expire();
-      },
+      onLeader: () => this.#followLeader(),
+      tick: () => this.#proposals.tick(),
+      expire: () => this.#followLeader(),
       stop: () => {
         this.leadership.stop();
         this.#loop.snapshots.rejectRequests(this.#stopped("this replica is stopping"));
@@ -301,10 +314,32 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
     };
   }
 
+  #followLeader(): void {
+    this.leadership.update();
+    const status = this.member.status();
+    if (status === undefined || status.lead === NONE) return this.#proposals.follow(undefined);
+    const { id, lead, hardState } = status;
+    const { peers } = this.member;
+    this.#proposals.follow({
+      term: hardState.term,
+      isSelf: lead === id,
+      receipt: peers.statusOf(lead)?.receipt,
+      distanceMs: peers.distances.commitMs(lead),
+    });
+  }
+
   async #serialize(index: number): Promise<Uint8Array> {
-    const { states } = this.#parts;
+    const { states, storage } = this.#parts;
     const { newest } = this.#loop.snapshots;
-    if (states === undefined || index !== newest?.metadata.index) return this.#runner.snapshot(index, states);
+    if (states === undefined || index !== newest?.metadata.index) {
+      const { space, discardState } = withSpace(storage);
+      const data = await this.#runner.snapshot(index, states);
+      await space?.makeRoom(data.length).catch(async (error: unknown) => {
+        await discardState?.(index);
+        throw error;
+      });
+      return data;
+    }
     // A second snapshot at the same index repairs a state file that has become unreadable. The snapshot on disk
     // stays, so the state must have the format that it names, and needs a file even if it is small.
     if ((this.#options.machine.snapshotVersion ?? 0) > decodeReplicaSnapshot(newest.data ?? EMPTY_BYTES).version)
@@ -315,6 +350,9 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
   #createLoop(deps: Omit<ReadyLoopDeps, "publish">, start: StartPoint): ReadyLoop {
     const minBytes = this.#options.snapshotEveryBytes ?? DEFAULTS.snapshotEveryBytes;
     const longLog = (): LogStretch => longLogFor(this.#runner.stateBytes, this.#parts.host.limits);
+    const { space } = withSpace(this.#parts.storage);
+    const pressure =
+      space && new DiskPressure(space, this.#parts.host.limits.logReserveBytes, () => this.#runner.stateBytes);
     const all: ReadyLoopDeps = {
       ...deps,
       publish: (entries) => this.#publish(entries),
@@ -323,6 +361,9 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
         this.#takeDigest(index);
         this.leadership.applied();
       },
+      onSlice: (ms) => this.#proposals.sliceEnded(ms),
+      pressure,
+      isDiskShort: (bytes) => pressure?.needsSnapshot(bytes) ?? false,
       // Wait until the log has grown by the size of the state, so that snapshots do not dominate the disk writes.
       snapshotBytes: () => Math.max(minBytes, this.#runner.stateBytes),
       longLog: this.#options.snapshotEvery === undefined ? longLog : undefined,

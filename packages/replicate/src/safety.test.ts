@@ -232,6 +232,8 @@ describe("replicate/the machine's memory and time", () => {
     const cluster: Cluster = await Cluster.of(ALL, { snapshotEvery: 10, make: slow(() => cluster, taken) });
     for (const word of LETTERS) await cluster.say(1, word.repeat(30));
     await cluster.wait(3_000);
+    // The entry that adds the joiner must not be the one that makes a snapshot due.
+    for (const id of ALL) await cluster.world.until(cluster.at(id).snapshot());
     const { term } = cluster.at(1).status() ?? {};
     taken.length = 0;
     await cluster.world.until(cluster.at(1).addMember(4, url(4)));

@@ -1,10 +1,12 @@
-/** The log in memory, which also knows how many bytes of payload each range of entries has. */
+/** The log in memory. It also knows the size of each range of entries, and where the members change. */
 import { PackedLog } from "@quorate/member";
-import type { Entry, Snapshot } from "@quorate/proto";
+import { type Entry, EntryType, type Snapshot } from "@quorate/proto";
 
 export class SizedLog extends PackedLog {
   /** The cumulative payload size in bytes at each log index. Element 0 belongs to the last compacted entry. */
   #totals = [0];
+  /** The indexes of the membership changes, in order. */
+  #changes: number[] = [];
 
   get bytes(): number {
     return this.bytesBetween(0, this.lastIndex());
@@ -26,12 +28,30 @@ export class SizedLog extends PackedLog {
     return low;
   }
 
+  hasChangeAfter(index: number): boolean {
+    return (this.#changes.at(-1) ?? 0) > index;
+  }
+
+  /** Returns the first index that has this term or a later one. That may be the index after the last. */
+  firstIndexOfTerm(term: number): number {
+    let low = this.firstIndex();
+    for (let high = this.lastIndex() + 1; low < high; ) {
+      const middle = Math.floor((low + high) / 2);
+      if (this.term(middle) < term) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
   override append(entries: readonly Entry[]): void {
     super.append(entries);
     const offset = this.firstIndex() - 1;
     const totals = this.#totals;
-    for (const { index, data } of entries)
+    while (entries.length > 0 && this.hasChangeAfter(entries[0]!.index - 1)) this.#changes.pop();
+    for (const { index, type, data } of entries) {
       if (index > offset) totals[index - offset] = totals[index - offset - 1]! + (data?.length ?? 0);
+      if (type !== EntryType.EntryNormal) this.#changes.push(index);
+    }
     totals.length = this.lastIndex() - offset + 1;
   }
 
@@ -39,11 +59,13 @@ export class SizedLog extends PackedLog {
     const count = index - this.firstIndex() + 1;
     super.compact(index);
     this.#totals = this.#totals.slice(count);
+    this.#changes = this.#changes.filter((change) => change > index);
   }
 
   override applySnapshot(snapshot: Snapshot): void {
     super.applySnapshot(snapshot);
     this.#totals = [0];
+    this.#changes = [];
   }
 
   #totalAt(index: number): number {

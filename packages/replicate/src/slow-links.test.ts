@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { MessageType } from "@quorate/proto";
-import { Cluster } from "./testing/cluster.ts";
+import { Cluster, text } from "./testing/cluster.ts";
 
 describe("replicate/slow-links", () => {
   for (const caller of [1, 2])
@@ -24,8 +24,26 @@ describe("replicate/slow-links", () => {
     };
     const results = Promise.all([1, 1_000_000].map((bytes) => cluster.at(2).propose(new Uint8Array(bytes))));
     await cluster.wait(4_500);
-    assert.deepEqual(sizes, ["small", "large", "small", "small"]);
+    // The second copy of the small command is behind the large one, so it gets that time too.
+    assert.deepEqual(sizes, ["small", "large", "small"]);
     cluster.world.filter = (message) => message;
     await cluster.world.until(results);
   });
+
+  for (const caller of [1, 3])
+    it(`tells a member of its removal by ${caller} before the transport forgets it`, async () => {
+      const cluster = await Cluster.of([1, 2, 3], { heartbeatMs: 20 });
+      const { world } = cluster;
+      await cluster.lead(1);
+      const hasForgotten = (id) => cluster.at(id).status().members[3] === undefined;
+      world.filter = (m) => (m.to === 3n && hasForgotten(Number(m.from)) ? undefined : m);
+      let removal: Promise<void> | undefined;
+      for (let n = 0; n < 1_000 && !hasForgotten(1); n++) {
+        if (n === 30) removal = cluster.at(caller).removeMember(3);
+        void cluster.at(1).propose(text("a"));
+        await world.pass(0.5);
+      }
+      await world.until(removal);
+      assert.equal((await cluster.ended(3)).reason, "removed");
+    });
 });

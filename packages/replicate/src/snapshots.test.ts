@@ -73,7 +73,7 @@ describe("replicate/snapshots", () => {
       const logBytesAt = new Map();
       while (logBytesAt.size < 3) {
         await cluster.say(1, "x".repeat(entryBytes - 20));
-        await cluster.wait(100);
+        await cluster.wait(300);
         const { snapshot, applied, logBytes } = replica.status();
         if (snapshot?.index === applied) logBytesAt.set(applied, logBytes);
       }

@@ -6,7 +6,7 @@
  * take down the whole cluster, because all replicas take snapshots at about the same index.
  */
 
-import { EMPTY_BYTES, type Logger, messageOf } from "@quorate/base";
+import { EMPTY_BYTES, hasCode, type Logger, messageOf } from "@quorate/base";
 import type { ConfState, Message, Snapshot } from "@quorate/proto";
 import type { Status } from "@quorate/raft";
 import { ReplicaError } from "./errors.ts";
@@ -27,6 +27,8 @@ const MIN_RETRY_TICKS = 10;
 const MAX_RETRY_TICKS = 600;
 /** The minimum time between attempts to replace an unreadable snapshot. The pause spares a disk that may be failing. */
 const REPAIR_TICKS = 100;
+/** After this many ticks, the log no longer waits for a snapshot. */
+const HUNG_TICKS = 300;
 const MAX_REQUESTS = 1_024;
 
 export type SnapshotsDeps = {
@@ -39,6 +41,8 @@ export type SnapshotsDeps = {
   readonly snapshotBytes?: () => number;
   /** While the log is within this stretch, `snapshotCount` causes no snapshot. Compaction keeps half of it. */
   readonly longLog?: (() => LogStretch) | undefined;
+  /** A snapshot is also due if this returns true for the bytes of the entries since the last one. */
+  readonly isDiskShort?: (bytes: number) => boolean;
   /** Whether to retry after this error from `getSnapshot`. Retries require that `tick` is called. Default: never. */
   readonly isTransient?: (error: unknown) => boolean;
   /** The number of entries that are kept before a snapshot. Default: SNAPSHOT_CATCH_UP_ENTRIES. */
@@ -88,6 +92,8 @@ export class Snapshots {
   /** The index of the last received snapshot whose predecessors were released. */
   #releasedIndex = 0;
   #saving: Promise<void> | undefined;
+  /** The snapshot that this replica is taking, until the log before it is released. It lasts across retries. */
+  #taking: { readonly index: number; ticks: number } | undefined;
   /** True if the newest snapshot's file could not be read. A new snapshot is then due even without a new entry. */
   #isUnreadable = false;
   #problem: string | undefined;
@@ -114,6 +120,10 @@ export class Snapshots {
 
   get savedIndex(): number {
     return this.#savedIndex;
+  }
+
+  get savingIndex(): number | undefined {
+    return this.#taking !== undefined && this.#taking.ticks < HUNG_TICKS ? this.#taking.index : undefined;
   }
 
   /** Why the last snapshot failed or cannot be read. The next successful snapshot clears the problem. */
@@ -147,6 +157,12 @@ export class Snapshots {
     this.#deps.logger.error(this.#problem);
   }
 
+  reportNotReceived(index: number, error: unknown): void {
+    const problem = `the leader's snapshot at index ${index} cannot be saved: ${messageOf(error)}`;
+    if (problem !== this.#problem) this.#deps.logger.error(problem);
+    this.#problem = problem;
+  }
+
   /** Resolves with a durable snapshot at `index` or later. `maybeSave` takes the snapshot once `index` is applied. */
   async request(index: number): Promise<Snapshot> {
     if (this.#saved?.metadata.index === index && index === this.#savedIndex && !this.#isUnreadable) return this.#saved;
@@ -160,6 +176,7 @@ export class Snapshots {
   }
 
   tick(): void {
+    if (this.#taking !== undefined) this.#taking.ticks++;
     if (this.#retryTicks > 0) this.#retryTicks--;
     if (this.#repairTicks > 0 && this.#saving === undefined) this.#repairTicks--;
     this.maybeSave();
@@ -171,6 +188,7 @@ export class Snapshots {
     if (point === undefined) return;
     if (!this.#isDue(point.appliedIndex)) return this.#releaseReplaced(point);
     if (this.#isUnreadable) this.#repairTicks = REPAIR_TICKS;
+    this.#taking ??= { index: point.appliedIndex, ticks: 0 };
     this.#track(this.#save(point));
   }
 
@@ -205,6 +223,7 @@ export class Snapshots {
   #track(work: Promise<void>): void {
     this.#saving = work.then(() => {
       this.#saving = undefined;
+      if (this.#failures === 0) this.#taking = undefined;
       this.maybeSave();
     }, this.#loop.onFailed);
   }
@@ -216,7 +235,7 @@ export class Snapshots {
     if (this.#retryTicks > 0) return false;
     if (this.#failures > 0 || (this.#isUnreadable && this.#repairTicks === 0)) return true;
     const [entries, bytes] = [index - this.#savedIndex, storage.bytesBetween(this.#savedIndex, index)];
-    if (bytes >= this.#maxBytes) return true;
+    if (bytes >= this.#maxBytes || this.#deps.isDiskShort?.(bytes)) return true;
     return entries >= snapshotCount && (entries >= this.#longLog.entries || bytes >= this.#longLog.bytes);
   }
 
@@ -251,6 +270,8 @@ export class Snapshots {
     if (!this.#deps.isTransient?.(error)) throw error;
     // No retry is needed if a newer snapshot from the leader has replaced the state that was being saved.
     if (index < this.#receivedIndex) return;
+    // The log waits for a retry, unless it has already taken the snapshot's space.
+    if (hasCode(error, "NoSpace")) this.#taking = undefined;
     this.#retryTicks = Math.min(MIN_RETRY_TICKS * 2 ** this.#failures++, MAX_RETRY_TICKS);
     this.#problem = `the snapshot at index ${index} failed: ${messageOf(error)}`;
     this.#deps.logger.error(`${this.#problem}; the log is kept until a later attempt succeeds`);

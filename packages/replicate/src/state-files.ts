@@ -7,27 +7,43 @@
 
 import { hasCode, messageOf } from "@quorate/base";
 import { crc32, StorageError } from "@quorate/storage";
+import type { DiskSpace } from "./disk-space.ts";
 import type { FileSystem } from "./file-system.ts";
 import type { StateSink, StateStore } from "./ports.ts";
 
 const HEAD_BYTES = 8;
-const NAME = /^([0-9a-f]{16})\.state$/;
+const NAME = /^[0-9a-f]{16}\.state$/;
 
-export function stateFiles(files: FileSystem, dir: string): StateStore {
-  const nameOf = (index: number): string => `${index.toString(16).padStart(16, "0")}.state`;
+export function stateFiles(files: FileSystem, dir: string, space?: DiskSpace): StateStore {
   return {
     minBytes: files.limits.stateFileBytes,
-    create: async (index) => blockSink(files, await files.create(dir, nameOf(index))),
+    create: async (index) => {
+      const file = await files.create(dir, nameOf(index));
+      return blockSink(files, space?.forState(file) ?? file);
+    },
     read: (index) => readBlocks(files, `${dir}/${nameOf(index)}`),
   };
 }
 
 /**
- * Removes the state files before `index`. The newest of them is kept, because a follower may be about to receive it.
+ * Removes the state files before `index`, except for the newest `kept`. A follower may be about to receive the newest.
  */
-export async function removeOldStates(files: FileSystem, dir: string, index: number): Promise<void> {
-  const old = (await files.list(dir)).filter((name) => Number.parseInt(NAME.exec(name)?.[1] ?? "", 16) < index);
-  for (const name of old.sort().slice(0, -1)) await files.remove(`${dir}/${name}`);
+export async function removeOldStates(files: FileSystem, dir: string, index: number, kept: 0 | 1): Promise<void> {
+  const old = statesIn(await files.list(dir)).filter((found) => found < index);
+  for (const found of old.sort((a, b) => b - a).slice(kept)) await removeState(files, dir, found);
+}
+
+export function removeState(files: FileSystem, dir: string, index: number): Promise<void> {
+  return files.remove(`${dir}/${nameOf(index)}`);
+}
+
+/** Returns the indexes of the state files among these names. */
+export function statesIn(names: readonly string[]): number[] {
+  return names.filter((name) => NAME.test(name)).map((name) => Number.parseInt(name, 16));
+}
+
+function nameOf(index: number): string {
+  return `${index.toString(16).padStart(16, "0")}.state`;
 }
 
 function blockSink({ limits, nextTurn }: FileSystem, file: StateSink): StateSink {

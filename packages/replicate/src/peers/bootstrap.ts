@@ -7,10 +7,10 @@
  */
 import type { Logger } from "@quorate/base";
 import { type Message, MessageType } from "@quorate/proto";
-import type { MemoryStorage } from "@quorate/raft";
 import { bad } from "../check-options.ts";
 import type { ReplicaError } from "../errors.ts";
 import { type Members, votersOf } from "../members.ts";
+import type { SizedLog } from "../sized-log.ts";
 import { BOOTSTRAP_TERM, contradictsFirstMembers, isBootstrapEntry } from "./first-members.ts";
 import type { Lineage } from "./lineage.ts";
 import { mayHaveOtherVoters, REPLACE_IT } from "./lost-data.ts";
@@ -21,7 +21,7 @@ const FROM_LEADER: readonly MessageType[] = [MessageType.MsgApp, MessageType.Msg
 type BootstrapDeps = {
   readonly id: bigint;
   readonly isFounding: boolean;
-  readonly log: MemoryStorage;
+  readonly log: SizedLog;
   readonly members: () => Members;
   readonly appliedIndex: () => number;
   readonly logger: Logger;

@@ -3,10 +3,9 @@
  * vote. Every storage has a random id, which the peers save and share with each other, so a wipe shows as a new id.
  */
 import { checkLogRegression, parseProgressReport } from "@quorate/control";
-import { EntryType } from "@quorate/proto";
-import type { MemoryStorage } from "@quorate/raft";
 import { ReplicaError } from "../errors.ts";
 import { type Members, votersOf } from "../members.ts";
+import type { SizedLog } from "../sized-log.ts";
 import type { PeerRecord, PeerStatus } from "./status.ts";
 
 export const REPLACE_IT = "remove it from the cluster, and add it again under a new id";
@@ -14,7 +13,7 @@ const WITHOUT_QUORUM = "If the others have no quorum, continue from one of them 
 
 type Self = {
   readonly id: bigint;
-  readonly log: MemoryStorage;
+  readonly log: SizedLog;
   readonly members: () => Members;
   readonly appliedIndex: () => number;
 };
@@ -59,9 +58,5 @@ export function regressionError(self: Self, peer: bigint, text: string): Replica
  * that index is not synced to disk. A change that was applied before the crash may therefore be unapplied now.
  */
 export function mayHaveOtherVoters({ log, appliedIndex }: Self): boolean {
-  const [from, to] = [appliedIndex() + 1, log.lastIndex() + 1];
-  if (from < log.firstIndex()) return true;
-  return (
-    from < to && log.entries(from, to, Number.POSITIVE_INFINITY).some(({ type }) => type !== EntryType.EntryNormal)
-  );
+  return appliedIndex() + 1 < log.firstIndex() || log.hasChangeAfter(appliedIndex());
 }

@@ -9,11 +9,13 @@
 import { type Logger, toHex } from "@quorate/base";
 import { formatProgressReport, PeerAckTracker } from "@quorate/control";
 import { type Message, MessageType } from "@quorate/proto";
-import type { MemoryStorage } from "@quorate/raft";
 import { ReplicaError } from "../errors.ts";
+import { Receipts } from "../forwarding.ts";
 import { type Members, votersOf } from "../members.ts";
 import type { Host, ReplicaStorage } from "../ports.ts";
+import type { SizedLog } from "../sized-log.ts";
 import { Bootstrap } from "./bootstrap.ts";
+import { Distances } from "./distances.ts";
 import { Divergences } from "./divergences.ts";
 import { firstMembersIn, isBootstrapEntry } from "./first-members.ts";
 import { Lineage, type LineageStatus } from "./lineage.ts";
@@ -35,7 +37,7 @@ export type PeerViewDeps = {
   readonly lineage: LineageStatus;
   readonly storage: ReplicaStorage;
   /** The part of the log that is on this replica's disk. */
-  readonly log: MemoryStorage;
+  readonly log: SizedLog;
   /** Returns the cluster's members, or the members from the options if the log has not named any yet. */
   readonly members: () => Members;
   /** The ids in the option `members`. */
@@ -63,6 +65,8 @@ export class PeerView {
   readonly liveness: Liveness;
   readonly records: Records;
   readonly divergences: Divergences;
+  readonly distances: Distances;
+  readonly receipts: Receipts = new Receipts();
   readonly #bootstrap: Bootstrap;
   readonly #lineage: Lineage;
   readonly #deps: PeerViewDeps;
@@ -82,6 +86,8 @@ export class PeerView {
     this.#startCommit = deps.storage.restored.hardState.commit;
     this.#bootstrap = new Bootstrap(deps, this.#lineage);
     this.liveness = new Liveness(deps.id, deps.host.now);
+    const voters = (): bigint[] => votersOf(deps.members());
+    this.distances = new Distances({ id: deps.id, run: this.#run, now: deps.host.now, voters });
     this.records = new Records(deps, this.#store);
     this.divergences = new Divergences(deps, this.#store);
   }
@@ -152,6 +158,8 @@ export class PeerView {
   #receiveStatus(id: bigint, peer: Peer, status: PeerStatus): void {
     const isNewRun = status.run !== peer.status?.run;
     if (isNewRun) this.divergences.restarted(id);
+    const isIdle = status.applied === peer.status?.applied && status.applied === this.#deps.appliedIndex();
+    this.distances.learn(id, status.run, status.distance, isIdle);
     peer.status = status;
     // Reply at once to a peer that has just started. Other senders get a reply at the next tick, even non-members.
     peer.isStatusDue = true;
@@ -248,7 +256,7 @@ export class PeerView {
 
   #forget(id: bigint): void {
     this.#peers.delete(id);
-    for (const part of [this.liveness, this.records, this.divergences]) part.forget(id);
+    for (const part of [this.liveness, this.records, this.divergences, this.distances, this.receipts]) part.forget(id);
   }
 
   /**
@@ -282,6 +290,8 @@ export class PeerView {
       records: this.records.report(),
       silentMs: this.liveness.report(),
       startCheck,
+      distance: this.distances.reportTo(id),
+      receipt: this.receipts.of(id),
       ...this.divergences.reportTo(id, status, this.#run),
     };
   }

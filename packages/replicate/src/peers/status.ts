@@ -4,8 +4,10 @@
  * ignores the message.
  */
 import { type Message, MessageType, newMessage } from "@quorate/proto";
+import type { Receipt } from "../forwarding.ts";
 import { fromJson, toJson } from "../json.ts";
 import type { Digest } from "./digests.ts";
+import type { DistanceReport } from "./distances.ts";
 import type { LineageStatus } from "./lineage.ts";
 import type { OutcomeReport } from "./outcomes.ts";
 
@@ -70,6 +72,9 @@ export type PeerStatus = LineageStatus & {
    */
   readonly silentMs: readonly (readonly [string, number])[];
   readonly startCheck?: StartCheck | undefined;
+  /** These two are sent since 0.7.0. */
+  readonly distance?: DistanceReport | undefined;
+  readonly receipt?: Receipt | undefined;
   /** The sender has compared its outcomes of `apply` with the recipient's up to this index (see outcomes.ts). */
   readonly compared: number;
   readonly outcomes?: OutcomeReport | undefined;

@@ -4,7 +4,7 @@ import { Rejection, ReplicaError } from "../../errors.ts";
 import type { CallOptions } from "../../replica.ts";
 import type { Fleet, Serving } from "./fleet.ts";
 import type { Command } from "./journal.ts";
-import { type Copy, countRetained, withCopy } from "./meters.ts";
+import { type Copy, countRetained, withCopy } from "./node-meters.ts";
 
 /** V8 itself can keep a few dead objects, for example in the registers of a suspended function. */
 const MAX_RETAINED = 4;

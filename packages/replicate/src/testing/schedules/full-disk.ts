@@ -2,15 +2,12 @@
 import type { MemoryDisk } from "@quorate/testkit";
 import { DIR, filesOn } from "./damage.ts";
 
-
-
 /**
  * Returns the rule that is broken if this write fails, if any.
  * @param released the replica has declared everything before this index unnecessary.
  */
 export function judgeFullDisk(disk: MemoryDisk, path: string, missing: number, released: number): string | undefined {
   if (path.endsWith(".state")) return undefined;
-  if (path.endsWith(".snap.tmp")) return "a snapshot that does not fit ends the replica";
   const unfinished = disk.list(DIR.snap).filter((name) => /^tmp.*\.state$/.test(name));
   const replaced = filesOn(disk).filter((file) => indexIn(file, /(\w{16})\.state$/) < released);
   const segments = filesOn(disk).filter((file) => indexIn(file, /(\w{16})\.wal$/) <= released);

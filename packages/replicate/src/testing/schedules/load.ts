@@ -9,6 +9,9 @@ type Draft = Omit<Command, "n">;
 export class Load {
   /** The calls whose callers have got a result. */
   successes = 0;
+  hasFailed = false;
+  /** The calls that callers are waiting for. */
+  pending = 0;
   readonly #fleet: Fleet;
   readonly #commands: Commands;
   readonly #demand: Demand;
@@ -26,9 +29,16 @@ export class Load {
 
   /** The time that the slowest resource needs for a mean command. It is 0 if only links are scarce and none is used. */
   get costMs(): number {
-    const { links, cpu, commandBytes } = this.#fleet.context.plan.scarcity;
-    const linkMs = links && this.#fleet.members.length > 1 ? (commandBytes * SCALE) / links.bytesPerMs : 0;
-    return Math.max(linkMs, cpu?.applyMs ?? 0);
+    return Math.max(this.linkMs, this.applyMs);
+  }
+
+  get linkMs(): number {
+    const { links, commandBytes } = this.#fleet.context.plan.scarcity;
+    return links && this.#fleet.members.length > 1 ? (commandBytes * SCALE) / links.bytesPerMs : 0;
+  }
+
+  get applyMs(): number {
+    return this.#fleet.context.plan.scarcity.cpu?.applyMs ?? 0;
   }
 
   get patienceMs(): number {
@@ -73,7 +83,11 @@ export class Load {
 
   async #repeat(): Promise<void> {
     const { clock, prng } = this.#fleet.context;
-    while (!this.#isStopped) if (!(await this.#call())) await clock.sleep(1 + prng.below(300));
+    while (!this.#isStopped) {
+      if (!(await this.#call())) await clock.sleep(1 + prng.below(this.patienceMs / 4));
+      // Nothing else would limit the number of commands.
+      else if (this.costMs === 0) await clock.sleep(this.patienceMs);
+    }
   }
 
   #call(): Promise<boolean> {
@@ -88,8 +102,11 @@ export class Load {
     this.#failed = undefined;
     const controller = abortMs === undefined ? undefined : new AbortController();
     const cancel = controller && run.loop.after(this.patienceMs, () => controller.abort("the caller gives up"));
+    this.pending++;
     const hasResult = await this.#commands.propose(run, draft, { signal: controller?.signal });
+    this.pending--;
     cancel?.();
+    this.hasFailed ||= !hasResult;
     if (hasResult) this.successes++;
     else if (draft.id !== undefined) this.#failed = draft;
     return hasResult;

@@ -10,15 +10,13 @@ import { pickChannel } from "@quorate/rafthttp";
 import type { OpenTransport, Receiver, StateSink } from "../../ports.ts";
 import type { EventLoop } from "./clock.ts";
 import type { Context } from "./context.ts";
-import { entriesReadBy } from "./meters.ts";
+import { entriesReadBy } from "./node-meters.ts";
 import { SCALE } from "./scarcity.ts";
 import { ThinLink } from "./thin-link.ts";
 
 const STREAMS = { msgapp: true, message: true };
 /** The work for one message must not grow with the log. */
 const MAX_ENTRIES_READ = 10;
-/** While a cluster is checked under load, its links delay by no more than this. */
-const LOADED_DELAY_MS = 15;
 
 type Endpoint = {
   readonly id: number;
@@ -127,7 +125,7 @@ export class Network {
   #carry(from: Endpoint, to: Endpoint, arrive: () => void): void {
     const { clock, conditions, plan } = this.#context;
     const link = this.#link(from.id, to.id);
-    const delayMs = { faulty: link.delayMs, scarce: Math.min(link.delayMs, LOADED_DELAY_MS), calm: 0 }[conditions];
+    const delayMs = { faulty: link.delayMs, scarce: plan.scarcity.demand?.delayMs ?? 0, calm: 0 }[conditions];
     const routerMs = link.thin?.isBusy ? (plan.scarcity.links?.routerMs ?? 0) : 0;
     link.lastArrivalMs = Math.max(link.lastArrivalMs, clock.nowMs + 1 + delayMs + routerMs);
     clock.at(link.lastArrivalMs, () => to.loop.post(() => this.#isOpen(to) && arrive()));
@@ -159,7 +157,8 @@ export class Network {
     to.peers.add(BigInt(from.id));
     try {
       const count = entriesReadBy(() => to.receiver.process(message));
-      if (count > MAX_ENTRIES_READ) this.#context.fail("load", `replica ${to.id} reads ${count} entries for one message`);
+      if (count > MAX_ENTRIES_READ)
+        this.#context.fail("load", `replica ${to.id} reads ${count} entries for one message`);
     } catch (error) {
       // A replica that is starting or stopping refuses messages with a coded error.
       if (!("code" in (error as object))) throw error;

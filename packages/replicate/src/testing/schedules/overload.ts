@@ -12,8 +12,11 @@ import { type Demand, LARGEST_BYTES } from "./scarcity.ts";
 
 const MIN_SUCCESS = 0.7;
 const MAX_REPEATED = 0.1;
-/** The overload lasts this many times as long as a caller waits. */
-const PATIENCES = 6;
+/** The replicas learn from the first calls that fail. The README gives them two timeouts for that. */
+const LEARNING_MS = 14_000;
+/** A short measurement can meet a replica that is still learning. So a low one is extended, and judged as a whole. */
+const MEASURED_MS = 10_000;
+const EXTENDED_MS = 30_000;
 const SLOW_COMMAND_MS = 3_000;
 /** What a command may take beyond its wait for the scarce resource. */
 const SLACK_MS = 1_000;
@@ -79,7 +82,10 @@ export class Overload {
 
   async #proposeBurst(): Promise<void> {
     const { plan, prng } = this.#fleet.context;
-    const count = Math.floor((plan.options.timeoutMs * prng.pick([0.3, 0.6, 0.8])) / this.#load.costMs);
+    // A follower's command needs two round trips. The first commands need them alone, to open the window.
+    const availableMs = plan.options.timeoutMs - 2 * 4 * plan.scarcity.demand!.delayMs;
+    // A message with many commands must cross its link before any of them can be applied.
+    const count = Math.floor((availableMs * prng.pick([0.3, 0.6, 0.8])) / (this.#load.linkMs + this.#load.applyMs));
     const calls = Array.from({ length: count }, () =>
       this.#propose(this.#load.pickReplica()!, { ...this.#load.draw(), id: undefined }),
     );
@@ -90,13 +96,18 @@ export class Overload {
   async #overload(): Promise<void> {
     const { context } = this.#fleet;
     const load = this.#load;
-    const ms = PATIENCES * load.patienceMs;
+    let sinceMs = context.clock.nowMs;
+    const share = (): number => (load.successes * load.costMs) / (context.clock.nowMs - sinceMs);
     load.start();
-    await context.clock.sleep(ms);
-    const share = (load.successes * load.costMs) / ms;
-    context.print(`share ${share.toFixed(2)}`);
-    if (share < MIN_SUCCESS)
-      this.#failUnlessElection(`calls succeed at ${Math.round(100 * share)} % of what the slowest resource allows`);
+    if (await context.clock.within(LEARNING_MS, () => load.hasFailed)) {
+      await context.clock.sleep(LEARNING_MS);
+      [sinceMs, load.successes] = [context.clock.nowMs, 0];
+      await context.clock.sleep(MEASURED_MS);
+    }
+    if (share() < MIN_SUCCESS) await context.clock.sleep(EXTENDED_MS);
+    context.print(`share ${share().toFixed(2)}`);
+    if (share() < MIN_SUCCESS)
+      this.#failUnlessElection(`calls succeed at ${Math.round(100 * share())} % of what the slowest resource allows`);
   }
 
   async #drainOrStopLeader(): Promise<void> {
@@ -112,12 +123,12 @@ export class Overload {
     await Promise.all(members.map((run) => this.#checkDrain(run)));
   }
 
-  /** The backlog is what callers still wait for, and the committed commands that this replica has yet to apply. */
+  /** The backlog is the commands in flight, those that still wait, and the committed ones that this replica lacks. */
   async #checkDrain(run: Serving): Promise<void> {
     const { context, ledger } = this.#fleet;
-    const { patienceMs, costMs } = this.#load;
+    const { patienceMs, costMs, pending } = this.#load;
     const lag = ledger.committed - (run.replica.status()?.applied ?? 0);
-    const endMs = context.clock.nowMs + patienceMs + 1.2 * lag * costMs + SLACK_MS;
+    const endMs = context.clock.nowMs + patienceMs + 1.2 * (lag + pending) * costMs + SLACK_MS;
     while (!(await this.#propose(run, {})) && context.clock.nowMs <= endMs) await context.clock.sleep(50);
     if (context.clock.nowMs > endMs)
       context.fail("load", `after the load, a command at replica ${run.id} waits for more than the backlog`);

@@ -165,6 +165,7 @@ function drawLimits(prng: Prng): Limits {
     blockBytes: [40, 80, 160],
   };
   const limits = { ...LIMITS };
-  for (const name of Object.keys(tiny) as (keyof typeof tiny)[]) limits[name] = prng.pick([...tiny[name], LIMITS[name]]);
+  for (const name of Object.keys(tiny) as (keyof typeof tiny)[])
+    limits[name] = prng.pick([...tiny[name], LIMITS[name]]);
   return limits;
 }

@@ -29,6 +29,8 @@ export type Demand = {
   /** Callers abort after this long. Without it, they wait for the replica's timeout. */
   readonly abortMs: number | undefined;
   readonly atAllReplicas: boolean;
+  /** The delay of every link while the cluster is checked under this load. */
+  readonly delayMs: number;
 };
 
 /** What is undefined is plentiful. */
@@ -59,25 +61,27 @@ export function drawScarcity(prng: Prng): Scarcity {
     isClosed: prng.chance(0.4),
     abortMs,
     atAllReplicas: prng.chance(0.5),
+    delayMs: prng.pick([0, 0, 10, (abortMs ?? 7_000) / 50]),
   };
   return {
     links,
     disks: maybe(0.12, { bytes, ballast: bytes * prng.pick([0, 0.2, 0.35, 0.6]) }),
     cpu,
     commandBytes: Math.max(PLAIN_BYTES, links ? (bytesPerMs * drawCostMs()) / SCALE : 0),
-    demand: maybe(links || cpu ? 0.75 : 0, demand),
+    demand: maybe(links || cpu ? 0.5 : 0, demand),
     earlyStartRate: prng.pick([0, 0, 0, 0.5]),
   };
 }
 
 /** Returns the limits that replace the drawn ones. Under load, those that bound the rate have their real values. */
 export function limitsFor({ links, disks, demand }: Scarcity, prng: Prng): Partial<Limits> {
-  const { pendingCommands, inflightMessages, uncommittedBytes, snapshotEntries, blockBytes } = LIMITS;
+  const { pendingCommands, inflightMessages, uncommittedBytes, snapshotEntries, blockBytes, resultsLength } = LIMITS;
   const scaled = (...names: (keyof Limits)[]) => Object.fromEntries(names.map((name) => [name, LIMITS[name] / SCALE]));
   return {
     ...(links && scaled("slowBytesPerMs", "forwardBytes")),
     ...(disks && { blockBytes: disks.bytes / 16, logReserveBytes: 1_000 }),
     ...(demand && { pendingCommands, inflightMessages, uncommittedBytes, snapshotEntries }),
+    ...(demand && { resultsLength, resultLength: LIMITS.resultLength }),
     ...(demand && scaled("messageBytes", "probeBytes", "appliedBytes")),
     ...(demand && !disks && { blockBytes }),
     ...(!demand && prng.chance(0.1) && { pendingBytes: 300 }),

@@ -60,6 +60,8 @@ export function simulatedFiles(context: Context, drive: Drive): FileSystem {
       return openFileSinkOn(sinkFiles(drive, ++sinks, fails), dir, name);
     },
     remove: (path) => remove(drive, path),
+    // A disk without a limit responds at once, which spares most schedules these events.
+    freeBytes: async () => (context.plan.scarcity.disks ? perform(drive, () => disk.freeBytes) : disk.freeBytes),
     syncDir: (dir) => perform(drive, () => disk.syncDir(dir)),
   };
 }

@@ -241,7 +241,12 @@ export class Site {
         await storage.release(index);
         run.released = index;
       };
-      return { ...watched, save, savePeerInfo, release };
+      const saveSnapshot: typeof watched.saveSnapshot = (snapshot) => {
+        if (this.disk.freeBytes < (snapshot.data?.length ?? 0))
+          this.#deps.context.fail("disk", `replica ${this.id} saves a snapshot that does not fit, and so must end`);
+        return watched.saveSnapshot(snapshot);
+      };
+      return { ...watched, save, saveSnapshot, savePeerInfo, release };
     };
   }
 
