@@ -5,6 +5,7 @@ import { entryIds, MemoryDisk, sampleEntries, sampleSnapshot, sampleState } from
 import { dataDir } from "./data-dir.ts";
 import { directStorage } from "./durable-storage.ts";
 import { MemberStorage } from "./member-storage.ts";
+import { Snapshotter } from "./snap/snapshotter.ts";
 import { encodeBatch } from "./wal/batch.ts";
 
 const DIR = dataDir("/data");
@@ -44,6 +45,18 @@ describe("storage/member-storage", () => {
     assert.deepEqual(restored.hardState, sampleState(1, 4));
     assert.deepEqual(restored.entries, sampleEntries(1, 5));
     assert.equal(restored.snapshot, undefined);
+  });
+
+  it("needs no older segment after a crash between a snapshot's file and its record", () => {
+    const disk = new MemoryDisk();
+    const first = open(disk, 256);
+    for (let index = 1; index <= 60; index++) save(first, index, index, index);
+    first.saveSnapshot(sampleSnapshot(50, 1));
+    first.close();
+    new Snapshotter(disk, DIR.snap, silentLogger).save(sampleSnapshot(58, 1));
+    disk.remove(`${DIR.wal}/${disk.list(DIR.wal)[1]}`);
+    const { restored } = open(disk);
+    assert.deepEqual([restored.snapshot?.metadata.index, restored.entries.length], [50, 10]);
   });
 
   it("reads a log without a snapshot once", () => {

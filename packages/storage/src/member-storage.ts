@@ -190,21 +190,23 @@ function skippedIn({ snapshot, read }: SnapshotAndLog): Pick<Restored, "skippedS
   return skippedSnapshots.length === 0 ? {} : { skippedSnapshots };
 }
 
-/** The fast path at startup: reads only the WAL after the newest snapshot. Returns undefined if that fails. */
+/**
+ * The fast path at startup: reads only the WAL after the newest snapshot. Returns undefined if that fails. A crash can
+ * leave a file that the WAL does not record. The one before is then tried, which needs no older segment either.
+ */
 function readFromNewestSnapshot(disk: Disk, dir: DataDir, load: Load): SnapshotAndLog | undefined {
-  const newest = disk
-    .list(dir.snap)
-    .flatMap((name) => parseSnapFileName(name) ?? [])
-    .at(-1);
-  if (newest === undefined) return undefined;
-  try {
-    const read = readWal(disk, dir.wal, startAt(newest));
-    const snapshot = load(validOf(read).filter(({ index }) => index === newest.index));
-    return snapshot && { snapshot, read };
-  } catch (error) {
-    if (hasCode(error, "SnapshotNotFound") || hasCode(error, "Corrupt")) return undefined;
-    throw error;
+  const files = disk.list(dir.snap).flatMap((name) => parseSnapFileName(name) ?? []);
+  for (const newest of files.reverse()) {
+    try {
+      const read = readWal(disk, dir.wal, startAt(newest));
+      const snapshot = load(validOf(read).filter(({ index }) => index === newest.index));
+      return snapshot && { snapshot, read };
+    } catch (error) {
+      if (hasCode(error, "Corrupt")) return undefined;
+      if (!hasCode(error, "SnapshotNotFound")) throw error;
+    }
   }
+  return undefined;
 }
 
 /** Searches all segments for the newest usable snapshot. */
