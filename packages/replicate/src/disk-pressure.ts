@@ -2,8 +2,8 @@
  * Keeps the space for the next snapshot free, because only a snapshot lets the log shrink. Once none fits any more, the
  * log must fill the disk.
  *
- * So a snapshot is due when the log has used half of the space that it can spare. And until that snapshot is saved,
- * the log may run only a little ahead of it. The replica then takes no more entries, which slows the cluster down.
+ * So a snapshot is due when the log has used half of the space that it can spare. If the rest is used up before that
+ * snapshot is saved, the replica takes no more entries meanwhile, which slows the cluster down.
  */
 import type { DiskSpace } from "./disk-space.ts";
 import type { SizedLog } from "./sized-log.ts";
