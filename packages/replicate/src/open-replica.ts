@@ -5,11 +5,12 @@ import { identityOf } from "./identity.ts";
 import { checkState, isUnreadable, openIntact } from "./intact-storage.ts";
 import { restoreMarkOf } from "./peers/peer-store.ts";
 import type { Host, ReplicaStorage, ReplicaTransport } from "./ports.ts";
-import { checkingTransfers, receiverFor } from "./receiver.ts";
+import { receiverFor } from "./receiver.ts";
 import type { Replica, ReplicaOptions } from "./replica.ts";
 import { RunningReplica } from "./running-replica.ts";
 import { isEmpty } from "./start-raft.ts";
 import { StateClaims } from "./state-claims.ts";
+import { checkingTransfers } from "./transfer-checks.ts";
 
 /**
  * Resolves once the state is restored and others can reach the replica. If it throws, nothing is left running.
