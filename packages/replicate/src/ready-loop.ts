@@ -28,7 +28,6 @@ import {
 } from "@quorate/raft";
 import { withCallbacks } from "@quorate/storage";
 import { ApplyQueue } from "./apply-queue.ts";
-import type { DiskPressure } from "./disk-pressure.ts";
 import { splitForwarded } from "./forwarding.ts";
 import type { Host } from "./ports.ts";
 import { Publisher, type PublisherDeps } from "./publisher.ts";
@@ -58,7 +57,6 @@ export type ReadyLoopDeps = PublisherDeps &
     readonly onReadState: (requestCtx: Uint8Array, index: number) => void;
     /** Called when raft's soft state changes, with the leader or 0. */
     readonly onLeader?: (id: bigint) => void;
-    readonly pressure?: DiskPressure | undefined;
     /** Called whenever applying pauses, with the time that it has taken. */
     readonly onSlice?: (ms: number) => void;
     /** Called when the disk or an assertion has failed, and the member must stop. It corresponds to etcd's errorC. */

@@ -363,7 +363,6 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
       },
       onSlice: (ms) => this.#proposals.sliceEnded(ms),
       pressure,
-      isDiskShort: (bytes) => pressure?.needsSnapshot(bytes) ?? false,
       // Wait until the log has grown by the size of the state, so that snapshots do not dominate the disk writes.
       snapshotBytes: () => Math.max(minBytes, this.#runner.stateBytes),
       longLog: this.#options.snapshotEvery === undefined ? longLog : undefined,

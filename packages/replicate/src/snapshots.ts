@@ -9,6 +9,7 @@
 import { EMPTY_BYTES, hasCode, type Logger, messageOf } from "@quorate/base";
 import type { ConfState, Message, Snapshot } from "@quorate/proto";
 import type { Status } from "@quorate/raft";
+import type { DiskPressure } from "./disk-pressure.ts";
 import { ReplicaError } from "./errors.ts";
 import { LIMITS } from "./limits.ts";
 import type { LogStretch } from "./long-log.ts";
@@ -41,8 +42,8 @@ export type SnapshotsDeps = {
   readonly snapshotBytes?: () => number;
   /** While the log is within this stretch, `snapshotCount` causes no snapshot. Compaction keeps half of it. */
   readonly longLog?: (() => LogStretch) | undefined;
-  /** A snapshot is also due if this returns true for the bytes of the entries since the last one. */
-  readonly isDiskShort?: (bytes: number) => boolean;
+  /** On a short disk, this makes a snapshot due sooner, and limits the log meanwhile. */
+  readonly pressure?: DiskPressure | undefined;
   /** Whether to retry after this error from `getSnapshot`. Retries require that `tick` is called. Default: never. */
   readonly isTransient?: (error: unknown) => boolean;
   /** The number of entries that are kept before a snapshot. Default: SNAPSHOT_CATCH_UP_ENTRIES. */
@@ -235,7 +236,7 @@ export class Snapshots {
     if (this.#retryTicks > 0) return false;
     if (this.#failures > 0 || (this.#isUnreadable && this.#repairTicks === 0)) return true;
     const [entries, bytes] = [index - this.#savedIndex, storage.bytesBetween(this.#savedIndex, index)];
-    if (bytes >= this.#maxBytes || this.#deps.isDiskShort?.(bytes)) return true;
+    if (bytes >= this.#maxBytes || this.#deps.pressure?.needsSnapshot(bytes)) return true;
     return entries >= snapshotCount && (entries >= this.#longLog.entries || bytes >= this.#longLog.bytes);
   }
 
