@@ -38,8 +38,8 @@ export class PeerProgress {
    */
   tick(now: number, lastIndex: number): void {
     const { member, linkTo } = this.#deps;
-    const { isLeader } = member.raft;
-    member.raft.withProgress((id, { match, recentActive, state }) => {
+    const { isLeader, logBounds } = member.raft;
+    member.raft.withProgress((id, { match, next, recentActive, state }) => {
       if (id === member.memberId) return;
       const peer = this.#peers.get(id) ?? this.#add(id);
       peer.undialledTicks = linkTo(id)?.dialError ? peer.undialledTicks + 1 : 0;
@@ -47,7 +47,8 @@ export class PeerProgress {
       const isStuck = isLeader && match < lastIndex && match === peer.match && this.responds(id);
       peer.stuckTicks = isStuck ? peer.stuckTicks + 1 : 0;
       peer.match = match;
-      peer.needsSnapshot = isLeader && state === ProgressState.Snapshot;
+      // After a failed snapshot, raft probes the peer until it sends the next one.
+      peer.needsSnapshot = isLeader && (state === ProgressState.Snapshot || next < logBounds.first);
       peer.listedAt = now;
     });
     for (const [id, { listedAt }] of this.#peers) if (listedAt !== now) this.#peers.delete(id);

@@ -16,7 +16,7 @@ import {
   urlOf,
   watchPrefix,
 } from "@quorate/harness";
-import { ClusterService, KVService, newMemberAddRequest, WatchService } from "@quorate/proto";
+import { ClusterService, DashboardService, KVService, newMemberAddRequest, WatchService } from "@quorate/proto";
 import { freePort, listenOnLoopback, request, runCommand, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 
 const FEW_ENTRIES = ["--snapshot-count=10", "--snapshot-catchup-entries=1"];
@@ -87,7 +87,7 @@ async function clusterWithAbsentMember(t) {
 describe("server/process: a member that is catching up", { concurrency: 2 }, () => {
   it("serves nothing older than its start, and is alive but not ready until then", async (t) => {
     const { cluster, absent, revision, gate } = await clusterWithAbsentMember(t);
-    const tlsPort = await freePort();
+    const [leader, tlsPort] = [await cluster.leader(), await freePort()];
     const urls = `--listen-client-urls=${absent.clientUrl},https://127.0.0.1:${tlsPort}`;
     await cluster.boot(absent, [...gate.flags, urls, "--auto-tls"]);
     const read = firstRead(absent);
@@ -102,6 +102,16 @@ describe("server/process: a member that is catching up", { concurrency: 2 }, () 
       return socket.destroy().alpnProtocol;
     };
     assert.equal(await protocolOfProbe(), "http/1.1");
+    // The snapshot fails again and again. Between the attempts, that must not look like a loss of large packets.
+    await absent.logged("this member is stalled");
+    const failures = () => metricSum(leader, "etcd_network_snapshot_send_failures");
+    const [views, before] = [new Set(), await failures()];
+    while ((await failures()) < before + 5) {
+      const { members } = await leader.client.ok(DashboardService.report, {});
+      const [from, to] = [leader, absent].map(({ place }) => members.find(({ name }) => name === place.name));
+      views.add(from.report.health.peers.find(({ ID }) => ID === to.ID).replication);
+    }
+    assert.deepEqual([...views], ["snapshot"]);
     const { stdout } = await runCommand(process.execPath, [SERVER_MAIN, "status", `--endpoints=${cluster.clientUrls}`]);
     assert.match(
       stdout,
