@@ -78,7 +78,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "fronts",
     "inspect",
   ],
-  proxy: ["base", "proto", "client", "tls", "grpc", "flags", "telemetry", "http", "fronts"],
+  proxy: ["base", "proto", "api", "client", "tls", "grpc", "flags", "telemetry", "http", "fronts"],
   dashboard: ["base", "proto", "protojson", "decode", "raft", "flags", "client", "diagnosis"],
   backup: ["base", "files", "proto", "mvcc", "control", "storage", "telemetry", "client"],
   cli: [

@@ -11,6 +11,7 @@ import type { WatchableStore, WatchStreamOptions } from "@quorate/mvcc";
 import type { ConfChange, HistoryCopy, InternalRaftRequestBody } from "@quorate/proto";
 import type { SignedTokens } from "./auth/ports.ts";
 import type { ServiceObserver } from "./call/service-observer.ts";
+import type { ClientMemory } from "./holdings/client-memory.ts";
 
 export type { Confirmed } from "@quorate/host";
 export type { Settled } from "@quorate/member";
@@ -133,6 +134,8 @@ export interface EtcdServer {
   readonly machine: Machine;
   /** The watches, which survive the installation of a snapshot. */
   readonly watchable: WatchableStore;
+  /** The budget for what clients hold open. Without it, nothing is counted. */
+  readonly clientMemory?: ClientMemory | undefined;
   /** The backend's commit counters. Installing a snapshot replaces this object, so do not keep it. */
   readonly backend: CommitProgress;
   /** The backend's total size, and the part of it that is in use. */

@@ -19,7 +19,7 @@ export { type FailedCall, failedCallOf, type OnCallFailed } from "./call/failed-
 export { HeaderEncoder, type HeaderSource, newHeader } from "./call/header.ts";
 export { type CallSink, MessageCall } from "./call/message-call.ts";
 export type { ServiceObserver } from "./call/service-observer.ts";
-export { type ServiceErrorCode, type Status, statusOf } from "./call/statuses.ts";
+export { renderStatus, type ServiceErrorCode, type Status, statusOf } from "./call/statuses.ts";
 export { promoteMember, updateMember } from "./cluster/changes.ts";
 export { ClusterService } from "./cluster/cluster-service.ts";
 export { NO_REPLICA_SUPPORT } from "./cluster/replica-support.ts";
@@ -50,6 +50,8 @@ export {
 } from "./gates/method-registry.ts";
 export { LeaderStreams } from "./gates/open-streams.ts";
 export { HealthService } from "./health/health-service.ts";
+export { ClientMemory, type Holding, type MemoryLimits } from "./holdings/client-memory.ts";
+export { type ClientCosts, type HeldKind, MEMBER_COSTS } from "./holdings/costs.ts";
 export { KvEncoder } from "./kv/encoding.ts";
 export { KvService } from "./kv/kv-service.ts";
 export { decodePut, PlainPut } from "./kv/plain-put.ts";

@@ -102,6 +102,8 @@ export type Needs<Req> = {
   readonly growth?: (request: Req) => number;
   /** Whether a request is refused while memory is low. The default is false. */
   readonly needsMemory?: (request: Req) => boolean;
+  /** How an open call counts in the budget of its client. The default is "streams" if the method streams. */
+  readonly holds?: "locks" | "observers";
 };
 
 type NeedsOf<Service> = {
@@ -297,7 +299,12 @@ export const METHODS: {
   },
   // Locks and elections have no `growth`, because lock/inner-requests.ts checks the quota for their inner requests.
   lock: {
-    lock: { permission: "user", keys: QUEUE_ACCESS, describe: ({ name, lease }) => enterAction(name, 0, lease) },
+    lock: {
+      permission: "user",
+      keys: QUEUE_ACCESS,
+      describe: ({ name, lease }) => enterAction(name, 0, lease),
+      holds: "locks",
+    },
     unlock: { permission: "user", describe: deleteAction },
   },
   election: {
@@ -305,6 +312,7 @@ export const METHODS: {
       permission: "user",
       keys: QUEUE_ACCESS,
       describe: ({ name, value, lease }) => enterAction(name, value.length, lease),
+      holds: "locks",
     },
     proclaim: {
       permission: "user",
@@ -312,7 +320,7 @@ export const METHODS: {
       describe: ({ leader, value }) => (leader ? putAction({ ...leader, value }) : { kind: "write" }),
     },
     leader: { permission: "user", keys: QUEUE_ACCESS, describe: onQueue("get") },
-    observe: { permission: "user", keys: QUEUE_ACCESS, describe: onQueue("watch") },
+    observe: { permission: "user", keys: QUEUE_ACCESS, describe: onQueue("watch"), holds: "observers" },
     resign: { permission: "user", describe: ({ leader }) => (leader ? deleteAction(leader) : { kind: "write" }) },
   },
   dashboard: {

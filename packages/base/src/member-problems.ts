@@ -23,6 +23,7 @@ export const PROBLEM_KINDS = [
   "etcd_copy",
   "history_file",
   "tracing",
+  "client_memory",
   "slow_disk",
   "unclean_stops",
 ] as const;

@@ -4,7 +4,7 @@
  * added.
  */
 import { idToHex, latin1FromBytes } from "@quorate/base";
-import type { LaggingWatcher, LoadCounts, LoadMember, LoadName, MemberLoad, SlowRequest } from "@quorate/proto";
+import type { Holder, LaggingWatcher, LoadCounts, LoadMember, LoadName, MemberLoad, SlowRequest } from "@quorate/proto";
 
 export const LOAD_MEASURES = ["calls", "rowsScanned", "bytesRead", "bytesWritten", "bytesWatched"] as const;
 export const LOAD_DIMENSIONS = ["users", "addresses", "prefixes", "keys"] as const;
@@ -30,6 +30,8 @@ export type LoadSummary = Readonly<Record<LoadDimension, readonly RankedLoad[]>>
   readonly isSampled: boolean;
   readonly slow: readonly (SlowRequest & { readonly member: string })[];
   readonly watchers: readonly (LaggingWatcher & { readonly member: string })[];
+  /** The clients that hold the most memory at a member, largest first. */
+  readonly holders: readonly (Holder & { readonly member: string })[];
 };
 
 export type LoadOrder = {
@@ -57,6 +59,7 @@ export function summarizeLoad(members: readonly LoadMember[], { sort, limit }: L
       .slice(0, limit);
   const slow = loads.flatMap((load) => load.slow.map((request) => ({ member: load.member, ...request })));
   const watchers = loads.flatMap((load) => load.watchers.map((watcher) => ({ member: load.member, ...watcher })));
+  const holders = loads.flatMap((load) => load.holders.map((holder) => ({ member: load.member, ...holder })));
   return {
     members: members.map((member) => {
       const { ID: id, load, error } = member;
@@ -71,6 +74,7 @@ export function summarizeLoad(members: readonly LoadMember[], { sort, limit }: L
     keys: ranked("keys"),
     slow: slow.sort((a, b) => b.durationMs - a.durationMs).slice(0, limit),
     watchers: watchers.sort((a, b) => b.revisionsBehind - a.revisionsBehind).slice(0, limit),
+    holders: holders.sort((a, b) => b.bytes - a.bytes).slice(0, limit),
   };
 }
 

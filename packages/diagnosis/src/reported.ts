@@ -54,6 +54,11 @@ const EXPLANATIONS: Readonly<Record<Exclude<ProblemKind, "peer_url">, Explanatio
   etcd_copy: ["WHO cannot update member/snap/db, the copy for etcd's tools", READ_LOG],
   history_file: ["WHO cannot store the history ID", READ_LOG],
   tracing: ["WHO cannot send traces to the collector", READ_LOG],
+  client_memory: [
+    "The clients of WHO hold AMOUNT% of the memory that they may; from 100%, the largest can open nothing more",
+    "That client probably leaks: restart it, and make it close what it opens. If it needs all that, give the members " +
+      "more memory",
+  ],
   slow_disk: [
     "The disk of WHO is slow: a sync of the WAL takes AMOUNT ms",
     "Writes wait for these syncs, which should take under 10 ms. Check the disk of --data-dir or --wal-dir for " +
@@ -100,7 +105,8 @@ export function checkReported({ members }: Observations): Problem[] {
     const range = [...new Set([Math.min(...amounts), Math.max(...amounts)])].join(" to ");
     const words: Record<string, string> = { WHO: labelsOf(reporters), PEER: peerLabel, AMOUNT: range };
     const summary = pattern.replace(/WHO|PEER|AMOUNT/g, (word) => words[word]!);
-    const isError = ERRORS.includes(kind) && reporters.some(({ isReplica }) => !isReplica);
+    const isSevere = ERRORS.includes(kind) || (kind === "client_memory" && Math.max(...amounts) >= 100);
+    const isError = isSevere && reporters.some(({ isReplica }) => !isReplica);
     return { code: "MemberProblem", kind, severity: isError ? "error" : "warning", summary, advice: [{ text }] };
   });
 }

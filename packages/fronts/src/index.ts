@@ -1,6 +1,7 @@
 /** Exports a member's protocol front ends (gRPC, JSON and REST) and its other HTTP endpoints. */
 export { BasicLogins } from "./calls/basic-logins.ts";
 export type { HttpMethods } from "./calls/http-call.ts";
+export { heldConnections } from "./calls/node-held-connections.ts";
 export { originOf } from "./calls/origin.ts";
 export { ResponseBudget } from "./calls/response-budget.ts";
 export { clientEndpoints, clientHandlers, clientStreams, metricsHandlers, route } from "./endpoints/client-handlers.ts";

@@ -41,6 +41,8 @@ export type GrpcServerOptions = {
   readonly maxConnections?: number;
   /** The limit on sockets that have sent neither data nor a certificate. Above it the oldest is closed. */
   readonly maxHandshakes?: number;
+  /** Returns why a new connection must be refused, if it must. */
+  readonly objection?: ((socket: Socket) => string | undefined) | undefined;
   /** Called with the address and the cause of a failed handshake. */
   readonly onRefused?: (remoteAddress: string, why: string) => void;
   /** Computes the `peer` of the calls on a socket. Default: the remote address and port. */
@@ -104,6 +106,7 @@ export class GrpcServer {
     this.#acceptor = new Acceptor({
       maxConnections,
       maxNewcomers: maxHandshakes,
+      objection: options.objection,
       handshakeTimeoutMs: this.#limits.handshakeTimeoutMs,
       secure: tls === undefined ? undefined : this.#handshakeOf(tls),
       plain: plain === undefined ? undefined : (socket) => plain.serve(socket),

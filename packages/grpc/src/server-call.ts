@@ -1,9 +1,6 @@
 /**
  * The server side of one call, from the request headers to the trailers. It ends exactly once: by `respond`, `end` or
- * `fail`, by its deadline, or because the client is gone. Later output is dropped.
- *
- *     handler --respond/end/fail--> finished
- *     client RST, deadline, connection lost --> cancelled (onCancel) --> finished
+ * `fail`, or it is cancelled by its deadline or because the client is gone. Later output is dropped.
  */
 import { assert, concatBytes, isBytes } from "@quorate/base";
 import type { CallContext, Exchange } from "./call-context.ts";
@@ -41,6 +38,8 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   onDrain: (() => void) | undefined = undefined;
   /** The caller's identity. The handler sets it, and nothing here reads it. */
   client: unknown = undefined;
+  /** What the call counts in a budget. The handler sets it, and it is released when the call ends. */
+  holding: { setUnread(bytes: number): void; release(): void } | undefined = undefined;
   isHeadSent = false;
   readonly #head: RequestHead<unknown>;
   readonly #method: MethodOf<ServerCall>;
@@ -167,13 +166,8 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
 
   /**
    * Begins an encoded response of `byteLength` bytes that is built in slices, over several turns. `writeSlice` adds
-   * them in order. The last slice ends the call. Until then, `fail` can still end the call with an error.
-   *
-   *     const next = () => { if (call.writeSlice(makeSlice())) runNextTurn(next); };
-   *     call.onDrain = next;                  // the queued slices were sent
-   *     call.onCancel = () => dropTheRest();  // the client is gone
-   *     call.respondSliced(byteLength);
-   *     next();
+   * them in order. The last slice ends the call. Until then, `fail` can still end the call with an error. The handler
+   * must set `onDrain` to write more, and `onCancel` to drop the rest.
    * @param ownsSlices the call owns the slices, and frees each when it is sent.
    */
   respondSliced(byteLength: number, ownsSlices = false): void {
@@ -219,7 +213,9 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     if (this.#finished) return false;
     this.#sendHead();
     this.#method.observer?.sent(bytes.length);
-    return this.#put(bytes);
+    const hasCapacity = this.#put(bytes);
+    if (!hasCapacity) this.holding?.setUnread(this.queuedBytes);
+    return hasCapacity;
   }
 
   /**
@@ -306,6 +302,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   onDrained(): void {
     if (this.#finished) return;
     this.#inbox?.block(false);
+    this.holding?.setUnread(0);
     this.onDrain?.();
   }
 
@@ -425,6 +422,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
 
   #finish(code: StatusCode): void {
     this.#finished = true;
+    this.holding?.release();
     if (this.#observed) this.#method.observer?.handled(code, this.#started);
     this.#inbox?.close();
     if (this.#reservedBytes > 0) this.#reserve(0);

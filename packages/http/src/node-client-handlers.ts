@@ -44,7 +44,7 @@ const LIMITS = {
 };
 
 /** Options of an HTTP port. Tests lower the limits. */
-export type HandlerOptions = Partial<Pick<AcceptorOptions, "maxConnections" | "plain" | "onRefused">> & {
+export type HandlerOptions = Partial<Pick<AcceptorOptions, "maxConnections" | "plain" | "onRefused" | "objection">> & {
   /** How long a body may take to arrive. */
   readonly bodyTimeoutMs?: number;
   /** The streaming endpoints, which bypass the handler. */
@@ -74,9 +74,9 @@ export function createHandlerPort(
 }
 
 function guard(server: Server, secure: HandshakeOptions | undefined, options: HandlerOptions): void {
-  const { maxConnections = MAX_CONNECTIONS, plain, onRefused } = options;
+  const { maxConnections = MAX_CONNECTIONS, plain, onRefused, objection } = options;
   const limits = { maxConnections, maxNewcomers: maxConnections, handshakeTimeoutMs: HANDSHAKE_TIMEOUT_MS };
-  guardHttp(server, { ...limits, secure, plain, onRefused });
+  guardHttp(server, { ...limits, secure, plain, onRefused, objection });
 }
 
 function newServer(handler: Handler, isSecure: boolean, options: HandlerOptions): Server {

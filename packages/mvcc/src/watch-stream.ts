@@ -113,6 +113,10 @@ export class WatchStream implements WatcherQueue {
    * and makes the store deliver that watcher's events.
    */
   starved = false;
+  /** Called when a response with events has been queued. */
+  onQueued: ((batch: EventBatch) => void) | undefined = undefined;
+  /** While the server sets this flag, the queue counts as full of events. */
+  isFrozen = false;
   readonly #store: WatchedStore;
   readonly #options: WatchStreamOptions;
   readonly #watchers: Map<number, Watcher> = new Map<number, Watcher>();
@@ -123,6 +127,7 @@ export class WatchStream implements WatcherQueue {
   /** The events that were queued last. If the next watcher queues the same batch, its bytes are not counted again. */
   #lastBatch: EventBatch | undefined = undefined;
   #nextId = 0;
+  #keyBytes = 0;
 
   /** Made by `WatchableStore.openStream`. */
   constructor(store: WatchedStore, options: WatchStreamOptions) {
@@ -133,6 +138,16 @@ export class WatchStream implements WatcherQueue {
   /** Watchers on this stream. */
   get size(): number {
     return this.#watchers.size;
+  }
+
+  /** The length of the keys that bound the watchers' ranges. */
+  get keyBytes(): number {
+    return this.#keyBytes;
+  }
+
+  /** The encoded size of the queued events. */
+  get queuedBytes(): number {
+    return this.#queuedBytes;
   }
 
   /** The number of queued responses. */
@@ -149,13 +164,14 @@ export class WatchStream implements WatcherQueue {
   get hasRoom(): boolean {
     const { maxQueuedEvents, maxQueuedBytes } = this.#options;
     const most = BASE_QUEUED_EVENTS + QUEUED_EVENTS_PER_WATCHER * this.#watchers.size;
-    return this.#queuedEvents < Math.min(maxQueuedEvents, most) && this.#queuedBytes < maxQueuedBytes;
+    return !this.isFrozen && this.#queuedEvents < Math.min(maxQueuedEvents, most) && this.#queuedBytes < maxQueuedBytes;
   }
 
   /** True if the queue has space for another response to a watcher that is catching up on past events. */
   get hasRoomForHistory(): boolean {
     const { maxQueuedEvents, maxQueuedBytes } = this.#options;
     return (
+      !this.isFrozen &&
       this.#queuedEvents < Math.min(maxQueuedEvents, MAX_HISTORY_EVENTS) &&
       this.#queuedBytes < Math.min(maxQueuedBytes, MAX_HISTORY_BYTES)
     );
@@ -211,6 +227,7 @@ export class WatchStream implements WatcherQueue {
       quiet: true,
     };
     this.#watchers.set(watcher.id, watcher);
+    this.#keyBytes += range.from.length + range.to.length;
     this.#put({ watchId: watcher.id, revision, created: true });
     this.#store.add(watcher);
   }
@@ -305,7 +322,7 @@ export class WatchStream implements WatcherQueue {
 
   /** Cancels a watch whose next revision was compacted. The response's header has revision 0, as in etcd. */
   pushCompacted(watcher: Watcher, compactRevision: number): void {
-    this.#watchers.delete(watcher.id);
+    this.#delete(watcher);
     this.#put({ watchId: watcher.id, revision: 0, canceled: true, compactRevision });
   }
 
@@ -321,8 +338,12 @@ export class WatchStream implements WatcherQueue {
   }
 
   #forget(watcher: Watcher): void {
-    this.#watchers.delete(watcher.id);
+    this.#delete(watcher);
     this.#store.remove(watcher);
+  }
+
+  #delete({ id, range }: Watcher): void {
+    if (this.#watchers.delete(id)) this.#keyBytes -= range.from.length + range.to.length;
   }
 
   #putEvents(watcher: Watcher, batch: EventBatch, revision: number): void {
@@ -351,6 +372,7 @@ export class WatchStream implements WatcherQueue {
       batch,
       ownBytes,
     });
+    this.onQueued?.(batch);
   }
 
   #put(reply: Partial<WatchReply> & { readonly watchId: number; readonly revision: number }): void {

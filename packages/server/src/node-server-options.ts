@@ -8,10 +8,10 @@ import { type MemberOptions, minLeaseTtl, requestTimeoutMs } from "@quorate/memb
 import type { TlsOptions as PeerTls } from "@quorate/rafthttp";
 import { createNodeDisk, type DataDir, dataDir, hasWal } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
+import { processLimitBytes } from "@quorate/telemetry";
 import { NodeSignedTokens } from "./auth/node-signed-tokens.ts";
 import type { Config } from "./config/config.ts";
 import type { MemberServerOptions } from "./member/node-member-parts.ts";
-import { processLimitBytes } from "./memory/node-memory.ts";
 import { peerDialTimeoutMs } from "./peers/node-peer-client.ts";
 
 const SEED_BYTES = 16;

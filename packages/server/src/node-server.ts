@@ -171,7 +171,8 @@ class QuorateServer implements RunningServer {
       const methods = enableGrpcGateway ? services.served : undefined;
       const isAuthEnabled = (): boolean => member.machine.parts.auth.isEnabled;
       await plan.forced?.release();
-      await this.#ports.listen(member.peerPort, health, { methods, hasProfiles, traces, isAuthEnabled });
+      const { clientMemory, peerPort } = member;
+      await this.#ports.listen(peerPort, health, { methods, hasProfiles, traces, isAuthEnabled, clientMemory });
       // This may remove etcd's backend file, so it comes late: a start that fails earlier leaves that file as it was.
       await member.etcdCopy.start();
       await this.#deps.beforeServing(plan.forced && member.raft.logBounds.last);

@@ -26,6 +26,7 @@ export { renderMetrics, renderRepairingMetrics, writeProcessFamilies } from "./m
 export type { FeatureGate, MetricsSources, PeerSample, ProcessStats } from "./metrics/sources.ts";
 export { TurnClock } from "./metrics/turn-clock.ts";
 export { endBySignal } from "./process/node-end-by-signal.ts";
+export { anonymousBytes, heapLimitBytes, processLimitBytes } from "./process/node-memory-limits.ts";
 export { StopSignals } from "./process/node-stop-signals.ts";
 export { notifySystemd } from "./process/node-systemd.ts";
 export { Progress } from "./process/progress.ts";

@@ -15,6 +15,8 @@ export type AcceptorOptions = AdmissionBounds & {
   readonly secure?: HandshakeOptions | undefined;
   /** If set on a TLS port, it receives the connections that do not start with a TLS handshake. */
   readonly plain?: ((socket: Socket) => void) | undefined;
+  /** Returns why a new connection must be refused, if it must. It sees the socket before the TLS handshake. */
+  readonly objection?: ((socket: Socket) => string | undefined) | undefined;
   /** How long a handshake may take. */
   readonly handshakeTimeoutMs: number;
   /** Called with the address and the reason when a connection is refused, or displaces another at a limit. */
@@ -40,6 +42,11 @@ export class Acceptor {
   receive(raw: Socket, deliver: (socket: Socket) => void): void {
     const { secure, plain, maxConnections, onRefused } = this.#options;
     raw.on("error", () => raw.destroy());
+    const objection = this.#options.objection?.(raw);
+    if (objection !== undefined) {
+      onRefused?.(raw.remoteAddress ?? "", objection);
+      return void raw.destroy();
+    }
     if (this.#admission.isFull)
       onRefused?.(raw.remoteAddress ?? "", `too many connections for this port's limit of ${maxConnections}`);
     if (!this.#admission.enter(raw)) return;

@@ -12,6 +12,7 @@ import type { StatusCode } from "@quorate/base";
 import type { Caller } from "@quorate/host";
 import type { KeyRange } from "@quorate/mvcc";
 import type { Account, Origin } from "../account/account.ts";
+import type { Holding } from "../holdings/client-memory.ts";
 
 /** What a client presents to authenticate. */
 export type Credentials = {
@@ -58,6 +59,8 @@ export interface Call<Req, Res> {
   client: Client;
   /** The request's record for the load counters, the limits and the audit log. It is unset if none of them needs it. */
   readonly account?: Account | undefined;
+  /** What a call that may stay open counts in the budget of its client. The call releases it when it ends. */
+  holding?: Holding | undefined;
 
   /** Receives the messages of a streaming client. The service sets it. Messages wait while the call is paused. */
   onMessage: ((request: Req) => void) | undefined;

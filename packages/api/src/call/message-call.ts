@@ -5,6 +5,7 @@
 
 import { StatusCode } from "@quorate/base";
 import type { ServedMethod } from "../gates/method-registry.ts";
+import type { Holding } from "../holdings/client-memory.ts";
 import type { Call, Client } from "./call.ts";
 
 /** Receives a call's responses and status. */
@@ -30,6 +31,7 @@ export class MessageCall implements Call<unknown, unknown> {
   onEnd: (() => void) | undefined = undefined;
   onCancel: (() => void) | undefined = undefined;
   onDrain: (() => void) | undefined = undefined;
+  holding: Holding | undefined = undefined;
   #client: Client;
   readonly #method: ServedMethod;
   readonly #sink: CallSink;
@@ -94,11 +96,13 @@ export class MessageCall implements Call<unknown, unknown> {
   cancel(): void {
     if (this.#isFinished) return;
     this.#isFinished = true;
+    this.holding?.release();
     this.onCancel?.();
   }
 
   /** The queued output has been sent. */
   drained(): void {
+    this.holding?.setUnread(0);
     if (!this.#isFinished) this.onDrain?.();
   }
 
@@ -136,7 +140,9 @@ export class MessageCall implements Call<unknown, unknown> {
   writeBytes(bytes: Uint8Array): boolean {
     if (this.#isFinished) return false;
     this.#sink.message(bytes);
-    return this.#sink.queuedBytes() < this.#maxQueuedBytes;
+    const queuedBytes = this.#sink.queuedBytes();
+    if (queuedBytes >= this.#maxQueuedBytes) this.holding?.setUnread(queuedBytes);
+    return queuedBytes < this.#maxQueuedBytes;
   }
 
   writeParts(head: Uint8Array, headBytes: number, body: Uint8Array): boolean {
@@ -153,6 +159,7 @@ export class MessageCall implements Call<unknown, unknown> {
   fail(code: StatusCode, message: string): void {
     if (this.#isFinished) return;
     this.#isFinished = true;
+    this.holding?.release();
     this.#sink.end(code, message);
   }
 

@@ -41,6 +41,8 @@ const SERVICE_ERROR_TEXTS = {
   ReplicaNotPromoted: "quorate: a read replica cannot be promoted: remove it, and join again without --replica",
   HistoryPending: "quorate: the member does not know its history ID yet",
   CatchingUp: "quorate: the member is catching up with the cluster",
+  ClientHoldsTooMuch:
+    "quorate: this client holds too much memory here: close the watches, streams and connections that it does not need",
 } as const;
 
 /** Every error that a service may return. */
@@ -135,6 +137,7 @@ const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   ReplicaNotPromoted: FailedPrecondition,
   HistoryPending: Unavailable,
   CatchingUp: Unavailable,
+  ClientHoldsTooMuch: Unavailable,
 };
 
 const TEXTS: Readonly<Record<ServiceErrorCode, string>> = {

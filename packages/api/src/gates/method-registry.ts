@@ -1,6 +1,7 @@
 /**
  * The registry of all served methods. Services register their methods here, and transports look the methods up here. So
  * every call passes the same checks, which are called gates:
+ * - If the call may stay open, its client must not hold too much memory.
  * - The member's data must be current.
  * - If the member is a learner, the method must be allowed on learners.
  * - The client's API version must be valid.
@@ -16,6 +17,8 @@ import type { AccountUsers } from "../account/ports.ts";
 import type { Call, Client } from "../call/call.ts";
 import { failCall, failCallAs } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
+import type { HeldKind } from "../holdings/costs.ts";
+import { holdCall } from "../holdings/held-call.ts";
 import type { Needs } from "../methods.ts";
 import { GatedStream, type PendingRequest, type StreamCall } from "./gated-stream.ts";
 import { Identities, keepLoggedIn } from "./identities.ts";
@@ -116,7 +119,11 @@ export class MethodRegistry {
       else if (call.client.wantsLeader) this.leaderGate.admit(call, isStream, () => gates.admit(request, call));
       else gates.admit(request, call);
     };
-    return this.#add(definition, { onRequest, onCall: undefined });
+    const kind = needs.holds ?? (isStream ? "streams" : undefined);
+    const onHeld: RequestHandler<Req, Res> = (request, call) => {
+      if (this.#holds(call, kind!)) onRequest(request, call);
+    };
+    return this.#add(definition, { onRequest: kind === undefined ? onRequest : onHeld, onCall: undefined });
   }
 
   /** Registers a client-streaming method. `handle` receives only the requests that pass the admission checks. */
@@ -137,6 +144,7 @@ export class MethodRegistry {
       else start();
     };
     const onCall: CallHandler<Req, Res> = (call) => {
+      if (!this.#holds(call, "streams")) return;
       const passes = this.#isServed(needs, undefined, call.client);
       if (passes && !call.client.wantsLeader) return admit(call, () => open(call));
       // The call may have to wait for a leader or for the member to catch up. Pause its requests until the service has
@@ -183,6 +191,14 @@ export class MethodRegistry {
   #isServed<Req>({ withoutData, whileBehind }: Needs<Req>, request: Req | undefined, client: Client): boolean {
     const gate = this.#servingGate;
     return gate.passes(withoutData) || (gate.forwardsRenewals && whileBehind?.(request, client) === true);
+  }
+
+  /** Counts a call in the budget of its client. Returns false if that has failed the call. */
+  #holds<Req, Res>(call: Call<Req, Res>, kind: HeldKind): boolean {
+    const { clientMemory } = this.#server;
+    const wasFinished = call.isFinished;
+    if (clientMemory !== undefined) holdCall(call, kind, clientMemory, this.identities);
+    return call.isFinished === wasFinished;
   }
 
   #endStreams(code: "NoLeader" | "CatchingUp" | "Stopped"): void {

@@ -6,8 +6,9 @@
 import type { KeyRange } from "@quorate/mvcc";
 import type { LoadName, LoadTable, MemberLoad } from "@quorate/proto";
 import type { Account } from "../account/account.ts";
+import { OK } from "../account/accounted-call.ts";
 import type { LoadMeter } from "../account/ports.ts";
-import type { Status } from "../call/statuses.ts";
+import { type Status, statusOf } from "../call/statuses.ts";
 import { addCounts, CALLS, countsMessage, newCounts, READ, ROWS, WATCHED, WRITTEN } from "./counts.ts";
 import { cut, keyMessage, keyName, prefixName, textMessage } from "./names.ts";
 import { Period } from "./period.ts";
@@ -26,6 +27,9 @@ const SMALL_RESPONSE_BYTES = 16 * 1024;
  */
 const BATCH_RATE: SampleRate = { samplesPerMs: 0.05, adjustMs: 500 };
 const SLOW_MS = 100;
+const LACK_OF_SPACE = (["NoSpace", "NoMemory", "TooManyLeases"] as const).map((code) => statusOf(code).message);
+/** A new lease counts as a write of this size, as in the quota. */
+const LEASE_BYTES = 64;
 /** The client-streaming methods. Their responses without events are only acknowledgements, and are not counted. */
 const CLIENT_STREAMS: ReadonlySet<string> = new Set(["Watch.Watch", "Lease.LeaseKeepAlive"]);
 /**
@@ -84,8 +88,11 @@ export class LoadCounters implements LoadMeter {
     if (weight === 0) return;
     const nowMs = this.#clock.now();
     const period = this.#periodAt(nowMs);
-    const shares = sharesOf(account);
+    const lacksSpace = LACK_OF_SPACE.includes(status.message);
+    const shares = sharesOf(account, lacksSpace);
     this.#setCounts(shares, weight);
+    if (account.method === "Lease.LeaseGrant" && (lacksSpace || status === OK))
+      this.#counts[WRITTEN] = LEASE_BYTES * weight;
     this.#addToClient(period, account, weight);
     if (shares.length === 1) this.#addToKey(period, shares[0]!.range);
     else if (shares.length > 1) {
@@ -99,7 +106,7 @@ export class LoadCounters implements LoadMeter {
    * Returns the load of the last minute.
    * @param limit the length of each ranking, such as the top users by calls. It also limits the list of slow requests.
    */
-  report(limit: number): Omit<MemberLoad, "watchers" | "limits" | "auditPolicy"> {
+  report(limit: number): Omit<MemberLoad, "watchers" | "holders" | "limits" | "auditPolicy"> {
     const nowMs = this.#clock.now();
     const first = Math.max(0, this.#indexAt(nowMs) - PERIODS + 1);
     const periods = this.#periods.flatMap((period) => (period !== undefined && period.index >= first ? [period] : []));

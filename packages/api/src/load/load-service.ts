@@ -83,8 +83,9 @@ export class LoadService {
   }
 
   #ownLoad(limit: number, done: (load: MemberLoad) => void): void {
+    const holders = this.#server.clientMemory?.largest(limit) ?? [];
     findLaggingWatchers(this.#pump.streams, { limit, timers: this.#server.timers }, (watchers) =>
-      done({ ...this.#counters.report(limit), ...this.#ruleFiles(), watchers }),
+      done({ ...this.#counters.report(limit), ...this.#ruleFiles(), watchers, holders }),
     );
   }
 }

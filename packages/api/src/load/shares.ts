@@ -18,12 +18,17 @@ export type Share = {
   readonly size: number;
 };
 
-/** Returns the cost of a finished request for each of its keys or ranges. The list is empty if it names no key. */
-export function sharesOf({ action: { op }, outcome, hasPutKey, rowsScanned }: Account): Share[] {
+/**
+ * Returns the cost of a finished request for each of its keys or ranges. The list is empty if it names no key.
+ * @param lacksSpace the request was refused for lack of space. Its puts then count as written, because an operator must
+ * still be able to see who has filled that space.
+ */
+export function sharesOf({ action: { op }, outcome, hasPutKey, rowsScanned }: Account, lacksSpace = false): Share[] {
   const shares: Share[] = [];
   if (op === undefined) return shares;
   if (outcome !== undefined) collect(op, outcome, shares);
   else if (op.op === "put" && hasPutKey) shares.push(shareOf(op, undefined));
+  else if (lacksSpace) for (const leaf of leavesOf(op)) if (leaf.op === "put") shares.push(shareOf(leaf, undefined));
   const range = shares.length === 0 ? mainRange(op) : undefined;
   if (range !== undefined) shares.push({ range, rows: 0, read: 0, written: 0, size: 0 });
   if (rowsScanned > 0 && shares.length > 0) spread(rowsScanned, shares);

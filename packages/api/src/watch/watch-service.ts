@@ -19,6 +19,7 @@ import { failCall, renderStatus, statusOf } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { StreamCall } from "../gates/gated-stream.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
+import { HeldWatches } from "../holdings/held-watches.ts";
 import { METHODS } from "../methods.ts";
 import { encodeHeartbeat, HEARTBEAT_MS, WatchEncoder } from "./encoding.ts";
 import type { Backlog, PumpedStream, WatchPump } from "./pump.ts";
@@ -68,6 +69,7 @@ export class WatchService {
 class ServedStream implements PumpedStream {
   readonly #call: WatchCall;
   readonly #stream: WatchStream;
+  readonly #held: HeldWatches;
   readonly #progressMs: number;
   readonly #pump: WatchPump;
   readonly #encoder: WatchEncoder;
@@ -98,6 +100,7 @@ class ServedStream implements PumpedStream {
     const { call, stream } = parts;
     this.#call = call;
     this.#stream = stream;
+    this.#held = new HeldWatches(call, stream);
     this.#progressMs = parts.progressMs;
     this.#pump = deps.pump;
     this.#encoder = deps.encoder;
@@ -164,6 +167,7 @@ class ServedStream implements PumpedStream {
       }
     }
     this.#server.observer?.watchSendEnded();
+    this.#held.update(this.#isBlocked);
   }
 
   #reportCancel({ compactRevision, cancelReason }: WatchReply): void {
@@ -188,6 +192,7 @@ class ServedStream implements PumpedStream {
           this.#stopHeartbeats ??= this.#server.timers.every(HEARTBEAT_MS, () => this.#sendHeartbeat());
         if (mustAwaitHistory(this.#server, requestUnion.value.history))
           this.#stream.refuse(renderStatus(statusOf("HistoryPending")));
+        else if (!this.#held.admitsWatch) this.#stream.refuse(renderStatus(statusOf("ClientHoldsTooMuch")));
         else this.#create(watchOf(requestUnion.value));
         break;
       case "cancelRequest":

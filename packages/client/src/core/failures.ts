@@ -52,6 +52,7 @@ const BY_MESSAGE: readonly (readonly [start: string, failure: Failure])[] = [
   [CLUSTER_CHANGED, refused("ClusterChanged")],
   ["quorate: the member does not know its history ID yet", NOT_SERVED],
   ["quorate: the member is catching up", NOT_SERVED],
+  ["quorate: this client holds too much memory", NOT_SERVED],
   ["quorate: the audit log cannot be written", NOT_SERVED],
   ["raft proposal dropped", NOT_SERVED],
   ["etcdserver: unhealthy cluster", refused("Unavailable", "later")],

@@ -202,6 +202,10 @@ export abstract class ControlledMember<B extends Backend, I> extends ServedMembe
     return this.diskGuard.refusesGrowth;
   }
 
+  get clientMemory(): ResourcePolicies["clientMemory"] {
+    return this.resources.clientMemory;
+  }
+
   get isMemoryLow(): boolean {
     return this.resources.isMemoryLow;
   }

@@ -2,6 +2,7 @@
  * Runs three policies of a member from one timer: refusing writes when memory is low, automatic defragmentation, and
  * the warning that nothing compacts old revisions. It exposes their state to the services and to peers.
  */
+import { type ClientCosts, ClientMemory, MEMBER_COSTS } from "@quorate/api";
 import type { Cancel } from "@quorate/base";
 import type { DefragOptions } from "../defrag/defrag-policy.ts";
 import { Defragmenter, type DefragmenterDeps } from "../defrag/defragmenter.ts";
@@ -18,6 +19,8 @@ const IDLE_SAMPLE_TICKS = 10;
 export type ResourcePolicyOptions = {
   /** If false, this member never refuses requests because its own memory is low. */
   readonly guardsMemory: boolean;
+  /** Replaces the costs of a real member, for the simulator. */
+  readonly clientCosts?: ClientCosts;
   /** Undefined turns automatic defragmentation off. */
   readonly autoDefrag: DefragOptions | undefined;
 };
@@ -30,6 +33,7 @@ export type ResourcePolicyDeps = DefragmenterDeps & {
 
 export class ResourcePolicies {
   readonly defragmenter: Defragmenter;
+  readonly clientMemory: ClientMemory;
   readonly #guard: MemoryGuard | undefined;
   readonly #retention: RetentionAdvisor | undefined;
   readonly #peers: PeerMemory;
@@ -44,9 +48,13 @@ export class ResourcePolicies {
   /** Cancels the timer. It is undefined before `start`. */
   #cancel: Cancel | undefined;
 
-  constructor({ guardsMemory, autoDefrag }: ResourcePolicyOptions, deps: ResourcePolicyDeps) {
+  constructor(
+    { guardsMemory, autoDefrag, clientCosts = MEMBER_COSTS }: ResourcePolicyOptions,
+    deps: ResourcePolicyDeps,
+  ) {
     this.defragmenter = new Defragmenter(autoDefrag, deps);
-    this.#guard = guardsMemory ? new MemoryGuard(deps.memory, deps) : undefined;
+    this.clientMemory = new ClientMemory(clientCosts, deps.logger);
+    this.#guard = guardsMemory ? new MemoryGuard(deps.memory, deps, this.clientMemory) : undefined;
     this.#retention = deps.retention && new RetentionAdvisor(deps.retention, deps);
     this.#peers = new PeerMemory(deps.cluster, deps);
     this.#timers = deps.timers;

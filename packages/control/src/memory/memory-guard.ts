@@ -1,13 +1,22 @@
 /**
  * Watches this member's memory, so that the member can refuse new data instead of being killed. Changes of the memory
- * level are logged.
+ * level are logged. The guard also sets the budget for what clients hold, and leaves that memory out of its own
+ * samples, so that one client's leak does not stop the writes of the cluster.
  *
  * Only a full garbage collection shows how much memory is really in use, but a collection pauses the member. So the
  * guard normally takes cheap samples. It forces a collection when a sample suggests a higher level, and periodically
  * while writes are refused.
  */
+import type { ClientMemory } from "@quorate/api";
 import type { MemoryLevel } from "../peers/member-status.ts";
-import { MEMORY_KINDS, type MemoryKind, type MemoryPort, type MemorySample, type Runtime } from "../ports.ts";
+import {
+  MEMORY_KINDS,
+  type MemoryKind,
+  type MemoryPort,
+  type MemorySample,
+  type MemoryUsage,
+  type Runtime,
+} from "../ports.ts";
 import { MemoryBudget, rank } from "./memory-budget.ts";
 
 /**
@@ -17,6 +26,12 @@ import { MemoryBudget, rank } from "./memory-budget.ts";
 const RECHECK_MS = 2_000;
 /** The garbage collections that are forced while writes are refused take at most this share of the time. */
 const RECHECK_DUTY = 0.01;
+
+/**
+ * At most this share of each limit is left out for what clients hold. It is what lies between the refusal of writes and
+ * the death of the process, less a margin.
+ */
+const MAX_CLIENT_SHARE: Readonly<Record<MemoryKind, number>> = { heap: 0.25, process: 0.12 };
 
 const REMEDIES: Readonly<Record<MemoryKind, string>> = {
   heap: "revoke leases, delete keys and compact, or raise --max-old-space-size in NODE_OPTIONS",
@@ -28,6 +43,7 @@ type GuardRuntime = Pick<Runtime, "now" | "logger">;
 export class MemoryGuard {
   readonly #memory: MemoryPort;
   readonly #runtime: GuardRuntime;
+  readonly #clients: ClientMemory | undefined;
   readonly #budgets: Readonly<Record<MemoryKind, MemoryBudget>> = {
     // The heap's thresholds are low, because becoming leader and listing leases both allocate for every lease, and V8
     // aborts well before its heap is full.
@@ -42,7 +58,8 @@ export class MemoryGuard {
   /** While the memory is exhausted, the next forced garbage collection waits until this time. */
   #recheckAtMs = 0;
 
-  constructor(memory: MemoryPort, runtime: GuardRuntime) {
+  constructor(memory: MemoryPort, runtime: GuardRuntime, clients?: ClientMemory) {
+    this.#clients = clients;
     this.#memory = memory;
     this.#runtime = runtime;
   }
@@ -59,7 +76,8 @@ export class MemoryGuard {
   }
 
   tick(): void {
-    const sample = this.#memory.sample();
+    const sample = this.#sample();
+    this.#clients?.update(sample);
     for (const kind of MEMORY_KINDS) this.#update(kind, sample);
     this.#collected = this.#needsCollection(sample) ? this.#collect() : undefined;
   }
@@ -92,6 +110,16 @@ export class MemoryGuard {
     const startedMs = now();
     this.#memory.collectGarbage();
     this.#recheckAtMs = now() + Math.max(RECHECK_MS, (now() - startedMs) / RECHECK_DUTY);
-    return this.#memory.sample();
+    return this.#sample();
+  }
+
+  #sample(): MemorySample {
+    const sample = this.#memory.sample();
+    const withoutClients = (kind: MemoryKind): MemoryUsage => {
+      const { usedBytes, limitBytes } = sample[kind];
+      const held = Math.min(this.#clients?.held[kind] ?? 0, MAX_CLIENT_SHARE[kind] * limitBytes);
+      return { ...sample[kind], usedBytes: Math.max(0, usedBytes - held) };
+    };
+    return { heap: withoutClients("heap"), process: withoutClients("process") };
   }
 }

@@ -12,7 +12,7 @@ import { formatSeconds } from "../ui/format.ts";
 import { Card, PageHeader, Segmented } from "../ui/layout.tsx";
 import { Await, Notice } from "../ui/states.tsx";
 import { Name } from "../ui/text.tsx";
-import { LaggingWatchers, MEASURES, MemberRates, Ranking, SlowRequests } from "./tables.tsx";
+import { Holders, LaggingWatchers, MEASURES, MemberRates, Ranking, SlowRequests } from "./tables.tsx";
 
 const SUBTITLE = "Who and what keeps the members busy.";
 const INTERVAL_MS = 2_000;
@@ -98,6 +98,7 @@ function ClusterLoad({ response }: { readonly response: LoadResponse }) {
       <MemberRates summary={summary} />
       <SlowRequests summary={summary} />
       <LaggingWatchers summary={summary} />
+      <Holders summary={summary} />
     </>
   );
 }

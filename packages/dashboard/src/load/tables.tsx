@@ -28,11 +28,14 @@ export const MEASURES: readonly { readonly value: LoadMeasure; readonly label: s
   { value: "bytesWatched", label: "Watched" },
 ];
 
-const CLIENT_COLUMNS: readonly Column<OfClient>[] = [
-  { title: "Key", cell: ({ key }) => key && <Named name={key} dimension="keys" /> },
+const WHO_COLUMNS: readonly Column<Omit<OfClient, "key">>[] = [
   { title: "User", cell: ({ user }) => <Name value={user || "-"} /> },
   { title: "Address", cell: ({ address }) => <Name value={address || "-"} /> },
   { title: "Member", cell: ({ member }) => <Name value={member} /> },
+];
+const CLIENT_COLUMNS: readonly Column<OfClient>[] = [
+  { title: "Key", cell: ({ key }) => key && <Named name={key} dimension="keys" /> },
+  ...WHO_COLUMNS,
 ];
 
 export function Ranking({
@@ -117,6 +120,23 @@ export function LaggingWatchers({ summary: { watchers } }: Props) {
           columns={columns}
         />
       )}
+    </Card>
+  );
+}
+
+export function Holders({ summary: { holders } }: Props) {
+  const columns: Column<(typeof holders)[number]>[] = [
+    ...WHO_COLUMNS,
+    { title: "Memory", numeric: true, cell: ({ bytes }) => formatBytes(bytes) },
+    { title: "Connections", numeric: true, cell: ({ connections }) => formatCount(connections) },
+    { title: "Streams", numeric: true, cell: ({ streams, observers }) => formatCount(streams + observers) },
+    { title: "Watches", numeric: true, cell: ({ watches }) => formatCount(watches) },
+    { title: "Locks", numeric: true, cell: ({ locks }) => formatCount(locks) },
+  ];
+  if (holders.length === 0) return null;
+  return (
+    <Card title="Held open" flush>
+      <Table label="Held open" rows={holders} rowKey={(row) => `${holders.indexOf(row)}`} columns={columns} />
     </Card>
   );
 }

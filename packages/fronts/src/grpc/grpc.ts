@@ -108,7 +108,7 @@ export class ServiceRouter extends MethodRegistry {
   /** Turns a gRPC call into a `Call` of `@quorate/api`. Setting `client` in place avoids allocating a wrapper. */
   #received(call: ServerCall): Call<unknown, unknown> {
     call.client = this.#clients.of(call.metadata, call.peer as GrpcPeer);
-    return call as ServerCall & { readonly client: Client };
+    return call as ServerCall & Pick<Call<unknown, unknown>, "client" | "holding">;
   }
 }
 

@@ -308,6 +308,8 @@ export type MemberLoad = {
   limits: RuleFileReport | undefined;
   /** Absent if the member runs without --audit-policy, or runs release 0.2.0. */
   auditPolicy: RuleFileReport | undefined;
+  /** The clients that hold the most memory, largest first, and then those with the most connections. Releases before 0.7.0 leave it empty. */
+  holders: Holder[];
 };
 
 /** A MemberLoad with defaults for what `init` leaves out. */
@@ -324,6 +326,7 @@ export function newMemberLoad(init: Partial<MemberLoad> = {}): MemberLoad {
     watchers: init.watchers ?? [],
     limits: init.limits,
     auditPolicy: init.auditPolicy,
+    holders: init.holders ?? [],
   };
 }
 
@@ -366,6 +369,10 @@ export function sizeMemberLoad(x: MemberLoad): number {
   }
   if (x.auditPolicy !== undefined) {
     const length = sizeRuleFileReport(x.auditPolicy);
+    size += 1 + sizeNumber(length) + length;
+  }
+  for (let i = 0; i < x.holders.length; i++) {
+    const length = sizeHolder(x.holders[i]!);
     size += 1 + sizeNumber(length) + length;
   }
   return size;
@@ -426,6 +433,11 @@ export function writeMemberLoad(w: Writer, x: MemberLoad): void {
     w.number(sizeRuleFileReport(x.auditPolicy));
     writeRuleFileReport(w, x.auditPolicy);
   }
+  for (let i = 0; i < x.holders.length; i++) {
+    w.number(98);
+    w.number(sizeHolder(x.holders[i]!));
+    writeHolder(w, x.holders[i]!);
+  }
 }
 
 /**
@@ -444,6 +456,7 @@ export function readMemberLoad(r: Reader): MemberLoad {
   const watchers: LaggingWatcher[] = [];
   let limits: RuleFileReport | undefined;
   let auditPolicy: RuleFileReport | undefined;
+  const holders: Holder[] = [];
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -506,8 +519,14 @@ export function readMemberLoad(r: Reader): MemberLoad {
         r.leave(outer);
         break;
       }
+      case 98: {
+        const outer = r.enter();
+        holders.push(readHolder(r));
+        r.leave(outer);
+        break;
+      }
       default:
-        r.skip(tag, 11);
+        r.skip(tag, 12);
     }
   }
   return {
@@ -522,6 +541,7 @@ export function readMemberLoad(r: Reader): MemberLoad {
     watchers,
     limits,
     auditPolicy,
+    holders,
   };
 }
 
@@ -538,6 +558,168 @@ export function encodeMemberLoad(x: MemberLoad): Uint8Array {
  */
 export function decodeMemberLoad(bytes: Uint8Array): MemberLoad {
   return readMemberLoad(new Reader(bytes));
+}
+
+/** What one client has open at a member. A holder is a user if there is one, and otherwise an address. Connections always count for their address. */
+export type Holder = {
+  user: string;
+  /** For a user, this is one of its addresses. */
+  address: string;
+  /** An estimate of the memory that it all takes. */
+  bytes: number;
+  connections: number;
+  streams: number;
+  watches: number;
+  /** The calls of Lock and Campaign that wait. */
+  locks: number;
+  observers: number;
+  /** The responses that wait because the client does not read its watches. */
+  events: number;
+};
+
+/** A Holder with defaults for what `init` leaves out. */
+export function newHolder(init: Partial<Holder> = {}): Holder {
+  return {
+    user: init.user ?? "",
+    address: init.address ?? "",
+    bytes: init.bytes ?? 0,
+    connections: init.connections ?? 0,
+    streams: init.streams ?? 0,
+    watches: init.watches ?? 0,
+    locks: init.locks ?? 0,
+    observers: init.observers ?? 0,
+    events: init.events ?? 0,
+  };
+}
+
+/** Encoded length in bytes. */
+export function sizeHolder(x: Holder): number {
+  let size = 0;
+  if (x.user !== "") size += 1 + sizeString(x.user);
+  if (x.address !== "") size += 1 + sizeString(x.address);
+  if (x.bytes !== 0) size += 1 + sizeInt(x.bytes);
+  if (x.connections !== 0) size += 1 + sizeInt(x.connections);
+  if (x.streams !== 0) size += 1 + sizeInt(x.streams);
+  if (x.watches !== 0) size += 1 + sizeInt(x.watches);
+  if (x.locks !== 0) size += 1 + sizeInt(x.locks);
+  if (x.observers !== 0) size += 1 + sizeInt(x.observers);
+  if (x.events !== 0) size += 1 + sizeInt(x.events);
+  return size;
+}
+
+/** Writes the fields; the writer's array must have space for `sizeHolder` bytes. */
+export function writeHolder(w: Writer, x: Holder): void {
+  if (x.user !== "") {
+    w.number(10);
+    w.string(x.user);
+  }
+  if (x.address !== "") {
+    w.number(18);
+    w.string(x.address);
+  }
+  if (x.bytes !== 0) {
+    w.number(24);
+    w.int(x.bytes);
+  }
+  if (x.connections !== 0) {
+    w.number(32);
+    w.int(x.connections);
+  }
+  if (x.streams !== 0) {
+    w.number(40);
+    w.int(x.streams);
+  }
+  if (x.watches !== 0) {
+    w.number(48);
+    w.int(x.watches);
+  }
+  if (x.locks !== 0) {
+    w.number(56);
+    w.int(x.locks);
+  }
+  if (x.observers !== 0) {
+    w.number(64);
+    w.int(x.observers);
+  }
+  if (x.events !== 0) {
+    w.number(72);
+    w.int(x.events);
+  }
+}
+
+/**
+ * Reads fields up to the reader's end. If a field appears twice, the last value wins.
+ * @throws ProtoError.
+ */
+export function readHolder(r: Reader): Holder {
+  let user = "";
+  let address = "";
+  let bytes = 0;
+  let connections = 0;
+  let streams = 0;
+  let watches = 0;
+  let locks = 0;
+  let observers = 0;
+  let events = 0;
+  for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
+    switch (tag) {
+      case 10:
+        user = r.string();
+        break;
+      case 18:
+        address = r.string();
+        break;
+      case 24:
+        bytes = r.int();
+        break;
+      case 32:
+        connections = r.int();
+        break;
+      case 40:
+        streams = r.int();
+        break;
+      case 48:
+        watches = r.int();
+        break;
+      case 56:
+        locks = r.int();
+        break;
+      case 64:
+        observers = r.int();
+        break;
+      case 72:
+        events = r.int();
+        break;
+      default:
+        r.skip(tag, 9);
+    }
+  }
+  return {
+    user,
+    address,
+    bytes,
+    connections,
+    streams,
+    watches,
+    locks,
+    observers,
+    events,
+  };
+}
+
+/** Encodes into a new array. Sizing and writing into a shared buffer is much cheaper. */
+export function encodeHolder(x: Holder): Uint8Array {
+  const bytes = new Uint8Array(sizeHolder(x));
+  writeHolder(new Writer(bytes), x);
+  return bytes;
+}
+
+/**
+ * Reads a whole message; its byte fields share memory with `bytes`.
+ * @throws ProtoError.
+ */
+export function decodeHolder(bytes: Uint8Array): Holder {
+  return readHolder(new Reader(bytes));
 }
 
 export type RuleFileReport = {

@@ -1,12 +1,15 @@
 /** The proxy's listeners: one for gRPC and HTTP, and an optional one for metrics and health only. */
 import type { Server as HttpServer } from "node:http";
+import type { ClientMemory } from "@quorate/api";
 import { addressOfUrl } from "@quorate/flags";
+import { heldConnections } from "@quorate/fronts";
 import { GrpcServer, type Router, type Turn } from "@quorate/grpc";
 import {
   clientHandshakeOf,
   createHandlerPort,
   createHandlerServer,
   createHttpHandler,
+  grpcPeerOf,
   type Handler,
   listenAddress,
   listenFailed,
@@ -21,6 +24,7 @@ export type ProxyPortsDeps = {
   /** `handler` serves HTTP on the client listener, and `metricsHandler` serves the metrics listener. */
   readonly handler: Handler;
   readonly metricsHandler: Handler;
+  readonly memory: ClientMemory;
   readonly turn: Turn;
   readonly logger: StructuredLogger;
 };
@@ -31,7 +35,7 @@ export class ProxyPorts {
   readonly #side: ClientSide;
   readonly #logger: StructuredLogger;
 
-  constructor(side: ClientSide, { router, handler, metricsHandler, turn, logger }: ProxyPortsDeps) {
+  constructor(side: ClientSide, { router, handler, metricsHandler, memory, turn, logger }: ProxyPortsDeps) {
     this.#side = side;
     this.#logger = logger;
     const isSecure = side.tls !== undefined;
@@ -44,6 +48,8 @@ export class ProxyPorts {
       keepalive: side.pings,
       maxReceiveBytes: side.maxRequestBytes,
       onRefused,
+      objection: heldConnections(memory, isSecure),
+      describePeer: grpcPeerOf,
       http1: createHandlerServer(handler, isSecure),
       http: createHttpHandler(handler, isSecure),
       ...(tls === undefined ? {} : { tls }),

@@ -15,6 +15,7 @@ import { fullHealth, readHealth } from "./health.ts";
 import { ownMemberList, type RegisteredProxy } from "./member-list.ts";
 import { MemberPicker } from "./member-picker.ts";
 import { ownMetrics } from "./metrics.ts";
+import { openClientMemory } from "./node-client-memory.ts";
 import { memberMetrics } from "./node-member-metrics.ts";
 import { connectMembers, type MemberCredentials, memberCredentials } from "./node-members.ts";
 import { ProxyPorts } from "./node-proxy-ports.ts";
@@ -43,7 +44,9 @@ export async function startProxy(request: ProxyRequest, logger: StructuredLogger
   };
   const self: RegisteredProxy = { address: advertiseUrl, name: hostname() };
   const calls = new GrpcMetrics(false);
+  const { memory, stop } = openClientMemory(logger);
   const router = proxyRouter({
+    memory,
     client,
     members: new MemberPicker(client.pool, client.host),
     now: turn.now,
@@ -56,6 +59,7 @@ export async function startProxy(request: ProxyRequest, logger: StructuredLogger
     router,
     handler: route(new Map([...handlers, ...profilesFor(request, logger)])),
     metricsHandler: route(handlers),
+    memory,
     turn,
     logger,
   });
@@ -65,6 +69,7 @@ export async function startProxy(request: ProxyRequest, logger: StructuredLogger
   return {
     ready: Promise.resolve(),
     stop: async () => {
+      stop();
       await Promise.all([deregister?.(), ports.close(GRACE_MS)]);
     },
   };

@@ -4,6 +4,7 @@
  * watch IDs, the order of `created` responses, cancellation, progress requests and backpressure.
  */
 
+import { type Holding, renderStatus, statusOf } from "@quorate/api";
 import { type Cancel, unreachable } from "@quorate/base";
 import type { Caller, ClientCore, ClientError, Host, WatchControl } from "@quorate/client";
 import { type ServerCall, type Status, StatusCode } from "@quorate/grpc";
@@ -35,11 +36,14 @@ type Watch = {
    * metadata). If the outage lasts too long, a timer ends the stream with `status`. `cancel` stops that timer.
    */
   outage: { status: Status; readonly cancel: Cancel } | undefined;
+  /** How often a member has refused to create the watch, because the proxy or its user holds too much memory there. */
+  refusals: number;
 };
 
 /** The watch ID in a response that refuses a watch, or that reports the progress of the whole stream. */
 const NO_WATCH_ID = -1;
 const DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
+const TOO_MUCH = statusOf("ClientHoldsTooMuch");
 const NO_LEADER: Status = { code: StatusCode.Unavailable, message: "etcdserver: no leader" };
 /**
  * How long a watch may search for a member that has a leader. After that, the stream fails if the client requires a
@@ -55,6 +59,7 @@ const PROGRESS_WAIT_MS = 1_000;
 export class ProxiedWatches {
   readonly #call: WatchCall;
   readonly #caller: Caller;
+  readonly #holding: Holding;
   readonly #host: Host;
   readonly #pool: ClientCore["pool"];
   readonly #watches = new Map<number, Watch>();
@@ -68,9 +73,14 @@ export class ProxiedWatches {
   #nextId = 0;
   #isBlocked = false;
 
-  constructor(call: WatchCall, caller: Caller, { host, pool }: Pick<ClientCore, "host" | "pool">) {
+  constructor(
+    call: WatchCall,
+    { caller, holding }: { readonly caller: Caller; readonly holding: Holding },
+    { host, pool }: Pick<ClientCore, "host" | "pool">,
+  ) {
     this.#call = call;
     this.#caller = caller;
+    this.#holding = holding;
     this.#host = host;
     this.#pool = pool;
   }
@@ -96,10 +106,21 @@ export class ProxiedWatches {
     }
   }
 
-  #create(request: WatchCreateRequest): void {
-    if (request.watchId !== 0 && this.#watches.has(request.watchId))
-      return this.#sendOwn({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason: DUPLICATE_ID });
-    const watch: Watch = { request, control: undefined, id: undefined, revision: 0, fragments: [], outage: undefined };
+  #create(received: WatchCreateRequest): void {
+    if (received.watchId !== 0 && this.#watches.has(received.watchId)) return this.#refuse(DUPLICATE_ID);
+    if (!this.#holding.admits("watches")) return this.#refuse(renderStatus(TOO_MUCH));
+    // The keys are views of a chunk of the connection's input, which they must not keep in memory.
+    const request = { ...received, key: received.key.slice(), rangeEnd: received.rangeEnd.slice() };
+    const watch: Watch = {
+      request,
+      control: undefined,
+      id: undefined,
+      revision: 0,
+      fragments: [],
+      outage: undefined,
+      refusals: 0,
+    };
+    this.#holding.add("watches", 1, 0, keyBytesOf(watch));
     this.#creating = watch;
     this.#call.pause();
     this.#onOutage(watch, undefined);
@@ -108,11 +129,28 @@ export class ProxiedWatches {
       {
         onResponse: (response) => this.#onResponse(watch, response),
         onConnected: () => this.#endOutage(watch),
-        onInterrupted: (error) => this.#onOutage(watch, error),
+        onInterrupted: (error) => this.#onInterrupted(watch, error),
         onEvents: () => {},
         onError: (error) => this.#onError(watch, error),
       },
     );
+  }
+
+  #refuse(cancelReason: string): void {
+    this.#sendOwn({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
+  }
+
+  /**
+   * A new watch that all members refuse for lack of memory is refused here too. If it waited, so would the requests
+   * behind it, with which the client may want to cancel its other watches.
+   */
+  #onInterrupted(watch: Watch, error: ClientError): void {
+    const isRefused = watch === this.#creating && error.message.startsWith(TOO_MUCH.message);
+    if (!isRefused || ++watch.refusals < this.#pool.statuses.length) return this.#onOutage(watch, error);
+    this.#creating = undefined;
+    this.#remove(watch);
+    this.#refuse(renderStatus(TOO_MUCH));
+    this.#call.resume();
   }
 
   #onError(watch: Watch, { code, message }: ClientError): void {
@@ -257,6 +295,7 @@ export class ProxiedWatches {
 
   #remove(watch: Watch): void {
     watch.control?.close();
+    this.#holding.add("watches", -1, 0, -keyBytesOf(watch));
     this.#endOutage(watch);
     this.#paused.delete(watch);
     if (watch.id !== undefined) this.#watches.delete(watch.id);
@@ -274,4 +313,8 @@ export class ProxiedWatches {
     if (this.#creating !== undefined) this.#remove(this.#creating);
     for (const watch of this.#watches.values()) this.#remove(watch);
   }
+}
+
+function keyBytesOf({ request }: Watch): number {
+  return request.key.length + request.rangeEnd.length;
 }

@@ -1,10 +1,13 @@
 /**
  * Routes every gRPC method of a member. A call is forwarded as raw bytes, unless the proxy has its own handler for it.
  */
+import type { ClientMemory, HeldKind } from "@quorate/api";
 import type { Caller, ClientCore, Translation } from "@quorate/client";
 import { bytesMethod, type MethodObserver, Router, type ServerCall } from "@quorate/grpc";
 import {
+  ElectionService,
   LeaseService,
+  LockService,
   type Method,
   REFLECTION_METHODS,
   reflect,
@@ -14,6 +17,7 @@ import {
 } from "@quorate/proto";
 import { ALL_SERVICES, type GrpcMetrics } from "@quorate/telemetry";
 import { credentialsOf } from "./caller.ts";
+import { holdCall } from "./held-call.ts";
 import { ProxiedCall, type ProxiedCallDeps } from "./proxied-call.ts";
 import { proxyKeepAlive } from "./proxied-keep-alive.ts";
 import { ProxiedWatches } from "./proxied-watches.ts";
@@ -24,6 +28,7 @@ export type LocalHandler = (request: Uint8Array, call: ServerCall<Uint8Array, Ui
 export type RouterDeps = ProxiedCallDeps & {
   readonly client: Pick<ClientCore, "actAs" | "host" | "pool">;
   readonly metrics: GrpcMetrics;
+  readonly memory: ClientMemory;
   /**
    * Both maps are indexed by method path. `translations` adds the --namespace prefix to keys and strips it again. `own`
    * has the handlers for the methods that the proxy answers itself.
@@ -35,12 +40,19 @@ export type RouterDeps = ProxiedCallDeps & {
 type Decoder = "decodeRequest" | "decodeResponse";
 type AnyMethod = Method<unknown, unknown>;
 
+/** How these calls count in the budget of their client. Other calls count only if they stream. */
+const HELD_AS: ReadonlyMap<string, HeldKind> = new Map([
+  [LockService.lock.path, "locks"],
+  [ElectionService.campaign.path, "locks"],
+  [ElectionService.observe.path, "observers"],
+]);
+
 export function proxyRouter(deps: RouterDeps): Router {
   const router = new Router();
   addStreams(router, deps);
   const methods = ALL_SERVICES.flatMap((service) => Object.values(service) as AnyMethod[]);
   for (const method of methods) if (!method.isClientStreaming) addForwarded(router, method, deps);
-  addReflection(router, methods, deps.metrics);
+  addReflection(router, methods, deps);
   return router;
 }
 
@@ -48,11 +60,12 @@ export function proxyRouter(deps: RouterDeps): Router {
  * The proxy answers gRPC reflection itself. Forwarding would not work: a Quorate member would list services that the
  * proxy lacks, and an etcd member does not support reflection.
  */
-function addReflection(router: Router, methods: readonly AnyMethod[], metrics: GrpcMetrics): void {
+function addReflection(router: Router, methods: readonly AnyMethod[], { metrics, memory }: RouterDeps): void {
   for (const method of REFLECTION_METHODS) {
     router.handleStream(
       method,
       (call) => {
+        if (holdCall(call, "streams", memory) === undefined) return;
         const services = [...methods, ...REFLECTION_METHODS].map(({ path }) => path.slice(1, path.lastIndexOf("/")));
         call.onMessage = (request) => void call.write(reflect(request, services));
         call.onEnd = () => call.end();
@@ -66,7 +79,7 @@ function addReflection(router: Router, methods: readonly AnyMethod[], metrics: G
  * Adds Watch and LeaseKeepAlive, the two methods with client streams. The proxy serves these streams itself, so that
  * they survive the loss of a member.
  */
-function addStreams(router: Router, { client, metrics, translations }: RouterDeps): void {
+function addStreams(router: Router, { client, metrics, memory, translations }: RouterDeps): void {
   const callerOf = ({ metadata }: Pick<ServerCall, "metadata">): Caller => client.actAs(credentialsOf(metadata));
   const { watch } = WatchService;
   const { leaseKeepAlive } = LeaseService;
@@ -78,12 +91,17 @@ function addStreams(router: Router, { client, metrics, translations }: RouterDep
   };
   router.handleStream(
     translated ?? watch,
-    (call) => new ProxiedWatches(call, callerOf(call), client).begin(),
+    (call) => {
+      const holding = holdCall(call, "streams", memory);
+      if (holding !== undefined) new ProxiedWatches(call, { caller: callerOf(call), holding }, client).begin();
+    },
     observerOf(watch.path, metrics),
   );
   router.handleStream(
     leaseKeepAlive,
-    (call) => proxyKeepAlive(call, callerOf(call)),
+    (call) => {
+      if (holdCall(call, "streams", memory) !== undefined) proxyKeepAlive(call, callerOf(call));
+    },
     observerOf(leaseKeepAlive.path, metrics),
   );
 }
@@ -95,7 +113,11 @@ function addForwarded(router: Router, method: AnyMethod, deps: RouterDeps): void
   // Keys are rewritten for --namespace inside the decoders, so that a malformed message fails only its own call.
   const { decodeRequest, decodeResponse } = translation === undefined ? plain : decodersOf(method, translation);
   const forwarded = { upstream: { ...plain, decodeResponse }, decodeRequest: method.decodeRequest };
-  const forward: LocalHandler = (request, call) => new ProxiedCall(forwarded, call, request, deps).begin();
+  const kind = HELD_AS.get(path) ?? (method.isServerStreaming ? "streams" : undefined);
+  const forward: LocalHandler = (request, call) => {
+    if (kind === undefined || holdCall(call, kind, deps.memory) !== undefined)
+      new ProxiedCall(forwarded, call, request, deps).begin();
+  };
   router.handle({ ...plain, decodeRequest }, deps.own.get(path) ?? forward, observerOf(path, deps.metrics));
 }
 

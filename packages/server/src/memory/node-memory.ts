@@ -2,13 +2,11 @@
  * Measures this process's memory for the memory guard. The page cache and the mapped backend do not count: the kernel
  * can reclaim them.
  */
-import { readFileSync } from "node:fs";
-import { totalmem } from "node:os";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import type { MemoryPort, MemorySample } from "@quorate/control";
 import type { Machine } from "@quorate/machine";
-import { cgroupLimitBytes, oldSpaceLimitBytes } from "./memory-limits.ts";
+import { anonymousBytes, heapLimitBytes, processLimitBytes } from "@quorate/telemetry";
 
 /** Roughly what a lease takes on the heap. */
 const LEASE_BYTES = 200;
@@ -28,15 +26,11 @@ const LIMIT_BYTES_PER_EVENT = 1_500;
 const MIN_REVISION_EVENTS = 1_000;
 /** How often the memory limit is read again, because a container can be resized while it runs. */
 const LIMIT_REFRESH_MS = 10_000;
-const KIB = 1024;
 
 export class NodeMemory implements MemoryPort {
   readonly #machine: () => Machine;
   readonly #configuredBytes: number;
-  readonly #heapLimitBytes = oldSpaceLimitBytes(
-    getHeapStatistics().heap_size_limit,
-    [process.env["NODE_OPTIONS"], ...process.execArgv].join(" "),
-  );
+  readonly #heapLimitBytes = heapLimitBytes();
   #limit = { bytes: 0, expiresAtMs: 0 };
   #gc: (() => unknown) | undefined;
 
@@ -94,29 +88,10 @@ export class NodeMemory implements MemoryPort {
   }
 }
 
-/** The configured limit if it is positive, or else that of the container or machine. */
-export function processLimitBytes(configuredBytes: number): number {
-  return configuredBytes > 0 ? configuredBytes : Math.min(totalmem(), cgroupLimitBytes(readText));
-}
-
 /** Obtains `gc` without a command-line flag. V8 exposes it in contexts that are created while --expose-gc is set. */
 function obtainGc(): () => void {
   setFlagsFromString("--expose-gc");
   const gc = runInNewContext("gc") as () => void;
   setFlagsFromString("--no-expose-gc");
   return gc;
-}
-
-/** Returns the process's resident anonymous memory, or undefined on systems other than Linux. */
-export function anonymousBytes(): number | undefined {
-  const kib = /^RssAnon:\s*(\d+)/m.exec(readText("/proc/self/status") ?? "")?.[1];
-  return kib === undefined ? undefined : Number(kib) * KIB;
-}
-
-function readText(path: string): string | undefined {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return undefined;
-  }
 }

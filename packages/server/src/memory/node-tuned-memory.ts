@@ -4,9 +4,9 @@
 import { getHeapStatistics } from "node:v8";
 import { MemoryTuner, TUNER_TICK_MS } from "@quorate/control";
 import { allowThreadsToCollect } from "@quorate/storage";
+import { anonymousBytes } from "@quorate/telemetry";
 import { openAllocator } from "./node-allocator.ts";
 import { openHeap } from "./node-heap.ts";
-import { anonymousBytes } from "./node-memory.ts";
 
 /** Runs until the process exits. Call it before threads are started. */
 export function tuneMemory(): void {

@@ -5,7 +5,7 @@
 
 import type { Server as HttpServer } from "node:http";
 import type { Socket } from "node:net";
-import { LEASE_BATCH_PATH } from "@quorate/api";
+import { type ClientMemory, LEASE_BATCH_PATH } from "@quorate/api";
 import { addressOfUrl } from "@quorate/flags";
 import {
   BasicLogins,
@@ -14,6 +14,7 @@ import {
   dashboardHandler,
   type HealthDeps,
   type HttpMethods,
+  heldConnections,
   JsonGateway,
   metricsHandlers,
   peerHandlers,
@@ -75,6 +76,8 @@ export type PortsDeps = {
 export type OptionalEndpoints = {
   /** The methods of the JSON gateway and /kv/. Undefined disables both. */
   readonly methods?: HttpMethods | undefined;
+  /** The budget in which the connections of clients count. Those of the metrics ports do not, so probes always pass. */
+  readonly clientMemory?: ClientMemory;
   readonly hasProfiles?: boolean;
   readonly traces?: Traces | undefined;
   /** The dashboard needs this function, and is not served without it. */
@@ -82,7 +85,11 @@ export type OptionalEndpoints = {
 };
 
 /** The HTTP endpoints of a client port. */
-type HttpEndpoints = { readonly handler: Handler; readonly streams: StreamedPaths | undefined };
+type HttpEndpoints = {
+  readonly handler: Handler;
+  readonly streams: StreamedPaths | undefined;
+  readonly clientMemory?: ClientMemory | undefined;
+};
 
 /** Bytes of a gRPC message beyond the largest request (etcd: grpcOverheadBytes). */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
@@ -146,13 +153,17 @@ export class Ports {
     const { logger } = this.#deps;
     const endpoints = this.#endpointsOf(health, optional);
     await this.#listenPeers(transport, peerHandlers(health.server));
+    const { clientMemory } = optional;
     const hasHandlers = options.listenClientHttpUrls.length === 0;
     for (const urls of byAddress(options.listenClientUrls)) {
-      const port = await this.#listenClients(urls, this.#grpcOptions(hasHandlers ? endpoints : undefined));
+      const port = await this.#listenClients(
+        urls,
+        this.#grpcOptions(hasHandlers ? endpoints : undefined, clientMemory),
+      );
       this.#recordClientPort(urls, port, hasHandlers ? "grpc+http" : "grpc");
     }
     for (const urls of byAddress(options.listenClientHttpUrls)) {
-      this.#recordClientPort(urls, await this.#listenHandlers(urls, endpoints), "http");
+      this.#recordClientPort(urls, await this.#listenHandlers(urls, { ...endpoints, clientMemory }), "http");
     }
     // As in etcd, metrics and peer ports refuse a client certificate that does not match the caller's address. Client
     // ports do not check that.
@@ -272,7 +283,10 @@ export class Ports {
    * Returns a function that builds a gRPC port's options, with or without TLS.
    * @param endpoints undefined if HTTP has separate ports, so that this port serves only gRPC.
    */
-  #grpcOptions(endpoints: HttpEndpoints | undefined): (isSecure: boolean) => GrpcServerOptions {
+  #grpcOptions(
+    endpoints: HttpEndpoints | undefined,
+    memory: ClientMemory | undefined,
+  ): (isSecure: boolean) => GrpcServerOptions {
     const options = this.#options;
     const { grpcKeepaliveIntervalMs: intervalMs } = options;
     return (isSecure) => ({
@@ -287,6 +301,7 @@ export class Ports {
       },
       maxReceiveBytes: options.maxRequestBytes + GRPC_OVERHEAD_BYTES,
       onRefused: this.#onRefused,
+      objection: memory && heldConnections(memory, isSecure),
       onFields: headerPrinter(process.env),
       ...(options.auth.takesCommonNames ? { describePeer: grpcPeerOf } : {}),
       ...(isSecure && this.#handshake !== undefined ? { tls: this.#handshake } : {}),
@@ -339,16 +354,15 @@ export class Ports {
     endpoints: HttpEndpoints,
     check?: HandshakeOptions["check"],
   ): Promise<number> {
-    const { handler } = endpoints;
-    const bounds = this.#boundsOf(endpoints);
+    const { handler, clientMemory } = endpoints;
     const handshake = urls.some(({ secure }) => secure) ? this.#handshake : undefined;
+    const objection = clientMemory && heldConnections(clientMemory, handshake !== undefined);
+    const bounds = { ...this.#boundsOf(endpoints), objection, onRefused: this.#onRefused };
     const tls = handshake === undefined || check === undefined ? handshake : { ...handshake, check };
     const plain = urls.every(({ secure }) => secure) ? undefined : createHandlerPort(handler, undefined, bounds);
     const beside = plain === undefined ? {} : { plain: (socket: Socket) => void plain.emit("connection", socket) };
     const server =
-      tls === undefined && plain !== undefined
-        ? plain
-        : createHandlerPort(handler, tls, { ...beside, ...bounds, onRefused: this.#onRefused });
+      tls === undefined && plain !== undefined ? plain : createHandlerPort(handler, tls, { ...beside, ...bounds });
     this.#httpServers.push(server);
     if (plain !== undefined && plain !== server) this.#httpServers.push(plain);
     return listenOn(server, urls[0]);

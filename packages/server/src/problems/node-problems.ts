@@ -109,6 +109,7 @@ export class MemberProblems {
       etcd_copy: etcdCopy.isFailing,
       history_file: unwrittenFiles.history,
       tracing: isTracingFailing(),
+      client_memory: resources.clientMemory.shortage,
       slow_disk: leadership.meter.slowSyncMs,
       unclean_stops: uncleanStops.recent >= MIN_UNCLEAN_STOPS && uncleanStops.recent,
     };

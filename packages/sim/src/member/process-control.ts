@@ -1,4 +1,5 @@
 /** The options and ports of a simulated member's policies, with sizes and times scaled to kilobytes and seconds. */
+import type { ClientCosts } from "@quorate/api";
 import { type Prng, silentLogger } from "@quorate/base";
 import type { ControlOptions, ControlPorts, DefragOptions, MemoryPort } from "@quorate/control";
 import { requestTimeoutMs } from "@quorate/member";
@@ -61,6 +62,7 @@ export function controlOptionsOf({ settings, host }: Process, deps: ControlDeps)
     },
     foundsAlone: deps.log.lastIndex() === 0 && deps.history.firstMembers().length === 1,
     ...{ advancesTicks: true, guardsMemory: true, autoDefrag: AUTO_DEFRAG, retentionQuotaBytes: ADVISED_QUOTA_BYTES },
+    clientCosts: CLIENT_COSTS,
     leadership: { transfers: true, priority: deps.control.priority },
     noSpace: { disarms: !isEtcd, settleMs: 1_000 },
     // One is no multiple of the other, because a check is skipped while the other one runs.
@@ -113,6 +115,14 @@ function backendOf(process: Process, world: ControlWorld, random: Prng): Control
   const size = () => ({ sizeBytes: host.backend.fileBytes, sizeInUseBytes: host.backend.liveBytes });
   return { size, defragment, isDefragmenting: () => process.isDefragmenting };
 }
+
+/** The simulator's memory limits are some kilobytes. With these costs, its few clients sometimes reach their budget. */
+const CLIENT_COSTS: ClientCosts = {
+  heap: { connections: 0, streams: 600, locks: 900, observers: 600, watches: 400, events: 200 },
+  httpCall: 0,
+  socket: { plain: 0, tls: 0 },
+  base: { heap: 0, process: 0 },
+};
 
 /** Every row takes memory, and a deleted one remains as garbage until a collection. */
 function memoryOf({ host }: Process, world: ControlWorld): MemoryPort {

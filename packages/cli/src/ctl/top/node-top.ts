@@ -40,7 +40,7 @@ export const top: Command = command({
   about:
     "Shows the users, addresses, prefixes and keys with the most calls, rows scanned, and bytes read, written and " +
     "sent to watchers in the last minute, on all members. Also lists slow requests, the watchers that lag most, " +
-    "and how often each rule of --limits and --audit-policy has matched. " +
+    "the clients that hold the most open, and how often each rule of --limits and --audit-policy has matched. " +
     "Needs the root role. On a terminal it refreshes: s changes the order, and q ends it. Otherwise it prints once.",
   examples: ["quorate top", "quorate top --by prefix --sort rows", "quorate top --by rule", "quorate top --json"],
   flags: {

@@ -42,7 +42,7 @@ const ELLIPSIS = "...";
  * tall, the blank lines between them are dropped.
  */
 export function loadLines(summary: Summary, layout: Layout): string[] {
-  const lists = [...layout.dimensions, "slow", "watchers", "limits", "auditPolicy", "warnings"] as const;
+  const lists = [...layout.dimensions, "slow", "watchers", "holders", "limits", "auditPolicy", "warnings"] as const;
   const longest = Math.max(1, ...lists.map((one) => summary[one].length));
   for (let limit = Math.min(longest, layout.height); ; limit--) {
     const tables = sectionsOf(summary, layout, limit).map(tableLines);
@@ -54,7 +54,7 @@ export function loadLines(summary: Summary, layout: Layout): string[] {
 }
 
 export function loadJson(summary: Summary, dimensions: readonly LoadDimension[]): object {
-  const { members, total, windowMs, isSampled, slow, watchers, limits, auditPolicy, warnings } = summary;
+  const { members, total, windowMs, isSampled, slow, watchers, holders, limits, auditPolicy, warnings } = summary;
   const keyOf = (key: LoadName | undefined): object => ({ key: key?.text, isRange: key?.isRange, isCut: key?.isCut });
   const rowOf = ({ name: { text, ...marks }, rates, error }: RankedLoad): object => ({
     ...{ name: text, ...marks },
@@ -66,7 +66,7 @@ export function loadJson(summary: Summary, dimensions: readonly LoadDimension[])
     ...Object.fromEntries(dimensions.map((dimension) => [dimension, summary[dimension].map(rowOf)])),
     slow: slow.map((request) => ({ ...request, ...keyOf(request.key), error: request.error || undefined })),
     watchers: watchers.map((watcher) => ({ ...watcher, ...keyOf(watcher.key) })),
-    ...{ limits, auditPolicy, warnings },
+    ...{ holders, limits, auditPolicy, warnings },
   };
 }
 
@@ -115,6 +115,13 @@ function sectionsOf(summary: Summary, { dimensions, isHex }: Layout, limit: numb
       ...clientCells(one),
       keyText(one.key),
     ]);
+  const holders = summary.holders
+    .slice(0, limit)
+    .map((one) => [
+      formatBytes(one.bytes),
+      ...[one.connections, one.streams + one.observers, one.watches, one.locks].map(formatCount),
+      ...clientCells(one),
+    ]);
   const total = [...rateCells(summary.total), "(all)"];
   const client = ["MEMBER", "CLIENT", "KEY"];
   return [
@@ -126,6 +133,7 @@ function sectionsOf(summary: Summary, { dimensions, isHex }: Layout, limit: numb
     ...tables,
     { heading: ["TOOK", "ROWS", "BYTES", "SLOW REQUEST", ...client], rows: slow, numbers: 3 },
     { heading: ["WATCH LAG", "BLOCKED", ...client], rows: watchers, numbers: 1 },
+    { heading: ["HOLDS", "CONNS", "STREAMS", "WATCHES", "LOCKS", "MEMBER", "CLIENT"], rows: holders, numbers: 5 },
     ...ruleSections(summary).map((section) => ({ ...section, rows: section.rows.slice(0, limit) })),
   ].filter(({ rows }) => rows.length > 0);
 }

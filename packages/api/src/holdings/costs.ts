@@ -1,0 +1,32 @@
+/**
+ * What clients hold open, and the memory that each such thing takes. The costs were measured on Node 20 and 24 and
+ * rounded up. docs/adr/0007 has the method.
+ */
+
+/**
+ * - `streams`: the calls that stay open, except those of the next two kinds.
+ * - `locks`: the calls of Lock and Campaign.
+ * - `events`: the responses that wait for a watch stream whose client does not read.
+ */
+export const HELD_KINDS = ["connections", "streams", "locks", "observers", "watches", "events"] as const;
+export type HeldKind = (typeof HELD_KINDS)[number];
+
+export type ClientCosts = {
+  /** The bytes on the JavaScript heap for one thing of each kind. */
+  readonly heap: Readonly<Record<HeldKind, number>>;
+  /** The further bytes on the heap for a call of the JSON gateway or the REST API. */
+  readonly httpCall: number;
+  /** The bytes outside the heap for a connection, including the kernel's. */
+  readonly socket: Readonly<Record<"plain" | "tls", number>>;
+  /** What the program needs without any clients or data. */
+  readonly base: Readonly<Record<"heap" | "process", number>>;
+};
+
+const MIB = 1024 * 1024;
+
+export const MEMBER_COSTS: ClientCosts = {
+  heap: { connections: 11_000, streams: 2_800, locks: 4_500, observers: 3_000, watches: 400, events: 200 },
+  httpCall: 4_000,
+  socket: { plain: 8_000, tls: 60_000 },
+  base: { heap: 20 * MIB, process: 100 * MIB },
+};
