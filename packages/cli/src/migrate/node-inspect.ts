@@ -242,13 +242,14 @@ async function downgradeAt({ client, status }: Contacted): Promise<string | unde
 }
 
 async function httpInfoOf(client: MemberClient, { version }: StatusResponse): Promise<HttpInfo> {
-  const [about, metrics, variables, keys] = await Promise.all([
+  const [about, metrics, variables] = await Promise.all([
     client.get("/version"),
     client.get("/metrics"),
     client.get("/debug/vars"),
-    LAST_WITH_V2.test(version) ? client.get("/v2/keys") : undefined,
   ]);
   const isOurs = metrics?.status === 200 ? isQuorate(metrics.text) : undefined;
+  // Quorate has no v2 API, and would log the request as a warning.
+  const keys = LAST_WITH_V2.test(version) && isOurs !== true ? await client.get("/v2/keys") : undefined;
   return {
     clusterVersion: about === undefined ? undefined : clusterVersionIn(about.text),
     clock: about?.clock,

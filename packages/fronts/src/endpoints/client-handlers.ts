@@ -24,6 +24,7 @@ import { encodeReportedMember } from "@quorate/proto";
 import { EXPOSITION_CONTENT_TYPE } from "@quorate/telemetry";
 import type { HandledServer, RaftStatus } from "./handled-server.ts";
 import { type HealthDeps, healthHandlers } from "./health-handlers.ts";
+import { loggingV2Calls } from "./v2-log.ts";
 
 export type { AccessRules, CorsHeaders };
 
@@ -38,7 +39,8 @@ export function clientHandlers(
   more: readonly (readonly [path: string, handler: Handler])[] = [],
   otherwise?: Handler,
 ): Handler {
-  return controlAccess(route(new Map([...clientEndpoints(deps), ...more]), otherwise), accessCheck(rules));
+  const routed = route(new Map([...clientEndpoints(deps), ...more]), otherwise);
+  return controlAccess(loggingV2Calls(routed, deps.logger), accessCheck(rules));
 }
 
 /** Returns the endpoints that are always enabled, keyed by path. tools/reference/endpoints.ts describes them. */

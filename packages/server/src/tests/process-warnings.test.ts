@@ -7,7 +7,14 @@ import { idToHex } from "@quorate/base";
 import { INSPECT_PATH } from "@quorate/fronts";
 import { ETCD_RELEASES, LabCluster, put, SERVER_MAIN, tlsFlags, urlOf, writeIn } from "@quorate/harness";
 import { AuthService, KVService } from "@quorate/proto";
-import { commandOutput, createCertificateAuthority, freePort, skipWithoutEtcd, tempFolder } from "@quorate/testkit";
+import {
+  commandOutput,
+  createCertificateAuthority,
+  freePort,
+  runCommand,
+  skipWithoutEtcd,
+  tempFolder,
+} from "@quorate/testkit";
 import { release } from "../testing/node-release.ts";
 import { LONG_TIMEOUTS, statusAt } from "../testing/node-status.ts";
 
@@ -160,7 +167,20 @@ describe("server/process-warnings", { concurrency: 2 }, () => {
       for await (const chunk of response.body) if (Buffer.from(chunk).includes("compact_revision")) break;
       return (await reportAt(member))[0].warnings?.find(({ message }) => message === "a request failed");
     });
-    assert.match(details, /has been compacted.*Watch, address=127/);
+    assert.match(details, /has been compacted.*Watch, revision=2, address=127/);
+  });
+
+  it("names a client of the v2 API, but neither other unknown paths nor a migration check", async (t) => {
+    const [member] = (await LabCluster.startFor(t, { mode: "spawned", size: 1, flags: PATIENT })).members;
+    const call = async (path) => assert.equal(await post(member.clientUrl + path), "404 page not found\n");
+    for (const path of ["/v1/keys", "/v2x", "/favicon.ico"]) await call(path);
+    await runCommand(process.execPath, [SERVER_MAIN, "migrate", "check", `--endpoints=${member.clientUrl}`]);
+    assert.doesNotMatch(member.log, /v2 API/);
+    for (let i = 0; i < 30; i++) await call("/v2/keys/hunter2");
+    const text = await quorate(member.clientUrl, "status");
+    assert.match(text, /No problems found\.\n\nRecent warnings of m1:\n {2}30 times .*v2 API.*addr=127\.0\.0\.1/);
+    assert.doesNotMatch(text + member.log, /hunter2/);
+    assert.equal(member.log.match(/v2 API/g).length, 1);
   });
 
   it("names a cluster ID mismatch, and logs it once", async (t) => {
