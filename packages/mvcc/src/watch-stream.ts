@@ -36,6 +36,8 @@ export type WatchReply = {
   readonly created: boolean;
   readonly canceled: boolean;
   readonly compactRevision: number;
+  /** The revision that a watch needed when it was cancelled as compacted, and otherwise 0. It is not sent. */
+  readonly neededRevision: number;
   readonly cancelReason: string;
   /** True if the events were split into fragments and another fragment follows. */
   readonly fragment: boolean;
@@ -323,7 +325,7 @@ export class WatchStream implements WatcherQueue {
   /** Cancels a watch whose next revision was compacted. The response's header has revision 0, as in etcd. */
   pushCompacted(watcher: Watcher, compactRevision: number): void {
     this.#delete(watcher);
-    this.#put({ watchId: watcher.id, revision: 0, canceled: true, compactRevision });
+    this.#put({ watchId: watcher.id, revision: 0, canceled: true, compactRevision, neededRevision: watcher.minRev });
   }
 
   #refusal(request: WatchCreate, emptyRange: boolean): string | undefined {
@@ -367,6 +369,7 @@ export class WatchStream implements WatcherQueue {
       created: false,
       canceled: false,
       compactRevision: 0,
+      neededRevision: 0,
       cancelReason: "",
       fragment,
       batch,
@@ -382,6 +385,7 @@ export class WatchStream implements WatcherQueue {
       created: reply.created ?? false,
       canceled: reply.canceled ?? false,
       compactRevision: reply.compactRevision ?? 0,
+      neededRevision: reply.neededRevision ?? 0,
       cancelReason: reply.cancelReason ?? "",
       fragment: false,
       batch: undefined,

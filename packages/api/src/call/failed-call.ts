@@ -8,6 +8,8 @@ export type FailedCall = {
   readonly address: string | undefined;
   /** Tells apart the clients at one address. It is a secret, and must never be logged. */
   readonly token: string | undefined;
+  /** The compacted revision that a cancelled watch needed. */
+  readonly revision?: number | undefined;
 };
 
 /** Called when a call ends with an error, or the member cancels a watch. */

@@ -170,12 +170,13 @@ class ServedStream implements PumpedStream {
     this.#held.update(this.#isBlocked);
   }
 
-  #reportCancel({ compactRevision, cancelReason }: WatchReply): void {
+  #reportCancel({ compactRevision, neededRevision, cancelReason }: WatchReply): void {
     const error =
       compactRevision > 0 ? statusOf("Compacted").message : cancelReason.replace(/^rpc error: .*? desc = /, "");
     // A watch that its client has cancelled has no reason.
     if (error === "") return;
-    this.#onFailed?.(failedCallOf(WatchMethods.watch.path, error, this.#refusedSender ?? this.#call.client));
+    const failed = failedCallOf(WatchMethods.watch.path, error, this.#refusedSender ?? this.#call.client);
+    this.#onFailed?.({ ...failed, revision: neededRevision || undefined });
   }
 
   #sendInStoreTxn(): void {

@@ -44,11 +44,11 @@ export function refusalLog(logger: StructuredLogger, now: () => number): OnCallF
   const streaks = new FailureStreaks();
   return (call) => {
     if (isRoutine(call) || (OCCASIONAL.test(call.error) && !streaks.persists(call, now()))) return;
-    const { method, user, address } = call;
+    const { method, revision, user, address } = call;
     const error = call.error.slice(0, MAX_ERROR);
     const limit = LIMITS.find(([pattern]) => pattern.test(error))?.[1];
     const suppressed = limiter.admit(now());
-    const fields = { error, limit, method, user, address, suppressed };
+    const fields = { error, limit, method, revision, user, address, suppressed };
     warnOrCount(logger, suppressed !== undefined, lineOf(error, limit), fields);
   };
 }
