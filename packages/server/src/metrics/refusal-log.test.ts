@@ -36,6 +36,32 @@ describe("server/metrics/refusal-log", () => {
     }
   });
 
+  it("logs a slow loop that repeats its token or its revision, even with a growing pause", () => {
+    const stuck = [
+      { error: textOf("InvalidAuthToken"), token: "t.1" },
+      { error: textOf("Compacted"), revision: 5 },
+    ];
+    for (const call of stuck) {
+      for (const period of [8, 60, 240]) {
+        const { logged } = failing(6 * period, (n) => (n % period === 0 ? call : undefined));
+        assert.equal(logged.length, 3, `${call.error} every ${period} s`);
+      }
+      assert.equal(failing(200, (n) => (Number.isInteger(Math.log2(n + 1)) ? call : undefined)).logged.length, 2);
+    }
+  });
+
+  it("is silent about clients that recover, however often one of them fails", () => {
+    const error = textOf("Compacted");
+    const healthy = {
+      "a new revision each time": (n) => (n % 8 === 0 ? { error, revision: n + 1, token: "t.1" } : undefined),
+      "reads, whose revision is unknown": (n) => (n % 8 === 0 ? { error, token: "t.1" } : undefined),
+      "many watches of one revision": (n) => (n % 300 < 9 ? { error, revision: 1 + n - (n % 300) } : undefined),
+      "two stragglers after them": (n) => (n < 9 || n === 30 || n === 60 ? { error, revision: 5 } : undefined),
+      "changes of the auth store": (n) => (n % 8 === 0 ? { error: textOf("AuthOldRevision") } : undefined),
+    };
+    for (const [title, callAt] of Object.entries(healthy)) assert.deepEqual(failing(900, callAt).logged, [], title);
+  });
+
   it("is silent about renewed tokens, and bursts of compacted revisions", () => {
     assert.deepEqual(failing(600, (n) => ({ error: textOf("InvalidAuthToken"), token: `t.${n}` })).logged, []);
     assert.deepEqual(failing(600, (n) => (n % 30 < 8 ? { error: textOf("Compacted") } : undefined)).logged, []);
