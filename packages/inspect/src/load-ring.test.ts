@@ -7,7 +7,7 @@ function newRing(startMs = 0) {
   const histogram = (): Histogram => new Histogram([1, 2, 4]);
   const [reads, puts, failed, fsyncs] = [histogram(), histogram(), histogram(), histogram()];
   const clock = { nowMs: startMs };
-  const sources = { reads: [reads], writes: [puts, failed], walFsyncs: [fsyncs], failed: [failed] };
+  const sources = { reads: [reads], writes: [puts, failed], walFsyncs: [fsyncs], failures: () => failed.count };
   return { ring: new LoadRing(sources, () => clock.nowMs), clock, reads, puts, failed, fsyncs };
 }
 

@@ -6,8 +6,8 @@
 import type { LoadHistory, LoadInterval } from "@quorate/proto";
 import type { Histogram } from "@quorate/telemetry";
 
-/** The histograms to sample. The histograms within a list must have the same buckets. Only `failed` may be empty. */
-export type LoadSources = Readonly<Record<Kind | "failed", readonly Histogram[]>>;
+/** The totals to sample. The histograms within a list must have the same buckets, and no list may be empty. */
+export type LoadSources = Readonly<Record<Kind, readonly Histogram[]>> & { readonly failures: () => number };
 
 type Kind = "reads" | "writes" | "walFsyncs";
 
@@ -72,12 +72,12 @@ export class LoadRing {
   }
 
   #write(n: number): void {
-    const { reads, writes, walFsyncs, failed } = this.#sources;
+    const { reads, writes, walFsyncs, failures } = this.#sources;
     const cells = this.#cells;
     const row = this.#rowOf(n);
     cells.fill(0, row, row + this.#width);
     cells[row + TIME] = this.#now();
-    for (const { count } of failed) cells[row + FAILURES]! += count;
+    cells[row + FAILURES] = failures();
     addCounts(cells, row + this.#columns.reads, reads);
     addCounts(cells, row + this.#columns.writes, writes);
     addCounts(cells, row + this.#columns.walFsyncs, walFsyncs);

@@ -2,15 +2,16 @@
 import type { AuditState } from "@quorate/api";
 import { VERSION } from "@quorate/base";
 import { reportState } from "@quorate/control";
-import type {
-  CertificateReport,
-  DurationHistogram,
-  HealthReport,
-  LoadReport,
-  MemberReport,
-  ProgressReport,
-  RaftReport,
-  RoleChange,
+import {
+  type CertificateReport,
+  type DurationHistogram,
+  type HealthReport,
+  KVService,
+  type LoadReport,
+  type MemberReport,
+  type ProgressReport,
+  type RaftReport,
+  type RoleChange,
 } from "@quorate/proto";
 import { type Histogram, type Metrics, Operation } from "@quorate/telemetry";
 import { summarize } from "./entry-summary.ts";
@@ -22,6 +23,7 @@ const MAX_CHANGES = 24;
 const MICROS = 1e6;
 const READS = [Operation.Range, Operation.ReadonlyTxn];
 const WRITES = [Operation.Put, Operation.DeleteRange, Operation.Txn];
+const CALLS = [KVService.range, KVService.rangeStream, KVService.put, KVService.deleteRange, KVService.txn];
 
 export type ReporterDeps = {
   readonly metrics: Metrics;
@@ -116,23 +118,24 @@ export class MemberReporter {
   }
 }
 
-function sourcesOf({ server: { requestSeconds }, disk }: Metrics): LoadSources {
+function sourcesOf({ server: { requestSeconds }, disk, grpc }: Metrics): LoadSources {
   const timesOf = (operations: readonly Operation[]): Histogram[] =>
     operations.flatMap((operation) => [requestSeconds.of(operation, true), requestSeconds.of(operation, false)]);
   return {
     reads: timesOf(READS),
     writes: timesOf(WRITES),
-    failed: [...READS, ...WRITES].map((operation) => requestSeconds.of(operation, false)),
+    // As in etcd, `requestSeconds` omits a write that is refused at once, and takes any applied one for a success.
+    failures: () => sum(CALLS, ({ path }) => grpc.failures(grpc.indexOf(path))),
     walFsyncs: [disk.walFsyncSeconds],
   };
 }
 
 function loadOf(metrics: Metrics): LoadReport {
-  const { reads, writes, failed, walFsyncs } = sourcesOf(metrics);
+  const { reads, writes, failures, walFsyncs } = sourcesOf(metrics);
   return {
     reads: merged(reads),
     writes: merged(writes),
-    failures: sum(failed, ({ count }) => count),
+    failures: failures(),
     walFsyncs: merged(walFsyncs),
     backendCommits: merged([metrics.disk.backendCommitSeconds]),
   };

@@ -1,8 +1,16 @@
 /** The NOSPACE alarm ends by itself. Each test waits for real settling times, so they run side by side. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { compactAll, LabCluster, type LabMember, put } from "@quorate/harness";
-import { AlarmAction, AlarmType, ClusterService, KVService, MaintenanceService, newAlarmRequest } from "@quorate/proto";
+import { compactAll, get, LabCluster, type LabMember, put } from "@quorate/harness";
+import {
+  AlarmAction,
+  AlarmType,
+  ClusterService,
+  DashboardService,
+  KVService,
+  MaintenanceService,
+  newAlarmRequest,
+} from "@quorate/proto";
 import { startLearner } from "../testing/node-learner.ts";
 
 /** Far less than automatic defragmentation otherwise waits for. */
@@ -37,6 +45,19 @@ describe("server/nospace", { concurrency: true }, () => {
     await fillAndCompact(cluster);
     await disarmed(cluster);
     await (await cluster.leader()).client.ok(KVService.put, put("a", "1"));
+  });
+
+  it("counts the writes that it refuses for the dashboard's chart", async (t) => {
+    const [{ client, clientUrl }] = (await LabCluster.startFor(t, { mode: "inside", size: 1 })).members;
+    await client.ok(KVService.put, put("a", "1"));
+    await client.failure(KVService.put, { ...put("a", "1"), lease: 7n });
+    await client.ok(MaintenanceService.alarm, { action: AlarmAction.ACTIVATE, memberID: 0n, alarm: AlarmType.NOSPACE });
+    await client.failure(KVService.put, put("a", "2"));
+    await (await fetch(`${clientUrl}/kv/a`, { method: "PUT", body: "3" })).text();
+    await (await fetch(`${clientUrl}/v3/kv/put`, { method: "POST", body: '{"key":"YQ=="}' })).text();
+    await client.failure(KVService.range, { ...get("a"), revision: 99 });
+    const { load, history } = (await client.ok(DashboardService.report, { history: {} })).members[0].report;
+    assert.deepEqual([load.failures, history.intervals.reduce((sum, { failures }) => sum + failures, 0)], [5, 5]);
   });
 
   it("leaves the alarm while a member has the flag off, and then disarms it", async (t) => {

@@ -94,6 +94,12 @@ export class GrpcMetrics {
     this.#handlingSeconds?.[method]?.observe(seconds);
   }
 
+  /** Counts the calls of a method that have ended with an error. */
+  failures(method: number): number {
+    const counts = this.#handled.subarray(method * CODES, (method + 1) * CODES);
+    return counts.reduce((total, count) => total + count) - counts[StatusCode.OK]!;
+  }
+
   writeTo(out: Exposition): void {
     this.#writeByMethod(out, "grpc_server_started_total", "RPCs started.", this.#started);
     out.family("grpc_server_handled_total", "counter", "RPCs completed, by status code.");
