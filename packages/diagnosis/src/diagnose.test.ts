@@ -378,6 +378,12 @@ it("diagnosis: does not advise a forced cluster while a majority is known to run
   assert.doesNotMatch(JSON.stringify(advice), /are down|--force-new-cluster/);
 });
 
+it("diagnosis: says that an added member must leave the directory on which it has founded a cluster", () => {
+  const added = { ...dead(2), name: "", endpoint: undefined };
+  const { advice } = diagnose(cluster({ members: [leaderless(1), added] })).at(-1);
+  assert.match(JSON.stringify(advice), /--initial-cluster-state existing.*move its data directory aside/);
+});
+
 it("diagnosis: describes each slow disk once", () => {
   const slow = (amount) => health({ problems: [{ kind: "slow_disk", peers: [], amount }] });
   const slowest = { ...slow(2_000), slowness: { cause: "disk" } };

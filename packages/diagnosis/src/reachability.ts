@@ -26,6 +26,11 @@ const MAY_BE_WAITING: Step = {
     "`systemctl status quorate` on its machine, or its log, says what it waits for",
 };
 const MAY_HAVE_EXITED: Step = { text: `If it exits, the last line of its log says why: ${LAST_LOG_LINES}` };
+const MAY_HAVE_FOUNDED: Step = {
+  text:
+    "If it has already run without that flag, it has founded another cluster, and now ignores the flag. " +
+    "Then stop it, and move its data directory aside first",
+};
 const OTHER_FAILURE: DialFailure = {
   why: "the connection breaks",
   advice: "Check that this is its peer port, with the right scheme, and read the logs at both ends",
@@ -206,6 +211,7 @@ function notStarted(member: ObservedMember, cluster: Observations): Problem {
   const start = `start it with --initial-cluster-state existing and the peer URL ${member.peerUrls.join(",")}`;
   const advice = [
     { text: `If it is joining, wait, or read its log. Otherwise ${start}` },
+    MAY_HAVE_FOUNDED,
     MAY_HAVE_EXITED,
     ...memberCommand(member, cluster, "remove", "Or, if it was added by mistake, remove it"),
     ...waitingFor(member, cluster),

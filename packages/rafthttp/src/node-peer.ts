@@ -28,6 +28,8 @@ export type StreamKind = "msgapp" | "message";
 
 export const STREAM_PATH = "/raft/stream";
 const MS = 1_000;
+const MISMATCH_ADVICE =
+  "; founders need the same --initial-cluster-token and --initial-cluster, and an added member an empty directory";
 
 export type PeerDeps = {
   readonly identity: Identity;
@@ -301,8 +303,7 @@ export class Peer {
   /** Logs the first rejection since the peer was last active, and counts the others. */
   #mismatched(url: string, reason: string): void {
     const { logger } = this.#deps;
-    const hint =
-      reason === "cluster ID mismatch" ? "; founders need the same --initial-cluster-token and --initial-cluster" : "";
+    const hint = reason === "cluster ID mismatch" ? MISMATCH_ADVICE : "";
     const line = `peer ${this.#name} rejects this member: ${reason} at ${url}${hint}`;
     if (this.#hasLoggedMismatch) logger.countRepeat?.(line);
     else logger.warn(line);
