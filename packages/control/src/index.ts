@@ -78,7 +78,6 @@ export type { PeerLink } from "./progress/ports.ts";
 export { checkForcedStart, membersInLog } from "./recovery/force-guard.ts";
 export { forceNewCluster } from "./recovery/force-new-cluster.ts";
 export { checkRivals, forceClaimPath } from "./recovery/force-rivals.ts";
-export { planRecovery, type Recovery, rankSurvivors, type Survivor } from "./recovery/lost-quorum.ts";
 export { divergenceReason } from "./repair/monitor.ts";
 export { type RepairDeps, type RepairEnd, type RepairFiles, repairBackend } from "./repair/procedure.ts";
 export {

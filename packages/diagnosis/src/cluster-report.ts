@@ -1,6 +1,6 @@
 /** Turns the members' reports into the input of `diagnose`, for the dashboard, `status` and the simulator. */
 import { AlarmType, type ClusterReport, Contact, RaftRole, type ReportedMember } from "@quorate/proto";
-import type { MemberState, Observations, ObservedCertificate } from "./observations.ts";
+import type { MemberState, Observations, ObservedCertificate, RaftFacts } from "./observations.ts";
 
 const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;
 const USES = ["server", "peer", "peer-client", "ca"] as const;
@@ -21,6 +21,8 @@ export function observationsOf(cluster: ClusterReport): Observations {
       certificates: reportedCertificatesOf(member),
     })),
     hasMemberList: true,
+    raft: new Map(cluster.members.flatMap((member) => raftFactsOf(member, cluster))),
+    isOneHistory: !cluster.members.some(({ report }) => report?.health?.isSuperseded),
     alarms: cluster.alarms.map(({ memberID, alarm }) => ({
       memberId: memberID,
       type: alarm === AlarmType.CORRUPT ? "CORRUPT" : "NOSPACE",
@@ -36,6 +38,21 @@ export function reportedCertificatesOf({ report }: ReportedMember): ObservedCert
     const use = USES.find((known) => known === certificate.use);
     return use === undefined ? [] : [{ ...certificate, use }];
   });
+}
+
+/** A member that sends no report has no entry, because its log cannot be compared. Its peers show that it runs. */
+function raftFactsOf(member: ReportedMember, { alarms }: ClusterReport): [bigint, RaftFacts][] {
+  const raft = member.report?.raft;
+  if (raft === undefined && !member.isRepairing) return [];
+  // Releases before 0.7.0 report the term only with their last entries.
+  const term = raft?.storedTerm || raft?.entries.at(-1)?.term;
+  const facts = {
+    lastEntry: raft && term ? { term, index: raft.storedIndex } : undefined,
+    ...{ memberIds: [], replicaIds: [] },
+    connected: reportedStateOf(member)?.connected ?? [],
+    corruptIds: alarms.flatMap(({ memberID, alarm }) => (alarm === AlarmType.CORRUPT ? memberID : [])),
+  };
+  return [[member.ID, facts]];
 }
 
 function lagAtLeader({ ID }: ReportedMember, { members }: ClusterReport): number | undefined {

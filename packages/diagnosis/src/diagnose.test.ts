@@ -60,7 +60,9 @@ function certified(...args: Parameters<typeof certificate>): Partial<Observation
 
 function cluster(changes: Partial<Observations>): Observations {
   const healthy = { nowMs: NOW_MS, hasMemberList: true, alarms: [], foreignEndpoints: [], ...withThird(member(3)) };
-  return { ...healthy, authError: undefined, clientCertificate: undefined, ...changes };
+  const facts = { lastEntry: undefined, memberIds: [], replicaIds: [], connected: [], corruptIds: [] };
+  const raft = new Map((changes.members ?? healthy.members).flatMap(({ id, state }) => (state ? [[id, facts]] : [])));
+  return { ...healthy, raft, isOneHistory: true, authError: undefined, clientCertificate: undefined, ...changes };
 }
 
 /** Each problem is "severity code", followed by its commands. */

@@ -7,7 +7,8 @@ import { checkCorruption, checkRetention, checkSpace } from "./data.ts";
 import { hasLeader, type Observations, type ObservedMember } from "./observations.ts";
 import type { Problem } from "./problem.ts";
 import { checkCommits, checkProgress, checkSteppedDown } from "./progress.ts";
-import { checkPeerPort, checkResponse, checkStrayEndpoints, failsOnCertificate, knownToRun } from "./reachability.ts";
+import { checkPeerPort, checkResponse, checkStrayEndpoints, failsOnCertificate } from "./reachability.ts";
+import { recoveryAdvice, recoveryOf } from "./recovery.ts";
 import { checkPeerUrl, checkReported, checkSettings } from "./reported.ts";
 import { checkAuditLog, checkDisk, checkMemory, checkOpenFiles, checkRepair, checkSlowness } from "./resources.ts";
 
@@ -66,25 +67,9 @@ function checkLeader(cluster: Observations): Problem[] {
   }
   const voters = members.filter(({ isLearner }) => !isLearner);
   const up = voters.filter(({ state }) => state !== undefined && state.repair?.isInProgress !== true).length;
-  const running = knownToRun(cluster);
-  const unseen = voters.filter(({ id, state }) => state === undefined && running.some((one) => one === id)).length;
   const quorum = Math.floor(voters.length / 2) + 1;
   const count = hasMemberList ? `: ${up} of ${voters.length} voters respond, and a quorum is ${quorum}` : "";
-  const advice =
-    hasMemberList && up + unseen >= quorum
-      ? [{ text: "An election takes seconds. If this lasts, check that the members reach each other's peer URLs" }]
-      : [
-          { text: "Start the members that are down. The cluster recovers by itself when a majority is connected" },
-          {
-            text:
-              "Only if a majority is lost for good: restore a snapshot, or restart one surviving member with " +
-              "--force-new-cluster and add new members to it. Both can lose the latest writes",
-          },
-        ];
-  if (advice.length > 1 && members.every(({ state, isReplica }) => state === undefined || isReplica))
-    advice[1] = {
-      text: 'Only if the voters are lost for good: follow "Only replicas are left" in docs/guides/recover.md',
-    };
+  const advice = recoveryAdvice(recoveryOf(cluster), cluster);
   const summary = `The cluster has no leader and accepts no writes${count}`;
   return [{ code: "NoLeader", severity: "error", summary, advice }];
 }

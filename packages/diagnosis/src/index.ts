@@ -2,6 +2,7 @@
 export { observationsOf, reportedCertificatesOf, reportedStateOf } from "./cluster-report.ts";
 export { NEARLY_FULL } from "./data.ts";
 export { diagnose } from "./diagnose.ts";
+export { rankSurvivors, type Survivor } from "./lost-quorum.ts";
 export {
   labelOf,
   lagOf,
@@ -10,8 +11,9 @@ export {
   type Observations,
   type ObservedCertificate,
   type ObservedMember,
+  type RaftFacts,
 } from "./observations.ts";
 export type { Problem } from "./problem.ts";
 export { stallOf } from "./progress.ts";
-export { knownToRun } from "./reachability.ts";
+export { recoveryOf } from "./recovery.ts";
 export { briefWarnings, describeUnseenWarnings, describeWarning } from "./warnings.ts";

@@ -4,6 +4,7 @@
  */
 import { idToHex } from "@quorate/base";
 import type { HealthReport, PeerHealth } from "@quorate/proto";
+import type { Survivor } from "./lost-quorum.ts";
 
 /** What a member reports about itself. */
 export type MemberState = {
@@ -93,11 +94,27 @@ export type ObservedMember = {
   readonly certificates: readonly ObservedCertificate[];
 };
 
+/** The facts about a member that are needed to plan a recovery when the cluster has no leader. */
+export type RaftFacts = {
+  readonly lastEntry: Survivor["lastEntry"];
+  /** The IDs of all members that this member knows, learners included. They matter only without a member list. */
+  readonly memberIds: readonly bigint[];
+  readonly replicaIds: readonly bigint[];
+  /** The peers to which this member is connected. */
+  readonly connected: readonly bigint[];
+  /** The members that have a CORRUPT alarm, according to this member. */
+  readonly corruptIds: readonly bigint[];
+};
+
 export type Observations = {
   readonly nowMs: number;
   readonly members: readonly ObservedMember[];
   /** Whether the member list could be read. If not, `members` covers only the endpoints that the user gave. */
   readonly hasMemberList: boolean;
+  /** Holds the raft state of each member that has reported it, by its ID. */
+  readonly raft: ReadonlyMap<bigint, RaftFacts>;
+  /** False if the responding members belong to different clusters, or if some have data from before a restore. */
+  readonly isOneHistory: boolean;
   /** The active alarms, or undefined if no member has reported them. */
   readonly alarms: readonly { readonly memberId: bigint; readonly type: "NOSPACE" | "CORRUPT" }[] | undefined;
   /** The error with which the members refused the user's login or calls, if they did. */

@@ -1,7 +1,13 @@
 /** The result of the diagnosis. Scripts depend on the problem codes, so the meaning of a code must never change. */
 
-/** One step of advice. `command` holds the arguments of a `quorate` command to run, without the connection flags. */
-export type Step = { readonly text: string; readonly command?: readonly string[] };
+/** One step of advice. */
+export type Step = {
+  readonly text: string;
+  /** The arguments of a `quorate` command to run, without the connection flags. */
+  readonly command?: readonly string[];
+  /** Words to add to a command line that the user runs on a member's machine. */
+  readonly flags?: readonly string[];
+};
 
 export type Problem = {
   readonly code:

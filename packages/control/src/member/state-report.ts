@@ -40,6 +40,7 @@ export function reportState(
 ): MemberReport & { readonly raft: RaftReport; readonly health: HealthReport } {
   const { slowness, priority, hasSteppedDown } = member.leadership;
   const auth = member.machine.parts.auth.isEnabled ? "on" : "off";
+  const isSuperseded = member.history?.isSuperseded === true;
   member.progress.checkReads();
   return {
     ...newMemberReport(),
@@ -49,7 +50,7 @@ export function reportState(
     slowness: slowness && { ...slowness, ownMs: Math.round(slowness.ownMs), peersMs: Math.round(slowness.peersMs) },
     isCatchingUp: member.serving.isCatchingUp,
     leaderPriority: priority,
-    health: newHealthReport({ ...member.progress.report(), hasSteppedDown, auth }),
+    health: newHealthReport({ ...member.progress.report(), hasSteppedDown, auth, isSuperseded }),
   };
 }
 
@@ -59,6 +60,7 @@ function raftOf(raft: Member<Waiter>): RaftReport {
   return newRaftReport({
     ...{ role, leader, term: hardState.term, vote: hardState.vote },
     ...{ firstIndex: logBounds.first, storedIndex: logBounds.last, commitIndex, appliedIndex },
+    storedTerm: raft.lastStoredEntryId.term,
   });
 }
 

@@ -5,6 +5,7 @@ import { shellWord } from "@quorate/flags";
 import { CopyButton } from "../ui/button.tsx";
 import { escapeText } from "../ui/bytes.ts";
 import { Notice } from "../ui/states.tsx";
+import { Prose } from "../ui/text.tsx";
 
 export function Problems({ problems }: { readonly problems: readonly Problem[] }) {
   return (
@@ -12,10 +13,10 @@ export function Problems({ problems }: { readonly problems: readonly Problem[] }
       {problems.map(({ severity, summary, advice }) => (
         <Notice tone={severity === "error" ? "danger" : "warn"} title={escapeText(summary)}>
           <ul class="cluster-advice">
-            {advice.map(({ text, command }) => (
+            {advice.map(({ text, command, flags }) => (
               <li key={text}>
-                {escapeText(text)}
-                {command === undefined ? "." : <Command words={command} />}
+                <Prose text={text} />
+                <Command words={command === undefined ? flags : ["quorate", ...command]} />
               </li>
             ))}
           </ul>
@@ -25,8 +26,9 @@ export function Problems({ problems }: { readonly problems: readonly Problem[] }
   );
 }
 
-function Command({ words }: { readonly words: readonly string[] }) {
-  const line = ["quorate", ...words].map(shellWord).join(" ");
+function Command({ words }: { readonly words: readonly string[] | undefined }) {
+  if (words === undefined) return <>.</>;
+  const line = words.map(shellWord).join(" ");
   return (
     <>
       : <code>{escapeText(line)}</code>

@@ -188,6 +188,11 @@ describeInBrowser("dashboard/cluster/process-cluster", { flags: ["--auto-defrag=
     await statusIs(early, "No leader");
     await early.reload();
     await early.getByText("1 of 3 voters respond, and a quorum is 2").waitFor();
+    await early.getByText("would split the cluster in two").waitFor();
+    await early.getByText("The best survivor is m1: its log ends at entry").waitFor();
+    for (const words of ["--force-new-cluster", "journalctl -u quorate -n 20"])
+      await early.locator("code").getByText(words, { exact: true }).first().waitFor();
+    assert.equal(await early.getByText("`").count(), 0);
     await lab.check(early, "cluster-no-quorum");
 
     const late = await lab.open(t, "", { member: survivor!, ...FAILING });

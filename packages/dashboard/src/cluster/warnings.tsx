@@ -7,7 +7,7 @@ import { useSession } from "../frame/session.ts";
 import { escapeText } from "../ui/bytes.ts";
 import { formatSeconds, plural } from "../ui/format.ts";
 import { Card } from "../ui/layout.tsx";
-import { Name } from "../ui/text.tsx";
+import { Name, Prose } from "../ui/text.tsx";
 
 const INTERVAL_MS = 3_000;
 const TIMEOUT_MS = 5_000;
@@ -59,7 +59,9 @@ function Warning({ warning }: { readonly warning: RecentWarning }) {
   const { count, firstAgeMs, lastAgeMs } = warning;
   return (
     <li>
-      <Name value={describeWarning(warning)} />{" "}
+      <bdi class="name">
+        <Prose text={describeWarning(warning)} />
+      </bdi>{" "}
       <span class="muted">
         {plural(count, "time")} in {formatSeconds(Math.max(1, firstAgeMs / MS))}, last {formatSeconds(lastAgeMs / MS)}{" "}
         ago

@@ -994,6 +994,8 @@ export type HealthReport = {
   configuredPeerUrls: string[];
   /** Whether auth is enabled: "on" or "off". */
   auth: string;
+  /** True if the member has no leader, and its data predates the cluster's last restore or forced start. */
+  isSuperseded: boolean;
 };
 
 /** A HealthReport with defaults for what `init` leaves out. */
@@ -1012,6 +1014,7 @@ export function newHealthReport(init: Partial<HealthReport> = {}): HealthReport 
     settings: init.settings ?? [],
     configuredPeerUrls: init.configuredPeerUrls ?? [],
     auth: init.auth ?? "",
+    isSuperseded: init.isSuperseded ?? false,
   };
 }
 
@@ -1040,6 +1043,7 @@ export function sizeHealthReport(x: HealthReport): number {
   }
   for (let i = 0; i < x.configuredPeerUrls.length; i++) size += 1 + sizeString(x.configuredPeerUrls[i]!);
   if (x.auth !== "") size += 1 + sizeString(x.auth);
+  if (x.isSuperseded) size += 2;
   return size;
 }
 
@@ -1100,6 +1104,10 @@ export function writeHealthReport(w: Writer, x: HealthReport): void {
     w.number(106);
     w.string(x.auth);
   }
+  if (x.isSuperseded) {
+    w.number(112);
+    w.bool(x.isSuperseded);
+  }
 }
 
 /**
@@ -1120,6 +1128,7 @@ export function readHealthReport(r: Reader): HealthReport {
   const settings: SettingReport[] = [];
   const configuredPeerUrls: string[] = [];
   let auth = "";
+  let isSuperseded = false;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10:
@@ -1170,8 +1179,11 @@ export function readHealthReport(r: Reader): HealthReport {
       case 106:
         auth = r.string();
         break;
+      case 112:
+        isSuperseded = r.bool();
+        break;
       default:
-        r.skip(tag, 13);
+        r.skip(tag, 14);
     }
   }
   return {
@@ -1188,6 +1200,7 @@ export function readHealthReport(r: Reader): HealthReport {
     settings,
     configuredPeerUrls,
     auth,
+    isSuperseded,
   };
 }
 
@@ -1710,6 +1723,8 @@ export type RaftReport = {
   progress: ProgressReport[];
   /** The latest changes of role or leader since the member started, oldest first. */
   changes: RoleChange[];
+  /** The term of the entry at `stored_index`. Releases before 0.7.0 leave it 0. */
+  storedTerm: number;
 };
 
 /** A RaftReport with defaults for what `init` leaves out. */
@@ -1726,6 +1741,7 @@ export function newRaftReport(init: Partial<RaftReport> = {}): RaftReport {
     entries: init.entries ?? [],
     progress: init.progress ?? [],
     changes: init.changes ?? [],
+    storedTerm: init.storedTerm ?? 0,
   };
 }
 
@@ -1752,6 +1768,7 @@ export function sizeRaftReport(x: RaftReport): number {
     const length = sizeRoleChange(x.changes[i]!);
     size += 1 + sizeNumber(length) + length;
   }
+  if (x.storedTerm !== 0) size += 1 + sizeNumber(x.storedTerm);
   return size;
 }
 
@@ -1804,6 +1821,10 @@ export function writeRaftReport(w: Writer, x: RaftReport): void {
     w.number(sizeRoleChange(x.changes[i]!));
     writeRoleChange(w, x.changes[i]!);
   }
+  if (x.storedTerm !== 0) {
+    w.number(96);
+    w.number(x.storedTerm);
+  }
 }
 
 /**
@@ -1822,6 +1843,7 @@ export function readRaftReport(r: Reader): RaftReport {
   const entries: EntrySummary[] = [];
   const progress: ProgressReport[] = [];
   const changes: RoleChange[] = [];
+  let storedTerm = 0;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -1866,8 +1888,11 @@ export function readRaftReport(r: Reader): RaftReport {
         r.leave(outer);
         break;
       }
+      case 96:
+        storedTerm = r.number();
+        break;
       default:
-        r.skip(tag, 11);
+        r.skip(tag, 12);
     }
   }
   return {
@@ -1882,6 +1907,7 @@ export function readRaftReport(r: Reader): RaftReport {
     entries,
     progress,
     changes,
+    storedTerm,
   };
 }
 

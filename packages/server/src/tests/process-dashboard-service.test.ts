@@ -19,6 +19,7 @@ import {
   type WriteTrace,
 } from "@quorate/proto";
 import { createCertificateAuthority, skipWithoutEtcd, tempFolder } from "@quorate/testkit";
+import { LONG_TIMEOUTS, statusAt } from "../testing/node-status.ts";
 
 const PATIENT = { timeoutMs: 60_000, connectTimeoutMs: 60_000 };
 const ROOT = { user: "root", password: "the password of root" };
@@ -195,6 +196,12 @@ describe("server/dashboard-service: three members", () => {
     const report = await reportWith(lab, db, [Contact.REPORTING, Contact.UNREACHABLE, Contact.UNREACHABLE]);
     const codes = diagnose(observationsOf(report)).map(({ code }) => code);
     assert.deepEqual(codes, ["NoLeader", "MemberUnreachable", "MemberUnreachable"]);
+    const own = (await statusAt([lab.members[0]!.clientUrl], ...LONG_TIMEOUTS)).problems[0]!.advice;
+    const shown = diagnose(observationsOf(report))[0]!.advice;
+    for (const advice of [own, shown]) {
+      assert.match(JSON.stringify(advice), /split the cluster in two.*best survivor is .*--join-user=root/);
+    }
+    assert.deepEqual(...[own, shown].map((advice) => /its log ends.*?\./.exec(JSON.stringify(advice))![0]));
     const [check] = diagnose(observationsOf(report))[1]!.advice;
     assert.ok(check!.text.endsWith(` ${lab.members[1]!.peerUrl}`), check!.text);
     const byPassword = (name: string, password: string) =>

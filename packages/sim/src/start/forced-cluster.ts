@@ -15,10 +15,9 @@ import {
   forceNewCluster,
   membershipAfter,
   type OwnLog,
-  rankSurvivors,
-  type Survivor,
   UNMARKED,
 } from "@quorate/control";
+import { rankSurvivors, type Survivor } from "@quorate/diagnosis";
 import { encodeContext, newMember } from "@quorate/machine";
 import { confStateOf, type FoundLog, hardStateOf, lastIndexOf } from "@quorate/member";
 import { ConfChangeType, newConfChange } from "@quorate/proto";

@@ -4,8 +4,7 @@
  */
 import { idFromHex, idToHex } from "@quorate/base";
 import type { Alarm, MemberStatus } from "@quorate/client";
-import type { Survivor } from "@quorate/control";
-import type { MemberState } from "@quorate/diagnosis";
+import type { MemberState, Observations, RaftFacts } from "@quorate/diagnosis";
 import { activeSeriesIn, gaugeIn, labelIn, quotaIn } from "../../metrics-text.ts";
 
 const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;
@@ -17,17 +16,7 @@ export type Identified = {
   readonly state: MemberState;
 };
 
-/** The facts about a member that are needed to plan a recovery when the cluster has no leader. */
-export type RaftFacts = {
-  readonly lastEntry: Survivor["lastEntry"];
-  /** The IDs of all members that this member knows, learners included. Empty if its metrics do not list them. */
-  readonly memberIds: readonly bigint[];
-  readonly replicaIds: readonly bigint[];
-  /** The peers to which this member is connected. */
-  readonly connected: readonly bigint[];
-  /** The members that have a CORRUPT alarm, according to this member. */
-  readonly corruptIds: readonly bigint[];
-};
+export type Observed = Observations & { readonly restored: Restored | undefined };
 
 /**
  * Derives a member's state from its status and metrics. If the member refused the Status call, the state comes from the

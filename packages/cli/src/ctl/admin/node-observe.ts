@@ -12,7 +12,7 @@ import {
 import type { ObservedMember } from "@quorate/diagnosis";
 import { DashboardService, type MemberWarnings } from "@quorate/proto";
 import { hasCode } from "../failure.ts";
-import { alarmsIn, isSupersededIn, raftFactsOf, replicaLagIn, restoredIn } from "./member-state.ts";
+import { alarmsIn, isSupersededIn, type Observed, raftFactsOf, replicaLagIn, restoredIn } from "./member-state.ts";
 import { advertisedUrls, givenUrls } from "./members.ts";
 import { certificatesAt, clientCertificateOf, type Dialing } from "./node-certificates.ts";
 import {
@@ -27,7 +27,6 @@ import {
   resample,
 } from "./node-probe.ts";
 import { fetchWarnings } from "./node-warnings.ts";
-import type { Observed } from "./recovery.ts";
 
 type Listing = { readonly db: Client; readonly members: readonly Member[] | undefined; readonly error: unknown };
 

@@ -7,6 +7,7 @@ import {
   type Observations,
   type ObservedMember,
   type Problem,
+  recoveryOf,
   stallOf,
 } from "@quorate/diagnosis";
 import { printable, shellWord } from "@quorate/flags";
@@ -19,7 +20,6 @@ import { flagName, toggle } from "../values.ts";
 import type { Restored } from "./member-state.ts";
 import { observe } from "./node-observe.ts";
 import { printWarnings, warningsJson } from "./node-warnings.ts";
-import { type Advice, recoveryAdvice, recoveryOf } from "./recovery.ts";
 
 const HEADING = ["NAME", "ID", "ENDPOINT", "ROLE", "VERSION", "LAG", "SIZE", "CERT EXPIRES"];
 /** These connection flags are copied into the commands that `status` suggests. None of them holds a secret. */
@@ -40,11 +40,8 @@ export const status: Command = command({
   async run({ connectOptions, out, givenFlags }, _, { allWarnings = false }) {
     const options = await connectOptions();
     const cluster = await observe(options);
-    const found = diagnose(cluster);
-    const recovery = found.some(({ code }) => code === "NoLeader") ? recoveryOf(cluster) : undefined;
-    const problems = found.map((problem) =>
-      recovery && problem.code === "NoLeader" ? { ...problem, advice: recoveryAdvice(recovery, cluster) } : problem,
-    );
+    const problems = diagnose(cluster);
+    const recovery = problems.some(({ code }) => code === "NoLeader") ? recoveryOf(cluster) : undefined;
     const recentWarnings = warningsJson(cluster.warnings, cluster.nowMs, allWarnings);
     if (out.isJson) out.json({ ...jsonOf(cluster, problems), recovery, restored: cluster.restored, recentWarnings });
     else {
@@ -146,7 +143,7 @@ function conditionOf(member: ObservedMember, cluster: Observations): string | un
 function printProblem(out: Output, { severity, summary, advice }: Problem, flags: readonly string[]): void {
   out.line("");
   out.line(printable(`${severity === "error" ? "Error" : "Warning"}: ${summary}`));
-  for (const step of advice as readonly Advice[]) {
+  for (const step of advice) {
     const words = step.command === undefined ? step.flags : ["quorate", ...step.command, ...flags];
     out.line(printable(`  - ${step.text}${words === undefined ? "." : ":"}`));
     if (words !== undefined) out.line(`      ${words.map(shellWord).join(" ")}`);

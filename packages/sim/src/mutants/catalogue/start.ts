@@ -130,7 +130,7 @@ export const START_MUTANTS: readonly Mutant[] = [
     name: "worst-survivor",
     bug: "After a lost quorum, the survivor with the shortest log was chosen.",
     expects: "C23 forced cluster",
-    module: "control/dist/recovery/lost-quorum.js",
+    module: "diagnosis/dist/lost-quorum.js",
     find: "compareScores(scoreOf(b), scoreOf(a))",
     replace: "compareScores(scoreOf(a), scoreOf(b))",
     hint: { favour: ["forceNewCluster"], voters: 3 },

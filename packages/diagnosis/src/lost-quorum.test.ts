@@ -26,7 +26,7 @@ const RANKINGS: readonly (readonly [title: string, survivors: Survivor[], ranked
   ["a known log before an unknown one", [survivor(1, 9), plain(2)], [2, 1]],
 ];
 
-describe("control/recovery/lost-quorum", () => {
+describe("diagnosis/lost-quorum", () => {
   for (const [title, survivors, expected] of RANKINGS) {
     it(`ranks ${title}`, () => {
       for (const order of [survivors, survivors.toReversed()]) {

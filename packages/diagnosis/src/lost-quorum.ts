@@ -6,7 +6,6 @@
  * can hold acknowledged writes that it does not yet know to be committed. --force-new-cluster keeps the whole log, and
  * so preserves those writes.
  */
-import type { EntryId } from "@quorate/raft";
 
 /** A member that still responds while its cluster has no leader. */
 export type Survivor = {
@@ -14,7 +13,7 @@ export type Survivor = {
   readonly isLearner: boolean;
   readonly commitIndex: number;
   /** Identifies the last entry of the member's stored log. etcd and earlier releases do not report it. */
-  readonly lastEntry: EntryId | undefined;
+  readonly lastEntry: { readonly term: number; readonly index: number } | undefined;
   /**
    * The state of the member's data. A "corrupt" member (named by a CORRUPT alarm) votes; a "repairing" one does not.
    */

@@ -1,19 +1,9 @@
-/** Plans the recovery of a cluster without a leader, and turns the plan into advice for `status`. Does no I/O. */
+/** Plans the recovery of a cluster without a leader, and turns the plan into advice. */
 import { idToHex } from "@quorate/base";
-import { planRecovery, type Recovery, rankSurvivors, type Survivor } from "@quorate/control";
-import { knownToRun, type Observations, type ObservedMember, type Problem } from "@quorate/diagnosis";
-import type { RaftFacts, Restored } from "./member-state.ts";
-
-export type Observed = Observations & {
-  /** Holds the raft state of each member that has responded, by its ID. */
-  readonly raft: ReadonlyMap<bigint, RaftFacts>;
-  /** False if the responding members belong to different clusters, or if some have data from before a restore. */
-  readonly isOneHistory: boolean;
-  readonly restored: Restored | undefined;
-};
-
-/** A step of advice. `flags` are words to add to a command line that the user runs on a member's machine. */
-export type Advice = Problem["advice"][number] & { readonly flags?: readonly string[] };
+import { planRecovery, type Recovery, rankSurvivors, type Survivor } from "./lost-quorum.ts";
+import type { Observations, ObservedMember } from "./observations.ts";
+import type { Step } from "./problem.ts";
+import { knownToRun } from "./reachability.ts";
 
 type Forcing = Extract<Recovery, { action: "force-new-cluster" }>;
 /**
@@ -31,7 +21,7 @@ export type RecoveryReport = (Recovery | FromReplica) & {
 
 type Forced = Extract<RecoveryReport, { best: bigint }>;
 
-export function recoveryOf(cluster: Observed): RecoveryReport {
+export function recoveryOf(cluster: Observations): RecoveryReport {
   const { members, raft, hasMemberList, isOneHistory } = cluster;
   const facts = [...raft.values()];
   const corrupt = facts.flatMap(({ corruptIds }) => corruptIds);
@@ -60,19 +50,19 @@ export function recoveryOf(cluster: Observed): RecoveryReport {
   return { ...recovery, survivors, missing: ids.filter((id) => !raft.has(id) && !recovery.unseen.includes(id)) };
 }
 
-export function recoveryAdvice(report: RecoveryReport, cluster: Observed): Advice[] {
+export function recoveryAdvice(report: RecoveryReport, cluster: Observations): Step[] {
   const { missing, unseen } = report;
   const who = missing.length === 0 ? "" : ` (${namesOf(missing, cluster)})`;
   const start = {
     text:
-      `Start the members that are down${who} if their data exists, and run this command again. ` +
+      `Start the members that are down${who} if their data exists, and run this check again. ` +
       "The cluster recovers by itself, and loses nothing, when a majority is connected",
   };
   const mayBeEtcd = report.survivors.some(({ lastEntry }) => lastEntry === undefined);
   const others = unseen.map((id) => ({
     text:
       `${namesOf([id], cluster)} does not respond here, but is running. ` +
-      "It may have more data. Read its log, and run this command where it can be reached, with its endpoint" +
+      "It may have more data. Read its log, and run `quorate status` where it can be reached, with its endpoint" +
       (mayBeEtcd ? ". A restarted etcd does not respond without a quorum: start Quorate on its directory" : ""),
   }));
   switch (report.action) {
@@ -85,7 +75,7 @@ export function recoveryAdvice(report: RecoveryReport, cluster: Observed): Advic
     case "choose-history": {
       const text =
         "The members that respond are of different clusters or histories, so their logs cannot be compared. " +
-        "Keep all data directories, stop the members of the history that you do not want, and run this command again";
+        "Keep all data directories, stop the members of the history that you do not want, and run this check again";
       return [{ text }];
     }
     case "restore": {
@@ -99,7 +89,7 @@ export function recoveryAdvice(report: RecoveryReport, cluster: Observed): Advic
   }
 }
 
-function choiceOf({ best, survivors, isRankingExact, mayLoseWrites }: Forced, cluster: Observed): Advice[] {
+function choiceOf({ best, survivors, isRankingExact, mayLoseWrites }: Forced, cluster: Observations): Step[] {
   const { name, state } = describe(best, cluster);
   const { lastEntry, commitIndex } = survivors[0]!;
   const log = lastEntry
@@ -121,10 +111,10 @@ function choiceOf({ best, survivors, isRankingExact, mayLoseWrites }: Forced, cl
   return texts.flatMap((text) => (text === false ? [] : [{ text }]));
 }
 
-function stepsOf(report: Forced, cluster: Observed): Advice[] {
+function stepsOf(report: Forced, cluster: Observations): Step[] {
   const { name, endpoint } = describe(report.best, cluster);
   const hasAlarm = [...cluster.raft.values()].some(({ corruptIds }) => corruptIds.length > 0);
-  const login = cluster.authError === undefined ? [] : ["--join-user=root"];
+  const login = needsPassword(cluster) ? ["--join-user=root"] : [];
   const access = [
     "its usual flags",
     ...(login.length > 0 ? ["root's password in ETCD_JOIN_PASSWORD"] : []),
@@ -142,7 +132,14 @@ function stepsOf(report: Forced, cluster: Observed): Advice[] {
   ];
 }
 
-function replicaStepsOf(report: Forced, cluster: Observed): Advice[] {
+/** Without a leader, a password fails in `status`, but a certificate works. The dashboard assumes a password. */
+function needsPassword({ authError, members }: Observations): boolean {
+  return (
+    authError !== undefined || members.some(({ isAskedByPeer, state }) => isAskedByPeer && state?.health?.auth === "on")
+  );
+}
+
+function replicaStepsOf(report: Forced, cluster: Observations): Step[] {
   const text =
     `${describe(report.best, cluster).name} is a read replica. Restore the first new voter from its data directory DIR. ` +
     '"Only replicas are left" in docs/guides/recover.md has N, the other flags and the next steps';
@@ -150,17 +147,17 @@ function replicaStepsOf(report: Forced, cluster: Observed): Advice[] {
   return [stopStepOf(report, cluster), { text, flags: [...restore, "--bump-revision", "N", "--mark-compacted"] }];
 }
 
-function stopStepOf({ survivors, unseen }: Forced, cluster: Observed): Advice {
+function stopStepOf({ survivors, unseen }: Forced, cluster: Observations): Step {
   const running = namesOf([...survivors.map(({ id }) => id), ...unseen], cluster);
   return { text: `Stop ${running}, and keep a copy of each data directory` };
 }
 
-function namesOf(ids: readonly bigint[], cluster: Observed): string {
+function namesOf(ids: readonly bigint[], cluster: Observations): string {
   return ids.map((id) => describe(id, cluster).name).join(", ");
 }
 
 /** Looks up a member by ID. If its name is unknown, its ID and endpoint are used as the name. */
-function describe(id: bigint, { members }: Observed): Partial<ObservedMember> & { readonly name: string } {
+function describe(id: bigint, { members }: Observations): Partial<ObservedMember> & { readonly name: string } {
   const member = members.find((one) => one.id === id);
   const place = member?.endpoint === undefined ? "" : ` at ${member.endpoint}`;
   return { ...member, name: member?.name || `${idToHex(id)}${place}` };

@@ -1,6 +1,16 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { newHealthReport, newPeerHealth } from "@quorate/proto";
+import {
+  Contact,
+  newClusterReport,
+  newHealthReport,
+  newMemberReport,
+  newPeerHealth,
+  newRaftReport,
+  newReportedMember,
+  newStoreReport,
+} from "@quorate/proto";
+import { observationsOf } from "./cluster-report.ts";
 import { recoveryAdvice, recoveryOf } from "./recovery.ts";
 
 const WRONG_NAME = "Hostname/IP does not match certificate's altnames";
@@ -18,7 +28,32 @@ function adviceFor(errors, { peers = [], hasMemberList = true } = {}) {
   return JSON.stringify(recoveryAdvice(recoveryOf(cluster), cluster));
 }
 
-describe("cli/ctl/admin/recovery", () => {
+/** Returns the plan that the dashboard shows for five voters, of which only the first ones respond. */
+function planFrom(...responding) {
+  const down = { contact: Contact.UNREACHABLE };
+  const members = [1n, 2n, 3n, 4n, 5n].map((ID, i) => newReportedMember({ ID, ...(responding[i] ?? down) }));
+  return recoveryOf(observationsOf(newClusterReport({ members })));
+}
+
+function reporting(raft, health = {}) {
+  const parts = { raft: newRaftReport(raft), store: newStoreReport(), health: newHealthReport(health) };
+  return { report: newMemberReport(parts) };
+}
+
+describe("diagnosis/recovery", () => {
+  it("ranks the members' reports by their logs, also that of an older release", () => {
+    const older = reporting({ storedIndex: 8, entries: [{ index: 8, term: 3 }] });
+    const { best, isRankingExact } = planFrom(reporting({ storedIndex: 9, storedTerm: 2 }), older);
+    assert.deepEqual([best, isRankingExact], [2n, true]);
+  });
+
+  it("neither ranks a member without a report, nor forces a member of a replaced history", () => {
+    const connected = reporting({}, { peers: [newPeerHealth({ ID: 2n, isConnected: true })] });
+    const { survivors, unseen } = planFrom(connected, { contact: Contact.ETCD });
+    assert.deepEqual([survivors.map(({ id }) => id), unseen], [[1n], [2n]]);
+    assert.equal(planFrom(reporting({}, { isSuperseded: true })).action, "choose-history");
+  });
+
   it("counts a member that fails on a certificate as running", () => {
     assert.match(adviceFor(["refused", "refused"]), /are down \(m2, m3\).*--force-new-cluster/);
     assert.doesNotMatch(adviceFor([WRONG_NAME, WRONG_NAME]), /are down|--force-new-cluster/);
