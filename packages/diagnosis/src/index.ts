@@ -15,5 +15,6 @@ export {
 } from "./observations.ts";
 export type { Problem } from "./problem.ts";
 export { stallOf } from "./progress.ts";
+export { describeDeadClientUrls } from "./reachability.ts";
 export { recoveryOf } from "./recovery.ts";
 export { briefWarnings, describeUnseenWarnings, describeWarning } from "./warnings.ts";

@@ -80,6 +80,8 @@ export type ObservedMember = {
   readonly name: string;
   /** The member's client URL. It is undefined if the member has never started. */
   readonly endpoint: string | undefined;
+  /** The member's advertised client URLs, if it responds at `endpoint` but nobody responds at any of them. */
+  readonly deadClientUrls?: readonly string[] | undefined;
   readonly peerUrls: readonly string[];
   /** True if another member queried this member at `peerUrls`. Otherwise it was queried directly, at `endpoint`. */
   readonly isAskedByPeer?: boolean | undefined;

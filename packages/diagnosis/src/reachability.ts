@@ -142,7 +142,8 @@ export function checkResponse(member: ObservedMember, cluster: Observations): Pr
   const summary = `${label} is connected to the cluster, but cannot be reached from here: ${error}`;
   const other = member.isAskedByPeer
     ? ". If it has moved, `quorate status` prints the `member update` that it needs"
-    : " and its --listen-client-urls, or add an address at which it can be reached to --endpoints";
+    : ", and that its --advertise-client-urls lead to its --listen-client-urls. " +
+      "If that URL is for another network, add an address at which it can be reached to --endpoints";
   const what = failsOnCertificate(member) ? "that certificate" : `the path to ${placeOf(member)}${other}`;
   const advice = [{ text: `It is running, so do not remove it. Check ${what}` }];
   if (refusedCertificate(error ?? "") === "client")
@@ -255,6 +256,21 @@ export function checkPeerPort(member: ObservedMember, { members }: Observations)
       const summary = `${callers} cannot connect to ${labelOf(member)}${place}: ${failure.why}`;
       return { code: "PeerLink", severity: "warning", summary, advice: [{ text: failure.advice }] };
     });
+}
+
+/**
+ * Names the members that respond only at a URL which they do not advertise. That is no problem, because it is also what
+ * a healthy member looks like from the other side of a port mapping.
+ */
+export function describeDeadClientUrls({ members }: Observations): string | undefined {
+  const places = members.flatMap((member) =>
+    member.deadClientUrls?.length ? `${labelOf(member)} (${member.deadClientUrls.join(",")})` : [],
+  );
+  if (places.length === 0) return undefined;
+  return (
+    `From here, nothing responds at the advertised client URL of ${places.join(", ")}. Clients that take their ` +
+    "endpoints from the member list will go there. Unless it is for another network, correct --advertise-client-urls."
+  );
 }
 
 export function checkStrayEndpoints({ strayEndpoints = [], members }: Observations): Problem[] {

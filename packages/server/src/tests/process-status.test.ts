@@ -5,7 +5,7 @@ import { LabCluster, moveLeader, put, SERVER_MAIN, urlOf } from "@quorate/harnes
 import { KVService } from "@quorate/proto";
 import { commandOutput, etcdRelease, freePort, request, SlowLink } from "@quorate/testkit";
 import { release } from "../testing/node-release.ts";
-import { statusAt, untilStatus } from "../testing/node-status.ts";
+import { LONG_TIMEOUTS, statusAt, untilStatus } from "../testing/node-status.ts";
 
 /** A member writes its streams as the server, so this shape on its peer port loses what it sends. */
 const SMALL_MTU = { loses: (bytes, isFromServer) => isFromServer && bytes > 1_400 };
@@ -117,6 +117,7 @@ describe("server/process-status", { concurrency: 2 }, () => {
       const mapped = await statusAt([members[1].clientUrl]);
       assert.deepEqual([mapped.exitCode, mapped.codes], [0, Array(2).fill("warning MemberUnreachable")]);
       assert.doesNotMatch(mapped.text, /"remove"/);
+      assert.match(mapped.text, /--advertise-client-urls/);
       assert.equal(mapped.text.includes("has not been checked"), name === "etcd");
       await members[2].kill();
       const { text } = await untilStatus(cluster, ["error MemberUnreachable", "warning StrayEndpoint"]);
@@ -131,6 +132,15 @@ describe("server/process-status", { concurrency: 2 }, () => {
       await commandOutput(process.execPath, [SERVER_MAIN, ...line.split(" "), `--endpoints=${clientUrl}`]);
     const distant = urlOf(await new SlowLink({ roundTripMs: 1_300 }, t).open(place.clientPort));
     assert.deepEqual((await statusAt([distant], "--user=root:secret")).problems, []);
+  });
+
+  it("notes an advertised client URL that does not respond, and finds no problem in it", async (t) => {
+    const dead = urlOf(await freePort());
+    const flags = [`--advertise-client-urls=${dead}`];
+    const { clientUrls } = await LabCluster.startFor(t, { mode: "spawned", size: 1, flags });
+    const args = [SERVER_MAIN, "status", ...LONG_TIMEOUTS, `--endpoints=${clientUrls}`];
+    const text = await commandOutput(process.execPath, args);
+    assert.match(text, new RegExp(`Note: .*m1 \\(${dead}\\).*--advertise-client-urls.*\\nNo problems found`, "s"));
   });
 
   it("names a dead endpoint that is no member", async (t) => {

@@ -1,6 +1,7 @@
 /** `status` prints the members and problems of a cluster, with advice. `diagnose` finds the problems. */
 import { formatBytes, idToHex } from "@quorate/base";
 import {
+  describeDeadClientUrls,
   diagnose,
   lagOf,
   leaderOf,
@@ -47,6 +48,8 @@ export const status: Command = command({
     else {
       printMembers(out, cluster);
       if (cluster.restored !== undefined) out.line(describeRestore(cluster.restored));
+      const note = describeDeadClientUrls(cluster);
+      if (note !== undefined) out.line(printable(`Note: ${note}`));
       const flags = connectionFlags({ ...givenFlags, user: givenFlags.user && options.user });
       for (const problem of problems) printProblem(out, problem, flags);
       if (problems.length === 0) out.line("No problems found.");
