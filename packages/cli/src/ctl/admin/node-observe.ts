@@ -265,10 +265,15 @@ function listed(
     ...{ id, name, peerUrls, isLearner, isReplica },
     replicaLag: isReplica ? probes.flatMap(({ metrics }) => replicaLagIn(metrics, id) ?? [])[0] : undefined,
     endpoint: asked?.url ?? clientUrls[0],
+    deadClientUrls: found && !probes.some((one) => urls.includes(one.url) && responds(one)) ? urls : undefined,
     state: found && identify(found)?.state,
     error: found === undefined ? whyMissing(asked) : undefined,
     certificates: asked?.certificates ?? [],
   };
+}
+
+function responds(one: Probe): boolean {
+  return one.servesGrpc || identify(one) !== undefined;
 }
 
 function unlisted(one: Probe): ObservedMember {
