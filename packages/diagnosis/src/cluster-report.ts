@@ -81,6 +81,7 @@ export function reportedStateOf({ version, isReplica, report }: ReportedMember):
     quota: (!isReplica && store.quota) || undefined,
     memory: MEMORY_LEVELS.find((level) => level === store.memory),
     repair: repair && { isInProgress: repair.isInProgress, recent: repair.recent },
+    counts: { keys: store.keys, leases: store.leases },
     ...(store.needsRetention && { needsRetention: true }),
     ...(store.hasFewOldRevisions && { hasFewOldRevisions: true }),
     ...(report?.isCatchingUp === true && { isCatchingUp: true }),

@@ -6,6 +6,8 @@ import type { Problem, Step } from "./problem.ts";
 /** A database counts as nearly full when it exceeds this fraction of its quota. */
 export const NEARLY_FULL = 0.8;
 const DISARM: Step = { text: "Allow writes again", command: ["alarm", "disarm"] };
+/** Fewer leases than this explain no shortage of space or memory. */
+const MANY_LEASES = 1_000;
 const FIND_PREFIXES = "Space in the Keys view of the dashboard (`quorate ui`) shows the largest prefixes";
 
 export function checkCorruption(cluster: Observations): Problem[] {
@@ -47,11 +49,21 @@ export function checkSpace({ alarms = [], members: all }: Observations): Problem
   const usage = full.length === 0 ? "" : `${full.join(", ")} of the quota`;
   const isAlarmed = alarms.some(({ type }) => type === "NOSPACE");
   if (!isAlarmed && full.length === 0) return [];
-  const advice = spaceAdvice(states, isAlarmed);
+  const advice = [...leaseAdvice(states), ...spaceAdvice(states, isAlarmed)];
   if (!isAlarmed) return [{ code: "NearQuota", severity: "warning", summary: usage, advice }];
   const cause = usage || "a database reached its quota, or a disk was full";
   const summary = `The NOSPACE alarm blocks all writes except deletions: ${cause}`;
   return [{ code: "NoSpace", severity: "error", summary, advice }];
+}
+
+/** Points to the leases if there is about one for each key, or more. */
+export function leaseAdvice(states: readonly MemberState[]): Step[] {
+  const { keys = 0, leases = 0 } = states.find(({ counts }) => counts?.leases)?.counts ?? {};
+  if (leases < Math.max(MANY_LEASES, keys / 2)) return [];
+  const text =
+    `There are ${leases} leases for ${keys} keys. A lease takes space until it expires or is revoked, and a ` +
+    "compaction does not free it. Let the client share or revoke its leases. This lists them";
+  return [{ text, command: ["lease", "list"] }];
 }
 
 /** A compaction cannot be undone, so the advice begins with whether it can help. */

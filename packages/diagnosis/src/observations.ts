@@ -21,6 +21,8 @@ export type MemberState = {
   readonly appliedIndex: number;
   readonly dbSize: number;
   readonly dbSizeInUse: number;
+  /** The numbers of keys and of leases. Only Quorate reports them, and the leases only since 0.7.0. */
+  readonly counts?: { readonly keys: number; readonly leases: number } | undefined;
   /** The space quota in bytes. It is undefined if it is unknown, or if the member has no quota. */
   readonly quota: number | undefined;
   /** How close the member is to its memory limit. Only Quorate reports this. */

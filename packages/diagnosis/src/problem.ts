@@ -46,6 +46,8 @@ export type Problem = {
   readonly severity: "error" | "warning";
   readonly summary: string;
   readonly advice: readonly Step[];
+  /** For a problem about a resource, this step comes before the advice. `withLargestUsers` adds it. */
+  readonly largestUser?: Step;
 };
 
 /** Says where the log of a process that has exited is. */

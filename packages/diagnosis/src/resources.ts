@@ -1,4 +1,5 @@
 /** Checks a member's machine: its speed, its repairs, its memory, its files, its disk space and its audit log. */
+import { leaseAdvice } from "./data.ts";
 import { labelOf, type Observations, type ObservedMember } from "./observations.ts";
 import type { Problem } from "./problem.ts";
 
@@ -48,7 +49,8 @@ export function checkRepair(member: ObservedMember): Problem[] {
 export function checkMemory(member: ObservedMember): Problem[] {
   const { memory = "ok" } = member.state ?? {};
   if (memory === "ok") return [];
-  const advice = [{ text: "Delete keys and compact, revoke leases, or restart the member with more memory" }];
+  const text = "Delete keys and compact, revoke leases, or restart the member with more memory";
+  const advice = [...leaseAdvice([member.state!]), { text }];
   const [severity, what] = memory === "high" ? (["warning", "is near"] as const) : (["error", "has reached"] as const);
   return [{ code: "Memory", severity, summary: `${labelOf(member)} ${what} its memory limit`, advice }];
 }

@@ -32,8 +32,8 @@ const RESERVE = 0.25;
 /** The process grows by this many bytes for each live byte of the heap, because the heap also has garbage. */
 const PROCESS_PER_HEAP_BYTE = 2;
 /**
- * A kind is not refused while it is less than this part of what its holder has. So a client that leaks watches can still
- * renew its leases, and an operator on the same machine can still connect.
+ * A kind is not refused while it is less than this part of what its holder has. So a client that leaks watches can
+ * still renew its leases, and an operator on the same machine can still connect.
  */
 const MINOR_PART = 1 / 32;
 /** The budget counts as nearly used from the first of these parts, until its use falls below the second. */

@@ -71,6 +71,7 @@ function storeOf(member: ReportingMember): StoreReport {
     revision: store.currentRev,
     compactRevision: Math.max(0, store.compactRev),
     keys: store.index.living,
+    leases: machine.parts.lessor.size,
     watchers: watchable.counts.synced + watchable.counts.unsynced,
     dbSize: backendSize.sizeBytes,
     dbSizeInUse: backendSize.sizeInUseBytes,

@@ -1,6 +1,8 @@
 /** The Cluster view: the members, their problems and their load, and the buttons for maintenance. */
-import { type ClusterReport, Contact, type ReportedMember } from "@quorate/proto";
+import { diagnose, isAboutResource, observationsOf } from "@quorate/diagnosis";
+import { type ClusterReport, Contact, type LoadMember, LoadService, type ReportedMember } from "@quorate/proto";
 import { useState } from "preact/hooks";
+import { usePoll } from "../frame/hooks.ts";
 import { useReport } from "../frame/report.ts";
 import { useSession } from "../frame/session.ts";
 import { Button } from "../ui/button.tsx";
@@ -18,6 +20,8 @@ import { Warnings } from "./warnings.tsx";
 
 type Controls = { readonly report: ClusterReport; readonly start: (task: Task) => void };
 
+const LOAD_MS = 5_000;
+
 export function ClusterView() {
   return useSession().isRoot ? <RootView /> : <MemberList />;
 }
@@ -27,6 +31,7 @@ function RootView() {
   const loaded = useReport({ historyAfterMs: MAX_INTERVAL_MS });
   const { value: report, error } = loaded;
   const [task, start] = useState<Task>();
+  const loads = useLoads(report);
   const isStale = report !== undefined && error !== undefined;
   const mayChange = !isReadOnly && !isStale;
   return (
@@ -41,6 +46,7 @@ function RootView() {
             <Overview
               report={shown}
               isStale={isStale}
+              loads={loads}
               actionsOf={
                 mayChange ? (member) => <MemberButtons report={shown} member={member} start={start} /> : undefined
               }
@@ -53,6 +59,16 @@ function RootView() {
       </Await>
     </>
   );
+}
+
+/** Polls the load reports while a problem is about a resource. */
+function useLoads(report: ClusterReport | undefined): readonly LoadMember[] | undefined {
+  const { client } = useSession();
+  const isNeeded = report !== undefined && diagnose(observationsOf(report)).some(isAboutResource);
+  const load = async (signal: AbortSignal): Promise<LoadMember[]> =>
+    isNeeded ? (await client.call(LoadService.report, { cluster: true, limit: 0 }, { signal, timeoutMs: LOAD_MS })).members : [];
+  const { value, error } = usePoll(load, LOAD_MS, [client, isNeeded]);
+  return error === undefined ? value : undefined;
 }
 
 function ClusterButtons({ report, start }: Controls) {

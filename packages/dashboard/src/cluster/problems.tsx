@@ -10,10 +10,10 @@ import { Prose } from "../ui/text.tsx";
 export function Problems({ problems }: { readonly problems: readonly Problem[] }) {
   return (
     <>
-      {problems.map(({ severity, summary, advice }) => (
+      {problems.map(({ severity, summary, advice, largestUser }) => (
         <Notice tone={severity === "error" ? "danger" : "warn"} title={escapeText(summary)}>
           <ul class="cluster-advice">
-            {advice.map(({ text, command, flags }) => (
+            {(largestUser === undefined ? advice : [largestUser, ...advice]).map(({ text, command, flags }) => (
               <li key={text}>
                 <Prose text={text} />
                 <Command words={command === undefined ? flags : ["quorate", ...command]} />

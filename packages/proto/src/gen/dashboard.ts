@@ -2303,6 +2303,8 @@ export type StoreReport = {
   needsRetention: boolean;
   /** True if the database is short of space, and a compaction is known to free almost none. */
   hasFewOldRevisions: boolean;
+  /** Releases before 0.7.0 leave it 0. */
+  leases: number;
 };
 
 /** A StoreReport with defaults for what `init` leaves out. */
@@ -2318,6 +2320,7 @@ export function newStoreReport(init: Partial<StoreReport> = {}): StoreReport {
     memory: init.memory ?? "",
     needsRetention: init.needsRetention ?? false,
     hasFewOldRevisions: init.hasFewOldRevisions ?? false,
+    leases: init.leases ?? 0,
   };
 }
 
@@ -2334,6 +2337,7 @@ export function sizeStoreReport(x: StoreReport): number {
   if (x.memory !== "") size += 1 + sizeString(x.memory);
   if (x.needsRetention) size += 2;
   if (x.hasFewOldRevisions) size += 2;
+  if (x.leases !== 0) size += 1 + sizeInt(x.leases);
   return size;
 }
 
@@ -2379,6 +2383,10 @@ export function writeStoreReport(w: Writer, x: StoreReport): void {
     w.number(80);
     w.bool(x.hasFewOldRevisions);
   }
+  if (x.leases !== 0) {
+    w.number(88);
+    w.int(x.leases);
+  }
 }
 
 /**
@@ -2396,6 +2404,7 @@ export function readStoreReport(r: Reader): StoreReport {
   let memory = "";
   let needsRetention = false;
   let hasFewOldRevisions = false;
+  let leases = 0;
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 8:
@@ -2428,8 +2437,11 @@ export function readStoreReport(r: Reader): StoreReport {
       case 80:
         hasFewOldRevisions = r.bool();
         break;
+      case 88:
+        leases = r.int();
+        break;
       default:
-        r.skip(tag, 10);
+        r.skip(tag, 11);
     }
   }
   return {
@@ -2443,6 +2455,7 @@ export function readStoreReport(r: Reader): StoreReport {
     memory,
     needsRetention,
     hasFewOldRevisions,
+    leases,
   };
 }
 

@@ -173,7 +173,7 @@ export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
   EntrySummary: "uint64 index number, uint64 term number, string kind, int64 size int",
   ProgressReport: "uint64 ID, ProgressMode state, uint64 match number, uint64 next number, int64 inflight int, bool is_paused, bool is_connected",
   RoleChange: "int64 age_ms int, uint64 term number, RaftRole role, uint64 leader, uint64 vote",
-  StoreReport: "int64 revision int, int64 compact_revision int, int64 keys int, int64 watchers int, int64 db_size int, int64 db_size_in_use int, int64 quota int, string memory, bool needs_retention, bool has_few_old_revisions",
+  StoreReport: "int64 revision int, int64 compact_revision int, int64 keys int, int64 watchers int, int64 db_size int, int64 db_size_in_use int, int64 quota int, string memory, bool needs_retention, bool has_few_old_revisions, int64 leases int",
   LoadReport: "DurationHistogram reads, DurationHistogram writes, int64 failures int, DurationHistogram wal_fsyncs, DurationHistogram backend_commits",
   LoadHistory: "LoadInterval* intervals",
   LoadInterval: "int64 duration_ms int, int64* reads int, int64* writes int, int64 failures int, int64* wal_fsyncs int",

@@ -1,6 +1,6 @@
 /**
- * Counts a call that may stay open in the budget of its client. The proxy cannot tell whose token a call has, so a holder
- * is the name in a client's certificate, or else its address.
+ * Counts a call that may stay open in the budget of its client. The proxy cannot tell whose token a call has, so a
+ * holder is the name in a client's certificate, or else its address.
  */
 import { type ClientMemory, type HeldKind, type Holding, statusOf } from "@quorate/api";
 import { originOf } from "@quorate/fronts";

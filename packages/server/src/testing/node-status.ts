@@ -48,7 +48,9 @@ export async function untilStatus(
     const status = await statusAt(cluster.clientUrls);
     const shown = viewer && diagnose(observationsOf(await viewer.client.ok(DashboardService.report, {})));
     last = { status: status.problems, shown };
-    const isSame = shown === undefined || isDeepStrictEqual(shown, status.problems);
+    // Who uses a resource is added after the diagnosis, and its rates change.
+    const diagnosed = status.problems.map(({ largestUser: _, ...problem }) => problem);
+    const isSame = shown === undefined || isDeepStrictEqual(shown, diagnosed);
     return isSame && isDeepStrictEqual(status.codes, codes) && cause.test(status.text) ? status : undefined;
   };
   return cluster.wait(`status finds [${codes}]`, look).catch((error: unknown) => {

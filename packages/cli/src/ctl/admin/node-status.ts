@@ -3,6 +3,7 @@ import { formatBytes, idToHex } from "@quorate/base";
 import {
   describeDeadClientUrls,
   diagnose,
+  isAboutResource,
   lagOf,
   leaderOf,
   type Observations,
@@ -10,6 +11,7 @@ import {
   type Problem,
   recoveryOf,
   stallOf,
+  withLargestUsers,
 } from "@quorate/diagnosis";
 import { printable, shellWord } from "@quorate/flags";
 import { formatAge } from "../../restore-from/age.ts";
@@ -17,10 +19,11 @@ import { type Command, command } from "../command.ts";
 import { EXIT } from "../failure.ts";
 import type { Globals } from "../global-flags.ts";
 import type { Cell, Output } from "../output.ts";
+import { fetchLoads } from "../top/gather.ts";
 import { flagName, toggle } from "../values.ts";
 import type { Restored } from "./member-state.ts";
 import { observe } from "./node-observe.ts";
-import { printWarnings, warningsJson } from "./node-warnings.ts";
+import { hasSlowRequests, printWarnings, warningsJson } from "./node-warnings.ts";
 
 const HEADING = ["NAME", "ID", "ENDPOINT", "ROLE", "VERSION", "LAG", "SIZE", "CERT EXPIRES"];
 /** These connection flags are copied into the commands that `status` suggests. None of them holds a secret. */
@@ -41,7 +44,10 @@ export const status: Command = command({
   async run({ connectOptions, out, givenFlags }, _, { allWarnings = false }) {
     const options = await connectOptions();
     const cluster = await observe(options);
-    const problems = diagnose(cluster);
+    const found = diagnose(cluster);
+    const needsLoads = found.some(isAboutResource) || hasSlowRequests(cluster.warnings);
+    const loads = needsLoads && cluster.authError === undefined ? await fetchLoads(options) : [];
+    const problems = withLargestUsers(found, loads);
     const recovery = problems.some(({ code }) => code === "NoLeader") ? recoveryOf(cluster) : undefined;
     const recentWarnings = warningsJson(cluster.warnings, cluster.nowMs, allWarnings);
     if (out.isJson) out.json({ ...jsonOf(cluster, problems), recovery, restored: cluster.restored, recentWarnings });
@@ -53,7 +59,7 @@ export const status: Command = command({
       const flags = connectionFlags({ ...givenFlags, user: givenFlags.user && options.user });
       for (const problem of problems) printProblem(out, problem, flags);
       if (problems.length === 0) out.line("No problems found.");
-      printWarnings(out, cluster.warnings, allWarnings);
+      printWarnings(out, cluster.warnings, loads, allWarnings);
     }
     return problems.some(({ severity }) => severity === "error") ? EXIT.no : 0;
   },
@@ -73,7 +79,7 @@ function jsonOf(cluster: Observations, problems: readonly Problem[]): object {
   const members = cluster.members.map((member) => {
     const { state, replicaLag: _, ...rest } = member;
     // Leave these raw observations out of the JSON. `problems` has the conclusions drawn from them.
-    const evidence = { health: undefined, connected: undefined, tested: undefined, leaderId: undefined };
+    const evidence = { health: undefined, connected: undefined, tested: undefined, leaderId: undefined, counts: undefined };
     return { ...rest, ...state, ...evidence, term: undefined, lag: lagOf(member, cluster) };
   });
   const { historyId, alarms } = cluster;
@@ -143,10 +149,10 @@ function conditionOf(member: ObservedMember, cluster: Observations): string | un
 }
 
 /** Control characters are escaped even in a pipe, so that a member's name cannot forge a line of advice. */
-function printProblem(out: Output, { severity, summary, advice }: Problem, flags: readonly string[]): void {
+function printProblem(out: Output, { severity, summary, advice, largestUser }: Problem, flags: readonly string[]): void {
   out.line("");
   out.line(printable(`${severity === "error" ? "Error" : "Warning"}: ${summary}`));
-  for (const step of advice) {
+  for (const step of largestUser === undefined ? advice : [largestUser, ...advice]) {
     const words = step.command === undefined ? step.flags : ["quorate", ...step.command, ...flags];
     out.line(printable(`  - ${step.text}${words === undefined ? "." : ":"}`));
     if (words !== undefined) out.line(`      ${words.map(shellWord).join(" ")}`);

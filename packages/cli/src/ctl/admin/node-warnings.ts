@@ -1,8 +1,8 @@
 /** Fetches and prints the members' recent warnings for `status`. A failure here never changes its exit code. */
 import { idToHex, messageOf } from "@quorate/base";
-import { briefWarnings, describeUnseenWarnings, describeWarning, type ObservedMember } from "@quorate/diagnosis";
+import { briefWarnings, describeSlowest, describeUnseenWarnings, describeWarning, type ObservedMember } from "@quorate/diagnosis";
 import { printable } from "@quorate/flags";
-import { type MemberWarnings, type RecentWarning, WarningsService } from "@quorate/proto";
+import { type LoadMember, type MemberWarnings, type RecentWarning, WarningsService } from "@quorate/proto";
 import { formatAge } from "../../restore-from/age.ts";
 import { hasCode } from "../failure.ts";
 import type { Output } from "../output.ts";
@@ -54,8 +54,12 @@ async function ask(one: Probe, cluster: boolean): Promise<Seen[]> {
   }
 }
 
+export function hasSlowRequests(members: readonly MemberWarnings[]): boolean {
+  return members.some(({ warnings }) => warnings.some(({ kind, isRecurring }) => isRecurring && kind === SLOW_REQUEST));
+}
+
 /** Control characters are escaped even in a pipe, so that a stranger's text cannot forge a line. */
-export function printWarnings(out: Output, members: readonly MemberWarnings[], showsAll: boolean): void {
+export function printWarnings(out: Output, members: readonly MemberWarnings[], loads: readonly LoadMember[], showsAll: boolean): void {
   const lists = members.map(({ name, warnings }) => ({
     name,
     ...(showsAll ? { shown: warnings, omitted: 0 } : briefWarnings(warnings)),
@@ -65,6 +69,8 @@ export function printWarnings(out: Output, members: readonly MemberWarnings[], s
     return shown.length === 0 ? [] : ["", `Recent warnings of ${name}:`, ...shown.map(lineOf), ...more];
   });
   if (lists.some(({ shown }) => shown.some(({ kind }) => kind === SLOW_REQUEST))) lines.push("", SEE_TOP);
+  const slowest = hasSlowRequests(members) ? describeSlowest(loads) : undefined;
+  if (slowest !== undefined) lines.push(`${slowest}.`);
   const unseen = describeUnseenWarnings(members);
   for (const line of unseen === undefined ? lines : [...lines, "", unseen]) out.line(printable(line));
 }

@@ -4,14 +4,24 @@
  * runs etcd. Second, any missing report is requested directly at its member's client URLs.
  */
 import { messageOf } from "@quorate/base";
-import type { Client } from "@quorate/client";
+import { type Client, type ConnectOptions, createClient } from "@quorate/client";
 import { type LoadMember, LoadService } from "@quorate/proto";
 import { advertisedUrls, type Direct, direct, givenUrls } from "../admin/members.ts";
 import { hasCode } from "../failure.ts";
 
 /** This timeout is short, so that a member that hangs does not freeze the screen. */
 const DIRECT_TIMEOUT_MS = 2_000;
+const ONCE_TIMEOUT_MS = 5_000;
 const UNSUPPORTED = "it runs etcd, or an older release of Quorate";
+
+/** Fetches the reports once, over a connection of its own. Returns none if that fails or takes too long. */
+export async function fetchLoads(options: ConnectOptions): Promise<LoadMember[]> {
+  const db = createClient(options);
+  const gatherer = new LoadGatherer(db, 0);
+  const loads = await gatherer.gather(AbortSignal.timeout(options.timeoutMs ?? ONCE_TIMEOUT_MS)).catch(() => []);
+  await Promise.all([gatherer.close(), db.close({ force: true })]);
+  return loads;
+}
 
 export class LoadGatherer {
   readonly #db: Client;

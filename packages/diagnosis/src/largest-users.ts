@@ -1,0 +1,112 @@
+/**
+ * Says who uses up the resource that a problem is about. The answer comes from the members' load reports. Those need the
+ * role root, unlike the problems, so they take no part in `diagnose`.
+ */
+import { formatBytes, latin1FromBytes } from "@quorate/base";
+import { type LoadDimension, type LoadMeasure, type LoadSummary, summarizeLoad } from "@quorate/client";
+import { decodeUtf8, type LoadMember, type LoadName } from "@quorate/proto";
+import type { Problem, Step } from "./problem.ts";
+
+type Resource = "space" | "memory of clients" | "connections" | "time";
+
+/** The resources, by the code of a problem or the kind of a "MemberProblem". */
+const RESOURCES: ReadonlyMap<string, Resource> = new Map([
+  ...["NoSpace", "NearQuota", "NoRetention", "Memory", "DiskSpace", "slow_disk"].map((key) => [key, "space"] as const),
+  ["client_memory", "memory of clients"],
+  ["OpenFiles", "connections"],
+  ["MemberSlow", "time"],
+]);
+const ASK_TOP: Readonly<Record<Resource, Step>> = {
+  space: { text: "See which clients write the most, and to which keys", command: ["top", "--sort=written"] },
+  "memory of clients": { text: "See which client holds the most", command: ["top"] },
+  connections: { text: "See which client holds the most connections", command: ["top"] },
+  time: { text: "See which clients cause the load", command: ["top"] },
+};
+const HELD = ["connections", "streams", "watches", "locks", "observers", "events"] as const;
+const HELD_WORDS: Partial<Record<(typeof HELD)[number], string>> = { locks: "waiting locks", events: "unread events" };
+/** A client or a key is named only if it has at least this share of the total. */
+const MIN_SHARE = 0.3;
+/** A few small writes explain no shortage. This is in bytes per second. */
+const MIN_WRITTEN = 1_000;
+const MIN_ROWS = 1_000;
+const MIN_CALLS = 100;
+
+export function isAboutResource(problem: Problem): boolean {
+  return resourceOf(problem) !== undefined;
+}
+
+/** @param loads is empty if the reports cannot be had. The problems then name the command that shows them. */
+export function withLargestUsers(problems: readonly Problem[], loads: readonly LoadMember[]): Problem[] {
+  return problems.map((problem) => {
+    const resource = resourceOf(problem);
+    if (resource === undefined) return problem;
+    const text = describeUser(resource, loads);
+    return { ...problem, largestUser: text === undefined ? ASK_TOP[resource] : { text } };
+  });
+}
+
+/** Describes the slowest request of the last minute, if any was slow. */
+export function describeSlowest(loads: readonly LoadMember[]): string | undefined {
+  const [slow] = summarizeLoad(loads, { limit: 1 }).slow;
+  if (slow === undefined) return undefined;
+  const { method, key, durationMs, rowsScanned, bytes, member } = slow;
+  const what = key === undefined ? method : `${method} of ${keyText(key)}`;
+  const cost = `${durationMs} ms, ${rowsScanned} rows and ${formatBytes(bytes)}`;
+  return `The slowest request of the last minute was ${what} from ${clientText(slow)}, at ${member} (${cost})`;
+}
+
+function resourceOf({ code, kind = "" }: Problem): Resource | undefined {
+  return RESOURCES.get(code === "MemberProblem" ? kind : code);
+}
+
+function describeUser(resource: Resource, loads: readonly LoadMember[]): string | undefined {
+  const { holders, total } = summarizeLoad(loads, { limit: Number.POSITIVE_INFINITY });
+  switch (resource) {
+    case "space": {
+      const who = total.bytesWritten < MIN_WRITTEN ? undefined : describeBusiest(loads, "bytesWritten");
+      const rate = `${formatBytes(Math.round(total.bytesWritten))} a second`;
+      return who && `In the last minute, clients sent ${rate} of writes, ${who}. If that is a fault, stop it first`;
+    }
+    case "time": {
+      const isScanning = total.rowsScanned >= Math.max(MIN_ROWS, 10 * total.calls);
+      const measure = isScanning ? "rowsScanned" : "calls";
+      const who = isScanning || total.calls >= MIN_CALLS ? describeBusiest(loads, measure) : undefined;
+      const load = isScanning ? `read ${Math.round(total.rowsScanned)} rows` : `made ${Math.round(total.calls)} calls`;
+      return who && `In the last minute, clients ${load} a second, ${who}`;
+    }
+    case "memory of clients":
+      return describeHolder(holders[0]);
+    case "connections":
+      return describeHolder(holders.toSorted((a, b) => b.connections - a.connections)[0]);
+  }
+}
+
+function describeHolder(holder: LoadSummary["holders"][number] | undefined): string | undefined {
+  if (holder === undefined) return undefined;
+  const held = HELD.flatMap((kind) => (holder[kind] > 0 ? `${HELD_WORDS[kind] ?? kind}: ${holder[kind]}` : []));
+  return `The largest holder is ${clientText(holder)}, with ${formatBytes(holder.bytes)} at ${holder.member} (${held.join(", ")})`;
+}
+
+/** Returns words such as "mostly from the address 10.0.0.5, for the key /a", or undefined if nothing stands out. */
+function describeBusiest(loads: readonly LoadMember[], sort: LoadMeasure): string | undefined {
+  const summary = summarizeLoad(loads, { sort, limit: 1 });
+  const topOf = (dimension: LoadDimension, noun: string): string | undefined => {
+    const [row] = summary[dimension];
+    const share = (row?.rates[sort] ?? 0) / summary.total[sort];
+    if (row === undefined || row.name.text.length === 0 || !(share >= MIN_SHARE)) return undefined;
+    return `${Math.round(100 * Math.min(1, share))}% ${noun} ${keyText(row.name)}`;
+  };
+  const keys = topOf("keys", "for the key") ?? topOf("prefixes", "for the prefix");
+  const parts = [topOf("users", "from the user"), topOf("addresses", "from the address"), keys];
+  return parts.filter((part) => part !== undefined).join(", ") || undefined;
+}
+
+function clientText({ user, address }: Readonly<Record<"user" | "address", string>>): string {
+  const place = address === "" ? "a Unix socket" : `the address ${address}`;
+  return user === "" ? place : `the user ${JSON.stringify(user)} at ${place}`;
+}
+
+/** The quotes keep a key's text apart from the advice around it. */
+function keyText({ text, isCut }: LoadName): string {
+  return JSON.stringify(`${decodeUtf8(text) ?? latin1FromBytes(text)}${isCut ? "..." : ""}`);
+}
