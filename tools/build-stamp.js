@@ -1,10 +1,12 @@
 /**
- * Decides whether a build can be skipped. A full build ends by writing a stamp, which has a hash of what the build read
- * and a list of what it wrote. Every build first removes that hash, so a partial or interrupted one never counts.
+ * Decides whether a build can be skipped, and what the compiler must not skip. A full build ends by writing a stamp,
+ * which lists what the build read and wrote. Every build first marks the stamp as unfinished, so a partial or
+ * interrupted one never counts.
  */
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 
 /** `npm run clean` removes the stamp together with the output. */
 const STAMP = "tools/dist/build-stamp.json";
@@ -23,41 +25,66 @@ const INPUTS = [
 ];
 const COPIED_EXAMPLE = "packages/replicate/example";
 const isGenerated = (path) => /\/(dist|node_modules)$|^bench\/results$/.test(path) || path === COPIED_EXAMPLE;
+const isBuildInfo = (path) => path.endsWith(".tsbuildinfo");
+const PLATFORM = `${process.version} ${process.platform} ${process.arch}`;
 
 /** Hashes the contents and not the times, because every `npm install` writes the lockfiles again. */
 export function hashInputs(root) {
-  const hash = createHash("sha256").update(`${process.version} ${process.platform} ${process.arch}`);
   const configurations = readdirSync(root).filter((name) => /^tsconfig.*\.json$/.test(name));
-  for (const path of listFiles(root, [...INPUTS, ...configurations], isGenerated)) {
-    const contents = readFileSync(join(root, path));
-    hash.update(`\0${path}\0${contents.length}\0`).update(contents);
-  }
-  return hash.digest("hex");
+  const paths = listFiles(root, [...INPUTS, ...configurations], isGenerated);
+  const hashOf = (contents) => createHash("sha256").update(contents).digest("base64");
+  return Object.fromEntries(paths.map((path) => [path, hashOf(readFileSync(join(root, path)))]));
 }
 
 export function isUpToDate(root, inputs) {
-  const stamp = readStamp(root);
-  return stamp.inputs === inputs && stamp.outputs.every(([path, version]) => versionOf(root, path) === version);
+  const { finishedOn, hashes, outputs } = readStamp(root);
+  const isUnchanged = ([path, version]) => versionOf(root, path) === version;
+  return finishedOn === PLATFORM && isDeepStrictEqual(hashes, inputs) && outputs.every(isUnchanged);
+}
+
+export function beginBuild(root, inputs) {
+  const { hashes, outputs } = readStamp(root);
+  forgetIncomplete(root, outputs);
+  backdateDoubtful(root, inputs, { hashes, outputs });
+  writeStamp(root, { hashes, outputs });
 }
 
 /** The compiler does not notice that one of its files is missing, so this makes it forget the projects that lack one. */
-export function beginBuild(root) {
-  const { outputs } = readStamp(root);
+function forgetIncomplete(root, outputs) {
   const isMissing = ([path]) => !existsSync(join(root, path));
   const incomplete = new Set(outputs.filter(isMissing).map(([path]) => path.replace(/\/dist\/.*/, "/dist")));
   for (const [path] of outputs) {
-    if (path.endsWith(".tsbuildinfo") && incomplete.has(dirname(path))) rmSync(join(root, path), { force: true });
+    if (isBuildInfo(path) && incomplete.has(dirname(path))) rmSync(join(root, path), { force: true });
   }
-  writeStamp(root, { outputs });
 }
 
-/** `inputs` is the hash from before the build, so a file that was saved meanwhile causes another build. */
+/**
+ * The compiler skips a project whose .tsbuildinfo is newer than its inputs, but a file can change and keep an old time,
+ * as after `mv x.bak x`. With an old .tsbuildinfo, the compiler compares the contents instead. That is slower, so we
+ * backdate only those that are newer than a changed input, and those of a build whose inputs the stamp does not list.
+ */
+function backdateDoubtful(root, inputs, { hashes, outputs }) {
+  const timeOf = (path) => statSync(join(root, path)).mtimeMs;
+  const changed = Object.keys(inputs).filter((path) => inputs[path] !== hashes[path]);
+  const oldestChangeMs = Math.min(...changed.map(timeOf));
+  const versions = new Map(outputs);
+  for (const path of listOutputs(root).filter(isBuildInfo)) {
+    const isListed = versions.get(path) === versionOf(root, path);
+    if (!isListed || timeOf(path) >= oldestChangeMs) utimesSync(join(root, path), 0, 0);
+  }
+}
+
+/** `inputs` has the hashes from before the build, so a file that was saved meanwhile causes another build. */
 export function finishFullBuild(root, inputs) {
+  const outputs = listOutputs(root).map((path) => [path, versionOf(root, path)]);
+  writeStamp(root, { finishedOn: PLATFORM, hashes: inputs, outputs });
+}
+
+function listOutputs(root) {
   const packages = readdirSync(join(root, "packages")).map((name) => `packages/${name}`);
   const compiled = [...packages, "tools", "bench", "suites"].map((project) => `${project}/dist`);
   const folders = ["dist", COPIED_EXAMPLE, ...compiled].filter((path) => existsSync(join(root, path)));
-  const paths = listFiles(root, folders, (path) => path === STAMP);
-  writeStamp(root, { inputs, outputs: paths.map((path) => [path, versionOf(root, path)]) });
+  return listFiles(root, folders, (path) => path === STAMP);
 }
 
 function listFiles(root, paths, isLeftOut) {
@@ -76,10 +103,10 @@ function versionOf(root, path) {
 
 function readStamp(root) {
   try {
-    return JSON.parse(readFileSync(join(root, STAMP), "utf8"));
+    return { hashes: {}, ...JSON.parse(readFileSync(join(root, STAMP), "utf8")) };
   } catch {
     // A missing or torn stamp only costs a build.
-    return { outputs: [] };
+    return { hashes: {}, outputs: [] };
   }
 }
 

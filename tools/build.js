@@ -24,18 +24,18 @@ if (isInnerGlobalInstall()) {
   // npm runs this script again when it packs the clone, and that run builds.
   restoreGlobalFolder(ROOT);
   run(process.env.npm_execpath, ...INSTALL_INTO_CLONE, "--prefix", ROOT);
-} else if (isForPackage) build(FOR_PACKAGE);
+} else if (isForPackage) build(FOR_PACKAGE, hashInputs(ROOT));
 else if (event !== "prepare") buildIfChanged();
 
 function buildIfChanged() {
   const inputs = hashInputs(ROOT);
   if (isUpToDate(ROOT, inputs)) return;
-  build([]);
+  build([], inputs);
   finishFullBuild(ROOT, inputs);
 }
 
 /** Compiles the given projects, or all of them if the list is empty, and then bundles the package. */
-function build(projects) {
+function build(projects, inputs) {
   const { workspaces } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
   const missing = workspaces.filter((path) => !existsSync(join(ROOT, "node_modules/@quorate", basename(path))));
   if (missing.length > 0) {
@@ -44,7 +44,7 @@ function build(projects) {
   }
   const isFirst = !existsSync(BUNDLER);
   process.stderr.write(`building Quorate${isFirst ? "; the first time takes a while" : ""} ...\n`);
-  beginBuild(ROOT);
+  beginBuild(ROOT, inputs);
   rmSync(LEFT_BY_PACK, { recursive: true, force: true });
   run(COMPILER, "-b", ...projects);
   run(BUNDLER);

@@ -1,7 +1,7 @@
 /** When `npm run build` builds. It runs with the real compiler, in a checkout of a few lines. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { before, describe, it } from "node:test";
 import { environment, tempFolder } from "@quorate/testkit";
@@ -21,6 +21,11 @@ describe("tools/build", () => {
   function write(path, text) {
     mkdirSync(dirname(join(root, path)), { recursive: true });
     writeFileSync(join(root, path), text);
+  }
+  /** Writes a file with an old time, as `mv x.bak x` and `rsync -a` do. */
+  function restore(path, text) {
+    write(path, text);
+    utimesSync(join(root, path), new Date("2020-01-01"), new Date("2020-01-01"));
   }
   function builds(variables = {}, flags = []) {
     const env = { ...environment(process.execPath), npm_lifecycle_event: "build", ...variables };
@@ -54,6 +59,12 @@ describe("tools/build", () => {
   const OTHER_NODE = '--import=data:text/javascript,Object.defineProperty(process,"version",{value:"v99.0.0"})';
   for (const [cause, change] of Object.entries({
     "a changed file": () => write("packages/cli/a.ts", "export const a = 2;"),
+    "a changed file with an older time": () => restore("packages/cli/a.ts", "export const a = 3;"),
+    "a file that is restored after an interrupted build": () => {
+      write("packages/cli/a.ts", "export const a = 4;");
+      builds({ INTERRUPT: "1" });
+      restore("packages/cli/a.ts", "export const a = 3;");
+    },
     "an added file": () => write("packages/cli/page.css", ""),
     "a deleted file": () => remove("packages/cli/page.css"),
     "a change of the tour's text": () => write("docs/guides/walkthrough.md", ""),
@@ -79,6 +90,16 @@ describe("tools/build", () => {
       for (const project of PROJECTS) assert.equal(read(`${project}/dist/a.js`), read(`${project}/a.ts`));
     });
   }
+
+  it("follows a shared configuration that has an older time", () => {
+    write("bench/tsconfig.json", JSON.stringify({ extends: "../tsconfig.base.json", compilerOptions: OPTIONS }));
+    write("bench/a.ts", "export const a = 1; // comment");
+    for (const removeComments of [false, true]) {
+      restore("tsconfig.base.json", JSON.stringify({ compilerOptions: { removeComments } }));
+      builds();
+      assert.equal(readFileSync(join(root, "bench/dist/a.js"), "utf8").includes("comment"), !removeComments);
+    }
+  });
 });
 
 describe("bin/", () => {
