@@ -133,6 +133,21 @@ describe("grpc/at-work", () => {
     assert.equal(client.calls.length, 1);
   });
 
+  it("starts no call that has expired when it arrives", () => {
+    const client = new RawClient();
+    // The first call also leaves its parsed headers for the others.
+    for (const [i, timeout] of ["900u", "0n", "0S", "1n", "1u"].entries()) {
+      client.frames();
+      client.open(2 * i + 1, UNARY.path, [new HeaderField("grpc-timeout", timeout)]);
+      client.send(frame(FrameType.Data, Flag.EndStream, 2 * i + 1, [0, 0, 0, 0, 0]));
+      assert.equal(client.calls.length, 1, timeout);
+      assert.equal(
+        client.frames().some(({ type }) => type === FrameType.Headers),
+        i > 0,
+      );
+    }
+  });
+
   it("stops a sliced response at its deadline, and resets it only after the client's timer", () => {
     const client = new RawClient();
     for (const id of [1, 3]) {

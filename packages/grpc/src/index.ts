@@ -25,4 +25,5 @@ export { type CallHandler, type RequestHandler, Router, type ServerMethod } from
 export type { ServerCall } from "./server-call.ts";
 export type { OnFields } from "./server-connection.ts";
 export type { MethodObserver } from "./server-method.ts";
-export { OK, type Status, StatusCode } from "./status.ts";
+export { EXPIRED, OK, type Status, StatusCode } from "./status.ts";
+export { isExpiredOnArrival } from "./timeout.ts";

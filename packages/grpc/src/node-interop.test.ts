@@ -347,6 +347,8 @@ describe("grpc/node-interop", () => {
     assert.equal(answer.trailers["grpc-status"], "0");
     const timeout = await fetchFrom(plainGrpc.port, { ...grpc, "grpc-timeout": "1x" }, message);
     assert.equal(timeout.head[":status"], 400);
+    const { head } = await fetchFrom(plainGrpc.port, { ...grpc, "grpc-timeout": "0n" }, message);
+    assert.deepEqual([head["grpc-status"], head["grpc-message"]], ["4", "context deadline exceeded"]);
   });
 
   it("calls a node:http2 server that pads, splits and omits optional headers", async (t) => {

@@ -20,7 +20,8 @@ import { parseRequestHead, type RequestHead } from "./request-head.ts";
 import { trailersOnly } from "./response-fields.ts";
 import type { Router, ServerMethod } from "./router.ts";
 import { ServerCall } from "./server-call.ts";
-import { type Status, StatusCode } from "./status.ts";
+import { EXPIRED, type Status, StatusCode } from "./status.ts";
+import { isExpiredOnArrival } from "./timeout.ts";
 import { Workload } from "./workload.ts";
 
 export type ServerConnectionOptions = {
@@ -146,6 +147,8 @@ export class ServerConnection implements Role<Exchange, Head> {
     } else if (head.refusal !== undefined || head.method === undefined) {
       const { httpStatus, status } = head.refusal ?? { httpStatus: 200, status: NO_METHOD };
       return this.connection.sender.headers(stream, trailersOnly(httpStatus, status, []), true);
+    } else if (isExpiredOnArrival(head.timeoutMs)) {
+      return this.connection.sender.headers(stream, trailersOnly(200, EXPIRED, []), true);
     } else if (this.#movedPaths?.includes(head.path) === true) {
       return this.connection.cancel(stream, ErrorCode.RefusedStream);
     } else {

@@ -19,6 +19,11 @@ export function parseTimeout(text: string): number | undefined {
   return unitMs === undefined ? undefined : count * unitMs;
 }
 
+/** Whether a timeout is over before a handler can start. etcd starts no call with a microsecond or less either. */
+export function isExpiredOnArrival(timeoutMs: number): boolean {
+  return timeoutMs <= 1e-3;
+}
+
 /** Formats a timeout. It is rounded up, because the server must not give up before the client does. */
 export function formatTimeout(ms: number): string {
   const whole = Math.max(1, Math.ceil(ms));

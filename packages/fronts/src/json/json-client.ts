@@ -40,10 +40,14 @@ const UNIT_MS: ReadonlyMap<string, number> = new Map([
   ["n", 1e-6],
 ]);
 
-/** The client's timeout in milliseconds: Infinity if it sent none, undefined if the header is malformed. */
+/**
+ * The client's timeout in milliseconds, or undefined if the header is malformed. It is Infinity if the client sent
+ * none, or 0, as in etcd's gateway.
+ */
 export function jsonTimeoutOf(header: Headers): number | undefined {
   const text = header("grpc-timeout");
   if (text === undefined) return Number.POSITIVE_INFINITY;
   const unit = UNIT_MS.get(text.slice(-1));
-  return unit === undefined || !/^\d{1,8}.$/.test(text) ? undefined : Number(text.slice(0, -1)) * unit;
+  if (unit === undefined || !/^\d{1,8}.$/.test(text)) return undefined;
+  return Number(text.slice(0, -1)) * unit || Number.POSITIVE_INFINITY;
 }

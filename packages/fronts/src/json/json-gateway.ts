@@ -4,7 +4,7 @@
  */
 import type { ServedMethod } from "@quorate/api";
 import type { Timers } from "@quorate/base";
-import { type MethodObserver, StatusCode } from "@quorate/grpc";
+import { EXPIRED, isExpiredOnArrival, type MethodObserver, StatusCode } from "@quorate/grpc";
 import {
   type RequestHead,
   type ResponseStream,
@@ -107,6 +107,7 @@ export class JsonGateway implements HttpFront {
         errorResponse(StatusCode.InvalidArgument, `invalid grpc-timeout: ${request.header("grpc-timeout")}`),
       );
     }
+    if (isExpiredOnArrival(timeoutMs)) return respondNow(stream, errorResponse(EXPIRED.code, EXPIRED.message));
     return this.#queue.serve(stream, () => this.#open(route, { request, stream, timeoutMs }));
   };
 

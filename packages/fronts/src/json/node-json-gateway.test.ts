@@ -222,6 +222,20 @@ describe("fronts/node-json-gateway", () => {
     assert.equal((await lab.post("/v3/kv/put", '{"key":"eA=="}', { "Grpc-Timeout": "99999999H" })).status, 200);
   });
 
+  it("starts no request that has expired, and takes a timeout of 0 for none, as etcd does", async (t) => {
+    const lab = await openHttpLab(t);
+    const put = (timeout) => lab.post("/v3/kv/put", '{"key":"eA=="}', { "Grpc-Timeout": timeout });
+    const expired = await put("1n");
+    assert.deepEqual(lab.member.proposed, []);
+    assert.deepEqual([expired.status, expired.body], [504, '{"code":4,"message":"context deadline exceeded"}']);
+    lab.member.isHeld = true;
+    const unlimited = put("0n");
+    await until(() => lab.member.proposed.length === 1, "the put");
+    assert.equal((await put("5m")).status, 504);
+    lab.member.release();
+    assert.equal((await unlimited).status, 200);
+  });
+
   it("applies the port's host and origin rules", async (t) => {
     const lab = await openHttpLab(t, { rules: { hostWhitelist: ["good"], corsOrigins: ["http://page"] } });
     assert.equal((await lab.post("/v3/kv/range", "{}")).status, 421);

@@ -305,6 +305,7 @@ describe("fronts/node-rest", () => {
     assert.equal((await ask("GET", "/kv/a")).headers.get("kv-lease"), headers.get("kv-lease"));
     assert.equal((await ask("PUT", "/kv/a?ttl=30", { body: "2", "If-None-Match": "*" })).status, 412);
     assert.equal((await ask("PUT", "/kv/?ttl=30", { body: "2" })).status, 400);
+    assert.equal((await ask("PUT", "/kv/a", { body: "2", "Grpc-Timeout": "1n" })).status, 504);
     lab.member.isHeld = true;
     assert.equal((await ask("PUT", "/kv/a?ttl=30", { body: "2", "Grpc-Timeout": "5m" })).status, 504);
     lab.member.release();

@@ -2,7 +2,7 @@
  * The REST API, which serves keys as paths under /kv/. Its calls pass the same auth checks and limits as gRPC calls.
  */
 
-import { StatusCode } from "@quorate/grpc";
+import { EXPIRED, isExpiredOnArrival, StatusCode } from "@quorate/grpc";
 import {
   type HandlerResponse,
   type RequestHead,
@@ -17,7 +17,7 @@ import { BufferedBody } from "./buffered-body.ts";
 import { WatchGrants } from "./rest-access.ts";
 import { type RestDeps, RestExchange } from "./rest-exchange.ts";
 import { PREFIX, parseOperation } from "./rest-operation.ts";
-import { httpError, RestError } from "./rest-status.ts";
+import { httpError, RestError, restFailure } from "./rest-status.ts";
 
 /** POST is not allowed, because any web page can send a POST with the user's credentials and no CORS preflight. */
 const METHODS: readonly string[] = ["GET", "HEAD", "PUT", "DELETE"];
@@ -62,6 +62,7 @@ export class RestFront implements HttpFront {
     try {
       const timeoutMs = jsonTimeoutOf(head.header);
       if (timeoutMs === undefined) throw new RestError(`invalid Grpc-Timeout: ${head.header("grpc-timeout")}`);
+      if (isExpiredOnArrival(timeoutMs)) return this.#refuse(stream, restFailure(EXPIRED.code, EXPIRED.message));
       checkContent(head);
       return new RestExchange({ operation: parseOperation(head), head, stream, timeoutMs }, this.#deps, this.#grants);
     } catch (error) {
