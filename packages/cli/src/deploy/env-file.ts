@@ -23,6 +23,10 @@ const SWALLOWED_SETTING =
   /(?:\n(?=[ \t]*(?:ETCD|QUORATE))|(?<!,[ \t]*\\?|=["']?\\?)\n)[ \t]*([A-Z][A-Z\d]*_\w+|TMPDIR)=/;
 /** Older versions of systemd continue such a comment on the next line, and newer ones do not. */
 const CONTINUED_COMMENT = /^[ \t]*[#;](?:[^\\]|\\.)*\\\n$/;
+/** Decoding has replaced each invalid byte with U+FFFD. systemd also refuses Unicode's noncharacters. */
+const NOT_UTF8 = /[\ufffd\p{Noncharacter_Code_Point}]/u;
+/** A name with a space such as U+00A0, which text from a web page often has. systemd keeps it in the name. */
+const NAME_WITH_ODD_SPACE = /^(?=[^=]*[^\S \t\r\n])\s*\w+\s*=/;
 
 export function statementsOf(file: string): Statement[] {
   const matches = (file.endsWith("\n") ? file : `${file}\n`).matchAll(STATEMENT);
@@ -68,7 +72,20 @@ function doubtOf({ text, name }: Statement): string | undefined {
     : undefined;
 }
 
-export function problemOf({ text, name, isOpen }: Statement, next?: Statement): string | undefined {
+export function problemOf(statement: Statement, next?: Statement): string | undefined {
+  return characterProblem(statement) ?? syntaxProblem(statement, next);
+}
+
+function characterProblem({ text }: Statement): string | undefined {
+  if (text.includes("\0")) return "has a NUL byte, for which systemd rejects the whole file: save it as UTF-8";
+  // systemd checks the encoding of assignments only.
+  if (/^[ \t]*[#;]/.test(text) || !text.includes("=")) return undefined;
+  if (NOT_UTF8.test(text)) return "is not valid UTF-8, which systemd requires: type it again, and save it as UTF-8";
+  if (NAME_WITH_ODD_SPACE.test(text)) return "has an unusual space beside its name, so systemd ignores it: remove that";
+  return undefined;
+}
+
+function syntaxProblem({ text, name, isOpen }: Statement, next?: Statement): string | undefined {
   const advice = "close its quote, or remove the backslash at its end";
   const swallowed = SWALLOWED_SETTING.exec(text)?.[1];
   if (swallowed !== undefined) return `continues over ${swallowed}, which would not be set: ${advice}`;

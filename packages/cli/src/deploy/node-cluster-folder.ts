@@ -20,7 +20,15 @@ import { Certificates, CRL, type Identity, type IssueOptions } from "./node-cert
 import { namesIn, PRIVATE, PUBLIC, readText, requireText, update, write } from "./node-files.ts";
 import { ARCHIVE_LINK, archiveFolder, PACKAGE } from "./node-program.ts";
 import { MEMBER_USER, membersLackingAddresses, type Plan, parseName, parsePlan, planText } from "./plan.ts";
-import { adminShell, backupSettings, backupUnit, memberSettings, prometheusConfig, STARTED } from "./settings.ts";
+import {
+  adminShell,
+  backupSettings,
+  backupUnit,
+  memberSettings,
+  memberUnit,
+  prometheusConfig,
+  STARTED,
+} from "./settings.ts";
 
 const PLAN = "cluster.json";
 /** The operator may create this file, with settings for all members, including those that are added later. */
@@ -145,7 +153,7 @@ export class ClusterFolder {
     for (const member of plan.members) {
       const folder = join("machines", member.name);
       await this.#update(join(folder, "quorate.env"), memberSettings(plan, member) + suffix, mergeVariables, PRIVATE);
-      await this.#update(join(folder, "quorate.service"), unit.slice(unit.indexOf("[Unit]")));
+      await this.#update(join(folder, "quorate.service"), memberUnit(unit));
       await write(this.path(folder, CRL), crl, PUBLIC);
       if (pathExists(this.path(STARTED))) await write(this.path(folder, STARTED), STARTED_TEXT, PUBLIC);
     }

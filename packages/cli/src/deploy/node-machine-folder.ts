@@ -112,9 +112,12 @@ function syntaxProblem({ dir, service, settings }: MachineFolder, paths: Install
   if (inFolder !== undefined)
     return `${file}: ${inFolder}\nIf members.env has that setting, copy all of its lines from there instead.`;
   if (!pathExists(paths.settings)) return undefined;
-  // Unlike the folder's file, the installed one reaches systemd with its line ends unchanged.
-  if (readFileSync(paths.settings).includes("\\\r"))
+  // Unlike the folder's file, the installed one reaches systemd with its line ends and byte order mark unchanged.
+  const installed = readFileSync(paths.settings, "utf8");
+  if (installed.includes("\\\r"))
     return `${paths.settings} has CRLF after a backslash, where systemd ends the value: save it with LF`;
+  if (/^\ufeff[ \t]*\w/.test(installed))
+    return `${paths.settings} has a byte order mark, for which systemd ignores the first line: save it without one`;
   const remaining = lostSetting(afterInstall(paths.settings, paths.bases, settings, mergeVariables));
   if (remaining === undefined) return undefined;
   const problem = lostSetting(requireText(paths.settings)) ?? remaining;

@@ -1,4 +1,4 @@
-/** Generates the text of the settings, the backup's unit and Prometheus's configuration from a cluster's plan. */
+/** Generates the text of the settings, the units and Prometheus's configuration from a cluster's plan. */
 import { shellWord } from "@quorate/flags";
 import { endpointsOf, hostPort, kindOf, MEMBER_USER, type Member, type Plan, votersOf } from "./plan.ts";
 
@@ -61,8 +61,19 @@ ETCDCTL_KEY=${ETC}/backup.key
 `;
 }
 
+/**
+ * Adapts the unit in contrib, in which the settings are optional. Without them, a deployed member would serve its data
+ * without TLS. So this unit fails if the file is missing, empty, or rejected by systemd.
+ */
+export function memberUnit(contribUnit: string): string {
+  return contribUnit
+    .slice(contribUnit.indexOf("[Unit]"))
+    .replace("\n\n[Service]", "\nAssertFileNotEmpty=/etc/default/quorate$&")
+    .replace("EnvironmentFile=-", "EnvironmentFile=");
+}
+
 /** The backup gets the member's sandbox, which is the end of the member's unit, from `UMask` on. */
-export function backupUnit(memberUnit: string): string {
+export function backupUnit(contribUnit: string): string {
   return `[Unit]
 Description=Continuous backup of Quorate
 Wants=network-online.target
@@ -79,7 +90,7 @@ CacheDirectory=quorate-backup
 CacheDirectoryMode=0700
 Restart=always
 RestartSec=5
-${memberUnit.slice(memberUnit.indexOf("UMask="))}`;
+${contribUnit.slice(contribUnit.indexOf("UMask="))}`;
 }
 
 /** Returns a drop-in for the backup's unit, which opens the sandbox for the paths in the backup's settings. */

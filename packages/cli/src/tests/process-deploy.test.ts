@@ -104,7 +104,8 @@ function readBySystemd(settings) {
   const XDG_CONFIG_HOME = tempFolder();
   mkdirSync(join(XDG_CONFIG_HOME, "environment.d"));
   writeFileSync(join(XDG_CONFIG_HOME, "environment.d/quorate.conf"), settings);
-  const lines = execFileSync(GENERATOR, { env: { XDG_CONFIG_HOME }, encoding: "utf8" }).matchAll(/^(\w+)=(.*)/gm);
+  const output = execFileSync(GENERATOR, { env: { XDG_CONFIG_HOME }, encoding: "utf8", stdio: "pipe" });
+  const lines = output.matchAll(/^(\w+)=(.*)/gm);
   return new Map([...lines].map(([, name, value]) => [name, value.startsWith('"') ? JSON.parse(value) : value]));
 }
 
@@ -476,6 +477,45 @@ describe("cli/process-deploy", { skip }, () => {
     assert.match(readFileSync(settings, "utf8"), /^A=1\nB=1\n/m);
     appendFileSync(settings, "C=1,\\\r\n2\r\n");
     await refuses(/CRLF/, install, m1);
+  });
+
+  it("refuses the bytes for which systemd drops a setting, and no others", { skip: withoutSystemd }, async () => {
+    const { ok, refuses, install, settings, m1 } = released();
+    const installed = readFileSync(settings, "latin1");
+    for (const [lines, why] of [
+      ["A=caf\xe9\n", /line 1 .*UTF-8/],
+      ["caf\xe9=1\n", /line 1 .*UTF-8/],
+      ["A=\xef\xbf\xbf\n", /line 1 .*UTF-8/],
+      ["# \0\n", /line 1 .*NUL/],
+      ["\xef\xbb\xbfB=1\n", /byte order mark/],
+      ["B\xc2\xa0=1\n", /line 1 .*space/],
+      ["\xc2\xa0B=1\n", /line 1 .*space/],
+    ]) {
+      writeFileSync(settings, lines + installed, "latin1");
+      await refuses(why, install, m1);
+    }
+    const harmless = "\xef\xbb\xbf# mine\r\n# a=caf\xe9\nA=caf\xc3\xa9\xc2\xa0\xf0\x9f\x98\x80\nB=1\r\n";
+    writeFileSync(settings, harmless + installed, "latin1");
+    await ok(install, m1);
+    assert.equal(readBySystemd(readFileSync(settings)).get("B"), "1");
+  });
+
+  it("does not install a value in which it has replaced a byte that is not UTF-8", async () => {
+    const { ok, refuses, path, install, m1 } = released();
+    writeFileSync(path("members.env"), "A=caf\xe9\n", "latin1");
+    assert.match(await ok("init"), /Warning: .*members.env: line 1 .*UTF-8/);
+    await refuses(/quorate.env: line .*UTF-8/, install, m1);
+  });
+
+  it("updates the unit of a release, so that the member never starts without its settings", async () => {
+    const { ok, root, install, m1 } = released();
+    await ok("init");
+    await ok(install, m1);
+    const unit = readFileSync(join(root, "etc/systemd/system/quorate.service"), "utf8");
+    assert.deepEqual(unit.match(/^(\[|\w+=.*etc.default).*/gm), [
+      ...["[Unit]", "AssertFileNotEmpty=/etc/default/quorate"],
+      ...["[Service]", "EnvironmentFile=/etc/default/quorate", "[Install]"],
+    ]);
   });
 
   it("warns of a comment after a value and of a line without a name, but installs them", async () => {
