@@ -14,6 +14,7 @@ export { RecentLogs } from "./log/recent-logs.ts";
 export { RecentWarnings } from "./log/recent-warnings.ts";
 export type { LogRotation } from "./log/rotation.ts";
 export { SlowLog } from "./log/slow-log.ts";
+export { WarningLimiter } from "./log/warning-limiter.ts";
 export type { CertificateSample } from "./metrics/certificate-families.ts";
 export { EXPOSITION_CONTENT_TYPE, Exposition } from "./metrics/exposition.ts";
 export { ALL_SERVICES, GrpcMetrics } from "./metrics/grpc-metrics.ts";

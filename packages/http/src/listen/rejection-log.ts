@@ -1,6 +1,6 @@
 /** Logs rejected connections. Repeats with the same address and cause are skipped, and the log's rate is limited. */
 
-import { RateLimiter, type StructuredLogger, warnOrCount } from "@quorate/telemetry";
+import { type StructuredLogger, WarningLimiter, warnOrCount } from "@quorate/telemetry";
 import { LogDeduplicator } from "@quorate/tls";
 
 const MAX_LINES = 10;
@@ -15,16 +15,13 @@ export type RejectionLog = (remoteAddress: string, why: string) => void;
  */
 export function rejectionLog(logger: StructuredLogger, port: "client" | "peer", now: () => number): RejectionLog {
   const seen = new LogDeduplicator();
-  const limiter = new RateLimiter(MAX_LINES, PERIOD_MS);
+  const limiter = new WarningLimiter(MAX_LINES, PERIOD_MS);
+  const line = `rejected connection on ${port} endpoint`;
   return (remoteAddress, why) => {
     const nowMs = now();
-    const suppressed = seen.isNews(remoteAddress, why, nowMs) ? limiter.admit(nowMs) : undefined;
     // A dual-stack socket reports IPv4 clients as IPv4-mapped IPv6 addresses.
-    const remote = remoteAddress.replace(/^::ffff:(?=\d+\.)/, "");
-    warnOrCount(logger, suppressed !== undefined, `rejected connection on ${port} endpoint`, {
-      "remote-addr": remote,
-      error: why,
-      suppressed,
-    });
+    const fields = { "remote-addr": remoteAddress.replace(/^::ffff:(?=\d+\.)/, ""), error: why };
+    const suppressed = seen.isNews(remoteAddress, why, nowMs) ? limiter.admit(line, fields, nowMs) : undefined;
+    warnOrCount(logger, suppressed !== undefined, line, { ...fields, suppressed });
   };
 }

@@ -28,6 +28,20 @@ describe("server/metrics/refusal-log", () => {
     assert.ok(logged[0].error.length <= 240);
   });
 
+  it("lets no flood hide another line, error or user", () => {
+    const denied = textOf("PermissionDenied");
+    const floods = [
+      (n) => ({ error: `a stranger's ${"x".repeat(n)}` }),
+      () => ({ error: textOf("UserEmpty") }),
+      () => ({ error: denied, user: "bob" }),
+    ];
+    for (const flood of floods) {
+      const { logged } = failing(50, (n) => (n < 49 ? flood(n) : { error: denied, user: "ann" }));
+      assert.ok(logged.length < 30);
+      assert.equal(logged.at(-1).user, "ann");
+    }
+  });
+
   it("logs a stale token and a compacted revision that a client keeps using", () => {
     for (const code of ["InvalidAuthToken", "Compacted"]) {
       const { logged } = failing(13, () => ({ error: textOf(code), token: "hunter2" }));

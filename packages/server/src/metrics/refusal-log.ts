@@ -3,7 +3,7 @@
  * registered: this file lists those that the clients of a healthy cluster get too.
  */
 import type { FailedCall, OnCallFailed } from "@quorate/api";
-import { RateLimiter, type StructuredLogger, warnOrCount } from "@quorate/telemetry";
+import { type StructuredLogger, WarningLimiter, warnOrCount } from "@quorate/telemetry";
 import { FailureStreaks } from "./failure-streaks.ts";
 
 const MAX_LINES = 10;
@@ -40,16 +40,16 @@ const ROUTINE = [
 const OCCASIONAL = /required revision|invalid auth token|revision of auth store/;
 
 export function refusalLog(logger: StructuredLogger, now: () => number): OnCallFailed {
-  const limiter = new RateLimiter(MAX_LINES, PERIOD_MS);
+  const limiter = new WarningLimiter(MAX_LINES, PERIOD_MS);
   const streaks = new FailureStreaks();
   return (call) => {
     if (isRoutine(call) || (OCCASIONAL.test(call.error) && !streaks.persists(call, now()))) return;
     const { method, revision, user, address } = call;
     const error = call.error.slice(0, MAX_ERROR);
     const limit = LIMITS.find(([pattern]) => pattern.test(error))?.[1];
-    const suppressed = limiter.admit(now());
-    const fields = { error, limit, method, revision, user, address, suppressed };
-    warnOrCount(logger, suppressed !== undefined, lineOf(error, limit), fields);
+    const [line, fields] = [lineOf(error, limit), { error, limit, method, revision, user, address }];
+    const suppressed = limiter.admit(line, fields, now());
+    warnOrCount(logger, suppressed !== undefined, line, { ...fields, suppressed });
   };
 }
 

@@ -98,6 +98,8 @@ describe("server/process-warnings", { concurrency: 2 }, () => {
     assert.match(text, /of m2:\n {2}30 times .*wrong password, user=odd\\u001b\[2J\\(n|u000a)Error\)/);
     assert.doesNotMatch(text + first.log + second.log, /hunter2/);
     assert.equal(first.log.match(/failed login/g).length, 10);
+    await first.client.failure(AuthService.authenticate, { name: "root", password: "x" });
+    await cluster.wait("the flood does not hide it", () => /failed login.*"root"/.exec(first.log) ?? undefined);
 
     const asAnn = await statusAt(cluster.clientUrls, "--user=ann:secret", ...LONG_TIMEOUTS);
     assert.deepEqual(asAnn.warnings, ["m1: they need the role root", "m2: they need the role root"]);

@@ -25,9 +25,13 @@ export class RateLimiter {
     this.#windowMs = windowMs;
   }
 
+  hasWindowEnded(nowMs: number): boolean {
+    return nowMs - this.#windowStartMs >= this.#windowMs;
+  }
+
   /** Returns undefined to suppress the line. Otherwise returns how many lines were suppressed just before this line. */
   admit(nowMs: number): number | undefined {
-    if (nowMs - this.#windowStartMs >= this.#windowMs) {
+    if (this.hasWindowEnded(nowMs)) {
       this.#windowStartMs = nowMs;
       this.#written = 0;
     }

@@ -20,6 +20,13 @@ function lab(limits: { readonly applyMs: number; readonly unaryMs: number }): {
 }
 
 describe("telemetry/log/slow-log", () => {
+  it("logs a slow put during a flood of calls that wait for a lock", () => {
+    const { slow, lines } = lab({ applyMs: 100, unaryMs: 300 });
+    for (let i = 0; i < 100; i++) slow.callHandled("/v3lockpb.Lock/Lock", 400, 0);
+    slow.callHandled("/etcdserverpb.KV/Put", 400, 0);
+    assert.deepEqual([lines().length, lines().at(-1)["response type"]], [11, "/etcdserverpb.KV/Put"]);
+  });
+
   it("warns only about work that exceeds its threshold", () => {
     const { slow, lines } = lab({ applyMs: 100, unaryMs: 300 });
     assert.equal(slow.applied(5, 100, 0), false);

@@ -1,7 +1,8 @@
 /** etcd's warnings about slow applies, syncs and requests, at a limited rate. */
 import { formatGoDuration } from "@quorate/flags";
 import type { LogFields, StructuredLogger } from "./logger.ts";
-import { RateLimiter, warnOrCount } from "./rate-limiter.ts";
+import { warnOrCount } from "./rate-limiter.ts";
+import { WarningLimiter } from "./warning-limiter.ts";
 
 /** Each kind of warning is logged at most this often in `WINDOW_MS`. More lines would only add load to a slow disk. */
 const MAX_LINES = 10;
@@ -19,9 +20,7 @@ export type SlowLimits = {
 export class SlowLog {
   readonly #limits: SlowLimits;
   readonly #logger: StructuredLogger;
-  readonly #applies = new RateLimiter(MAX_LINES, WINDOW_MS);
-  readonly #calls = new RateLimiter(MAX_LINES, WINDOW_MS);
-  readonly #syncs = new RateLimiter(MAX_LINES, WINDOW_MS);
+  readonly #limiter = new WarningLimiter(MAX_LINES, WINDOW_MS);
 
   constructor(limits: SlowLimits, logger: StructuredLogger) {
     this.#limits = limits;
@@ -32,7 +31,7 @@ export class SlowLog {
   applied(entries: number, tookMs: number, nowMs: number): boolean {
     const { applyMs } = this.#limits;
     if (tookMs <= applyMs) return false;
-    this.#warn(this.#applies.admit(nowMs), "apply request took too long", {
+    this.#warn(nowMs, "apply request took too long", {
       took: formatGoDuration(tookMs),
       "expected-duration": formatGoDuration(applyMs),
       entries,
@@ -43,7 +42,7 @@ export class SlowLog {
   /** Reports a WAL sync. */
   synced(tookMs: number, nowMs: number): void {
     if (tookMs <= SYNC_MS) return;
-    this.#warn(this.#syncs.admit(nowMs), "slow fdatasync", {
+    this.#warn(nowMs, "slow fdatasync", {
       took: formatGoDuration(tookMs),
       "expected-duration": formatGoDuration(SYNC_MS),
     });
@@ -53,13 +52,14 @@ export class SlowLog {
   callHandled(path: string, tookMs: number, nowMs: number): void {
     const { unaryMs } = this.#limits;
     if (tookMs <= unaryMs) return;
-    this.#warn(this.#calls.admit(nowMs), "request stats", {
+    this.#warn(nowMs, "request stats", {
       "time spent": formatGoDuration(tookMs),
       "response type": path,
     });
   }
 
-  #warn(suppressed: number | undefined, line: string, fields: LogFields): void {
+  #warn(nowMs: number, line: string, fields: LogFields): void {
+    const suppressed = this.#limiter.admit(line, fields, nowMs);
     warnOrCount(this.#logger, suppressed !== undefined, line, suppressed ? { ...fields, suppressed } : fields);
   }
 }
