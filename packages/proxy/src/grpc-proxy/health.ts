@@ -1,7 +1,7 @@
 /**
  * Serves /health and /proxy/health, which check that requests through the proxy succeed.
  *
- * The proxy has no credentials, so its checks get an auth error if auth is enabled. That error counts as healthy,
+ * The proxy has no credentials, so its read gets an auth error if auth is enabled. That error counts as healthy,
  * because it shows that the member has a leader. A member without a leader refuses the request before it checks auth.
  */
 
@@ -18,22 +18,27 @@ import {
 } from "@quorate/client";
 import { healthResponse } from "@quorate/fronts";
 import { getOnly, type Handler } from "@quorate/http";
-import { KVService, newRangeRequest, newWatchCreateRequest } from "@quorate/proto";
+import { encodeUtf8, KVService, newRangeRequest, newWatchCreateRequest } from "@quorate/proto";
 import { withRoundTrips } from "./distance.ts";
 
 /** Attempts are short, so that there is time to try another member if the first is frozen or cut off. */
 const READ = { timeoutMs: 2_000, attemptMs: 600 };
 const WATCH_MS = 3_000;
+/** Members neither limit a read of this key nor log its denial. So it gets no namespace, and its value is discarded. */
+const KEY = encodeUtf8("health");
 
-/** Checks a read of `key`, which can be any key in the clients' namespace. */
-export function readHealth(client: ClientCore, key: Uint8Array): Handler {
-  return healthHandler(() => readError(client, key));
+/** Checks a read. */
+export function readHealth(client: ClientCore): Handler {
+  return healthHandler(function* () {
+    return reasonOf(yield* readError(client));
+  });
 }
 
-/** Checks a read and a watch. */
-export function fullHealth(client: ClientCore, key: Uint8Array): Handler {
+/** Checks a read and a watch. After a denied read, the watch would be denied too, and the member would log that. */
+export function fullHealth(client: ClientCore): Handler {
   return healthHandler(function* () {
-    return (yield* readError(client, key)) || (yield* watchError(client, key));
+    const error = yield* readError(client);
+    return error === undefined ? yield* watchError(client) : reasonOf(error);
   });
 }
 
@@ -45,16 +50,20 @@ function healthHandler(check: () => Task<string>): Handler {
   });
 }
 
-/** Tries a read. Returns the error message, or "" if the cluster is healthy. */
-function* readError(client: ClientCore, key: Uint8Array): Task<string> {
+function* readError(client: ClientCore): Task<ClientError | undefined> {
   const options = { ...READ, timeoutMs: withRoundTrips(READ.timeoutMs, client.pool) };
-  const { error } = yield* attempt(client.call(KVService.range, newRangeRequest({ key }), options));
+  const { error } = yield* attempt(client.call(KVService.range, newRangeRequest({ key: KEY }), options));
+  return error;
+}
+
+/** Returns "" if the outcome of a read shows that the cluster is healthy. */
+function reasonOf(error: ClientError | undefined): string {
   return error === undefined || isAuthError(error) ? "" : `GET ERROR:${error.message}`;
 }
 
-function* watchError(client: ClientCore, key: Uint8Array): Task<string> {
+function* watchError(client: ClientCore): Task<string> {
   const created: Operation<boolean | undefined> = (done) => {
-    const watch = client.watch(newWatchCreateRequest({ key }), {
+    const watch = client.watch(newWatchCreateRequest({ key: KEY }), {
       onConnected: () => {
         watch.close();
         done({ value: true });

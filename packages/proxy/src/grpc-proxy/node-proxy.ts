@@ -54,7 +54,7 @@ export async function startProxy(request: ProxyRequest, logger: StructuredLogger
     translations: namespace === "" ? new Map() : translationsInto(encodeUtf8(namespace)),
     own: advertiseUrl === "" ? new Map() : ownMemberList({ self, prefix: registration?.prefix, client }),
   });
-  const handlers = handlersOf(request, { client, credentials, calls });
+  const handlers = handlersOf({ client, credentials, calls });
   const ports = new ProxyPorts(request.clients, {
     router,
     handler: route(new Map([...handlers, ...profilesFor(request, logger)])),
@@ -96,14 +96,13 @@ type HandlersDeps = {
   readonly calls: GrpcMetrics;
 };
 
-function handlersOf({ namespace }: ProxyRequest, { client, credentials, calls }: HandlersDeps): Map<string, Handler> {
-  const key = encodeUtf8(`${namespace}a`);
+function handlersOf({ client, credentials, calls }: HandlersDeps): Map<string, Handler> {
   const figures = new ProcessReader();
   return new Map([
     ["/metrics", memberMetrics(() => client.pool.statuses.map(({ url }) => parseEndpoint(url)), credentials)],
-    ["/health", readHealth(client, key)],
+    ["/health", readHealth(client)],
     ["/proxy/metrics", ownMetrics(calls, () => figures.read())],
-    ["/proxy/health", fullHealth(client, key)],
+    ["/proxy/health", fullHealth(client)],
   ]);
 }
 
