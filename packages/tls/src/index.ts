@@ -46,7 +46,7 @@ export {
   handshakeOf,
 } from "./node-context.ts";
 export { descriptorBudget } from "./node-descriptors.ts";
-export type { Denial, HandshakeOptions } from "./node-handshake.ts";
+export { CERTIFICATE_ONLY, type Denial, type HandshakeOptions } from "./node-handshake.ts";
 export { isTlsSocket } from "./node-is-tls.ts";
 export { certificatesFault, type KeyPair, readKeyPair } from "./node-key-pair.ts";
 export { RenewedFiles } from "./node-renewed-files.ts";

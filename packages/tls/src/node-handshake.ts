@@ -48,6 +48,12 @@ type ServerSide = TLSSocket & {
   secureConnecting: boolean;
 };
 
+/**
+ * The ALPN protocol of a client that only reads our certificate, as `quorate status` does at a peer port. Its
+ * connection is closed after the handshake, whatever its own certificate, so there is no rejection to report.
+ */
+export const CERTIFICATE_ONLY = "quorate-certificate";
+
 /** How long a rejected client has to read the alert. */
 const LINGER_MS = 1_000;
 /**
@@ -93,6 +99,11 @@ export function runHandshake(raw: Socket, options: HandshakeOptions, { accepted,
   socket.once("secure", () => {
     socket.off("keylog", onSecret);
     socket.off("end", hungUp);
+    if (socket.alpnProtocol === CERTIFICATE_ONLY) {
+      socket.off("_tlsError", failed);
+      // Close in the next turn, when OpenSSL has written the end of a TLS 1.2 handshake.
+      return void setImmediate(() => socket.destroy());
+    }
     const written = raw.bytesWritten;
     // Read the chain first. `verifyClient` calls getPeerX509Certificate, which removes a certificate from the chain.
     const shown = asksClients && rules !== undefined ? socket.getPeerCertificate(true) : undefined;

@@ -2,7 +2,7 @@
 import type { ConnectionOptions, DetailedPeerCertificate } from "node:tls";
 import type { MemberUrl } from "@quorate/base";
 import type { ObservedCertificate } from "@quorate/diagnosis";
-import { clientOptions, lookup, validityOf } from "@quorate/tls";
+import { CERTIFICATE_ONLY, clientOptions, lookup, validityOf } from "@quorate/tls";
 
 export type Dialing = { readonly tls: ConnectionOptions; readonly timeoutMs: number };
 
@@ -22,7 +22,9 @@ export function certificatesAt(
     const isName = path === undefined && !/^[\d.]*$|:/.test(host);
     const name = isName ? { servername: host } : {};
     const { connect } = process.getBuiltinModule("node:tls");
-    const socket = connect({ ...address, ...name, ...clientOptions(tls), rejectUnauthorized: false });
+    // A peer port would reject a client's certificate, and log that. Members of etcd choose the second protocol.
+    const protocols = use === "peer" ? { ALPNProtocols: [CERTIFICATE_ONLY, "http/1.1"] } : {};
+    const socket = connect({ ...address, ...name, ...protocols, ...clientOptions(tls), rejectUnauthorized: false });
     let chain: readonly Uint8Array[] = [];
     const timer = setTimeout(() => finish(), timeoutMs);
     const finish = (): void => {

@@ -9,7 +9,7 @@ import {
   type MemberStatus,
   type TlsOptions,
 } from "@quorate/client";
-import type { ObservedMember } from "@quorate/diagnosis";
+import type { ObservedCertificate, ObservedMember } from "@quorate/diagnosis";
 import { DashboardService, type MemberWarnings } from "@quorate/proto";
 import { hasCode } from "../failure.ts";
 import { alarmsIn, isSupersededIn, type Observed, raftFactsOf, replicaLagIn, restoredIn } from "./member-state.ts";
@@ -76,7 +76,7 @@ export async function observe(options: ConnectOptions): Promise<Observed & { rea
   const isForeign = ({ status }: Probe): boolean => Boolean(latest && status && areOfTwoClusters(status, latest));
   return {
     nowMs: Date.now(),
-    members: await Promise.all(observed.map((member) => withPeerCertificates(member, warnings, dialing))),
+    members: await Promise.all(observed.map((member) => withPeerCertificates(member, dialing))),
     warnings,
     ...raftOf(observed, probes),
     hasMemberList: members !== undefined,
@@ -118,11 +118,14 @@ function completed(member: ObservedMember, relayed: readonly Reported[], probes:
   if (member.id === undefined || member.endpoint === undefined) return member;
   const fromPeer = relayed.find(({ id }) => id === member.id);
   const report = fromPeer ?? probes.find(({ reported }) => reported?.id === member.id)?.reported;
-  const unseen = (report?.certificates ?? []).filter(
-    ({ use, subject }) => !member.certificates.some((seen) => seen.use === use && seen.subject === subject),
-  );
+  const unseen = (report?.certificates ?? []).filter((one) => !member.certificates.some((seen) => isSame(seen, one)));
   const state = fromPeer === undefined ? member.state : { ...member.state, ...fromPeer.state };
   return { ...member, state, certificates: [...member.certificates, ...unseen] };
+}
+
+/** A renewal keeps the subject, and one port can have the renewed certificate while another has the old one. */
+function isSame(a: ObservedCertificate, b: ObservedCertificate): boolean {
+  return a.use === b.use && a.subject === b.subject && a.validToMs === b.validToMs;
 }
 
 function straysAmong(probes: readonly Probe[], members: readonly Member[], db: Client): Observed["strayEndpoints"] {
@@ -238,17 +241,13 @@ function areOfTwoClusters(a: MemberStatus, b: MemberStatus): boolean {
   return a.clusterId !== b.clusterId || (a.historyId ?? b.historyId) !== (b.historyId ?? a.historyId);
 }
 
-/**
- * Reads the certificates at the peer ports of a member that does not report them, such as one of etcd. The member may
- * log a rejected connection, so one that keeps its warnings is left alone.
- */
+/** Reads the certificates at a member's peer ports, unless they have arrived in its report. */
 async function withPeerCertificates(
   member: ObservedMember,
-  warnings: readonly MemberWarnings[],
   { tls, timeoutMs: timeout }: Dialing,
 ): Promise<ObservedMember> {
-  const { id, state, peerUrls, certificates } = member;
-  if (certificates.some(({ use }) => use === "peer") || warnings.some(({ ID }) => ID === id)) return member;
+  const { state, peerUrls, certificates } = member;
+  if (certificates.some(({ use }) => use === "peer")) return member;
   const timeoutMs = state === undefined ? Math.min(timeout, SILENT_TIMEOUT_MS) : timeout;
   const found = await Promise.all(parsed(peerUrls).map((url) => certificatesAt(url, "peer", { tls, timeoutMs })));
   return { ...member, certificates: [...certificates, ...found.flat()] };
