@@ -105,7 +105,8 @@ export class MemberServer extends ControlledMember<LmdbBackend, PeerImage> {
       const { isLeader, readFigures } = this.raft;
       const alarms = this.machine.parts.alarms.list();
       const nowMs = performance.now();
-      const isLate = lines.ticked({ nowMs, isLeader, slowReads: readFigures.slow, alarms });
+      const hasPeers = this.machine.parts.cluster.members.size > 1;
+      const isLate = lines.ticked({ nowMs, isLeader, hasPeers, slowReads: readFigures.slow, alarms });
       if (isLate) metrics.server.heartbeatSendFailuresTotal++;
       this.tick();
       this.etcdCopy.tick();

@@ -11,7 +11,8 @@ function lab() {
     { sink: { write: (line) => void written.push(JSON.parse(line)) }, wallMs: () => 0 },
   );
   const lines = new TickLog(100, logger);
-  const tick = (nowMs, changes = {}) => lines.ticked({ nowMs, isLeader: true, slowReads: 0, alarms: [], ...changes });
+  const usual = { isLeader: true, hasPeers: true, slowReads: 0, alarms: [] };
+  const tick = (nowMs, changes = {}) => lines.ticked({ nowMs, ...usual, ...changes });
   return { tick, messages: () => written.splice(0).map(({ msg }) => msg), written };
 }
 
@@ -29,6 +30,11 @@ describe("server/metrics/tick-log", () => {
     assert.equal(written.length, 1, "one line a second");
     assert.equal(tick(5_000, { isLeader: false }), false);
     assert.equal(tick(9_000), false, "it did not lead all that time");
+  });
+
+  it("finds no late heartbeat in a cluster of one, which sends none", () => {
+    const { tick, messages } = lab();
+    assert.deepEqual([tick(0, { hasPeers: false }), tick(500, { hasPeers: false }), messages()], [false, false, []]);
   });
 
   it("logs retried read indexes, and raised and disarmed alarms", () => {

@@ -12,6 +12,8 @@ const WINDOW_MS = 1_000;
 export type TickState = {
   readonly nowMs: number;
   readonly isLeader: boolean;
+  /** A cluster of one sends no heartbeats, so none can be late. */
+  readonly hasPeers: boolean;
   /** Read index requests that were retried since the start. */
   readonly slowReads: number;
   readonly alarms: readonly AlarmMember[];
@@ -41,7 +43,7 @@ export class TickLog {
         "retry-timeout": formatGoDuration(RETRY_READ_INDEX_MS),
       });
     }
-    return now.isLeader && last.isLeader && this.#isLate(now.nowMs - last.nowMs, now.nowMs);
+    return now.isLeader && last.isLeader && last.hasPeers && this.#isLate(now.nowMs - last.nowMs, now.nowMs);
   }
 
   #isLate(sinceMs: number, nowMs: number): boolean {
