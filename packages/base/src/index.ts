@@ -14,7 +14,7 @@ export { PROBLEM_KINDS, type ProblemKind, type SettingName } from "./member-prob
 export { isIpv4, isIpv6, type MemberUrl, parseMemberUrl } from "./member-url.ts";
 export { BackendGoneError, MemoryBackend } from "./memory-backend.ts";
 export { OrderedMap } from "./ordered-map.ts";
-export { type Platform, platformOf } from "./platform.ts";
+export { IGNORED_SIGNALS, type Platform, platformOf } from "./platform.ts";
 export {
   type AppliedPosition,
   type Backend,

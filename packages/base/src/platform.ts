@@ -34,6 +34,13 @@ export type Platform = {
   readonly hasUnixSockets: boolean;
 };
 
+/**
+ * The signals that a Go program such as etcd ignores, and Node does not. In Node, SIGUSR1 opens the debugger, whose
+ * port has no login, and the others kill the process. SIGPROF is not listed, because Node's profiler needs it.
+ * Listening for a name that the system lacks has no effect.
+ */
+export const IGNORED_SIGNALS = ["SIGUSR1", "SIGUSR2", "SIGALRM", "SIGVTALRM", "SIGXCPU", "SIGIO", "SIGPWR"] as const;
+
 const LINUX: Platform = {
   isLinux: true,
   hasSignals: true,

@@ -1,5 +1,5 @@
 /** The example's entry point: parses the flags, runs one member until a signal or a failure, and reports errors. */
-import { messageOf } from "@quorate/base";
+import { IGNORED_SIGNALS, messageOf } from "@quorate/base";
 import { createStderrLogger } from "./node-logger.ts";
 import { type Member, startMember } from "./node-member.ts";
 import { createTracePoints } from "./node-trace-channel.ts";
@@ -22,8 +22,7 @@ async function main(args: readonly string[]): Promise<number> {
   const logger = createStderrLogger(`member ${options.id}`);
   let member: Member | undefined;
   stopOnSignals(() => member);
-  // By default SIGUSR1 opens Node's debugger, whose port has no login, and SIGUSR2 kills the process.
-  for (const signal of ["SIGUSR1", "SIGUSR2"]) process.on(signal, () => {});
+  for (const signal of IGNORED_SIGNALS) process.on(signal, () => {});
   try {
     member = await startMember(options, { logger, trace: createTracePoints() });
   } catch (error) {

@@ -1,9 +1,11 @@
-/** SIGUSR1 must not open Node's debugger, and SIGUSR2 must not kill a command. */
+/** SIGUSR1 must not open Node's debugger, and no signal that a Go program ignores may kill a command. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { suiteCluster } from "@quorate/harness";
 import { freePort, MEMBER_MAIN, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { INSTALLED, Running } from "../testing/node-ctl.ts";
+
+const IGNORED = ["SIGUSR1", "SIGUSR2", "SIGPIPE", "SIGALRM", "SIGXCPU", "SIGXFSZ", "SIGVTALRM", "SIGIO", "SIGPWR"];
 
 describe("cli/process-user-signals", { skip: skipWithoutLinux("signals") }, () => {
   const cluster = suiteCluster({ mode: "spawned", size: 1 });
@@ -36,11 +38,10 @@ describe("cli/process-user-signals", { skip: skipWithoutLinux("signals") }, () =
     it(`${name} ignores them`, async () => {
       const running = new Running([process.execPath, "--inspect-port=0", ...(await wordsOf())], {});
       await running.shows(/\n/);
-      // Linux delivers pending signals in the order of their numbers, so SIGTERM comes last.
-      running.child.kill("SIGUSR1");
-      running.child.kill("SIGUSR2");
+      // A signal that kills by default does so as soon as it is sent, so SIGTERM cannot overtake it.
+      for (const signal of IGNORED) running.child.kill(signal);
       const { err } = await running.stop("SIGTERM");
-      assert.notEqual(running.child.signalCode, "SIGUSR2");
+      assert.ok(!IGNORED.includes(running.child.signalCode), running.child.signalCode);
       assert.doesNotMatch(err, /Debugger|usage|^Error/im);
     });
   }
