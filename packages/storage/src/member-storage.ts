@@ -9,7 +9,7 @@ import { noSnapshot } from "./errors.ts";
 import { parseSnapFileName } from "./snap/snap-file.ts";
 import { Snapshotter } from "./snap/snapshotter.ts";
 import type { WalBatch } from "./wal/batch.ts";
-import { isFromStart, readWal, validOf, type WalRead } from "./wal/reader.ts";
+import { isFromStart, readWal, snapshotFromRecord, validOf, type WalRead } from "./wal/reader.ts";
 import { Wal, type WalOptions, type WalStats } from "./wal/wal.ts";
 
 /** What a member finds when it starts. */
@@ -34,6 +34,8 @@ export type MemberStorageOptions = WalOptions & {
   readonly keepSnapshots?: number;
   /** Only a snapshot below this index is used. */
   readonly snapshotBefore?: number | undefined;
+  /** The state is in a backend, which the caller checks. So a snapshot's record is enough if no file is usable. */
+  readonly hasBackend?: boolean | undefined;
 };
 
 export class MemberStorage {
@@ -179,10 +181,10 @@ export function snapshotsBeyond({ snapshot, entries }: Restored, names: readonly
 function readSnapshotAndLog(disk: Disk, options: MemberStorageOptions, load: Load): SnapshotAndLog {
   const { dir, snapshotBefore } = options;
   // A copy of a directory may lack the folder of snapshots, if that was empty.
-  if (!disk.exists(dir.snap)) return readFromAnySnapshot(disk, dir, () => undefined);
+  if (!disk.exists(dir.snap)) return readFromAnySnapshot(disk, options, () => undefined);
   if (snapshotBefore === undefined)
-    return readFromNewestSnapshot(disk, dir, load) ?? readFromAnySnapshot(disk, dir, load);
-  return readFromAnySnapshot(disk, dir, (recorded) => load(recorded.filter(({ index }) => index < snapshotBefore)));
+    return readFromNewestSnapshot(disk, dir, load) ?? readFromAnySnapshot(disk, options, load);
+  return readFromAnySnapshot(disk, options, (recorded) => load(recorded.filter(({ index }) => index < snapshotBefore)));
 }
 
 function skippedIn({ snapshot, read }: SnapshotAndLog): Pick<Restored, "skippedSnapshots"> {
@@ -210,9 +212,9 @@ function readFromNewestSnapshot(disk: Disk, dir: DataDir, load: Load): SnapshotA
 }
 
 /** Searches all segments for the newest usable snapshot. */
-function readFromAnySnapshot(disk: Disk, dir: DataDir, load: Load): SnapshotAndLog {
+function readFromAnySnapshot(disk: Disk, { dir, hasBackend }: MemberStorageOptions, load: Load): SnapshotAndLog {
   const whole = readWal(disk, dir.wal, undefined);
-  const snapshot = load(validOf(whole));
+  const snapshot = load(validOf(whole)) ?? (hasBackend ? snapshotFromRecord(whole) : undefined);
   if (snapshot === undefined && !isFromStart(whole)) throw noSnapshot(dir);
   return { snapshot, read: snapshot === undefined ? whole : readWal(disk, dir.wal, startAt(snapshot.metadata)) };
 }

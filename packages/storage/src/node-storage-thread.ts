@@ -28,6 +28,8 @@ export type StorageThreadOptions = WalOptions & {
   readonly waitsForRoom?: boolean;
   /** Only a snapshot below this index is used. */
   readonly snapshotBefore?: number | undefined;
+  /** See `MemberStorageOptions`. */
+  readonly hasBackend?: boolean;
   readonly observer?: LogObserver;
   /** The data is thrown away with the process. It is written on the calling thread, and never synced. */
   readonly isDisposable?: boolean | undefined;
@@ -63,6 +65,7 @@ function newThread(options: StorageThreadOptions, isReadOnly: boolean): StorageT
     keepSnapshots: options.keepSnapshots ?? KEEP_SNAPSHOTS,
     waitsForRoom: options.waitsForRoom ?? false,
     snapshotBefore: options.snapshotBefore,
+    hasBackend: options.hasBackend ?? false,
     isReadOnly,
     signal,
     slot: new AppendSlot().memory,

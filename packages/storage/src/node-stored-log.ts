@@ -12,7 +12,7 @@ import { noSnapshot } from "./errors.ts";
 import { createNodeDisk } from "./node-disk.ts";
 import { snapFileName } from "./snap/snap-file.ts";
 import { Snapshotter } from "./snap/snapshotter.ts";
-import { isFromStart, readWal, validOf } from "./wal/reader.ts";
+import { isFromStart, readWal, snapshotFromRecord, validOf } from "./wal/reader.ts";
 import { type SegmentName, searchIndex } from "./wal/segment.ts";
 
 const DIRECTORY_MODE = 0o700;
@@ -22,6 +22,8 @@ export type StoredLog = {
   readonly metadata: Uint8Array;
   /** The snapshot at which the log begins, or undefined if the log goes back to the first entry. */
   readonly snapshot: Snapshot | undefined;
+  /** True if the snapshot has no usable file, and is known only from its record in the WAL. */
+  readonly lacksSnapshotFile: boolean;
   /** The entries after the snapshot. */
   readonly entries: readonly Entry[];
   /** The WAL segments, starting with the one that covers the snapshot. `lastBytes` is the last one's valid part. */
@@ -35,19 +37,21 @@ export function readStoredLog(dir: DataDir): StoredLog {
   const read = readWal(disk, dir.wal, undefined);
   const snapshotter = new Snapshotter(disk, dir.snap, silentLogger);
   // As at startup, fall back to an older snapshot if the newest is damaged. But do not rename the damaged file.
-  const snapshot = disk.exists(dir.snap) ? snapshotter.findNewestAvailable(validOf(read), () => {}) : undefined;
+  const filed = disk.exists(dir.snap) ? snapshotter.findNewestAvailable(validOf(read), () => {}) : undefined;
+  const snapshot = filed ?? snapshotFromRecord(read);
   if (snapshot === undefined && !isFromStart(read)) throw noSnapshot(dir);
   const begin = snapshot?.metadata.index ?? 0;
   const { metadata, lastBytes } = read;
   const entries = read.entries.filter(({ index }) => index > begin);
   const segments = read.segments.slice(Math.max(0, searchIndex(read.segments, begin)));
-  return { metadata, snapshot, entries, segments, lastBytes };
+  return { metadata, snapshot, lacksSnapshotFile: snapshot !== filed, entries, segments, lastBytes };
 }
 
 /** A log to copy. Only its last file is held in memory. */
 export type LogSource = {
   readonly metadata: Uint8Array;
   readonly snapshot: SnapshotMetadata | undefined;
+  readonly lacksSnapshotFile: boolean;
   readonly lastIndex: number;
   /** Copies the log to a directory that has no log, and syncs it. The caller must sync the parent directories. */
   readonly copyTo: (to: DataDir) => Promise<void>;
@@ -55,13 +59,14 @@ export type LogSource = {
 
 /** @throws StorageError like `readStoredLog` */
 export function openLogSource(dir: DataDir): LogSource {
-  const { metadata, snapshot: whole, entries, segments, lastBytes } = readStoredLog(dir);
+  const { metadata, snapshot: whole, lacksSnapshotFile, entries, segments, lastBytes } = readStoredLog(dir);
   const snapshot = whole?.metadata;
   return {
     metadata,
     snapshot,
+    lacksSnapshotFile,
     lastIndex: entries[entries.length - 1]?.index ?? snapshot?.index ?? 0,
-    copyTo: (to) => copyLog(dir, to, { segments, lastBytes, snapshot }),
+    copyTo: (to) => copyLog(dir, to, { segments, lastBytes, snapshot: lacksSnapshotFile ? undefined : snapshot }),
   };
 }
 

@@ -15,6 +15,7 @@ export type StorageThreadInit = {
   readonly keepSnapshots: number;
   readonly waitsForRoom: boolean;
   readonly snapshotBefore: number | undefined;
+  readonly hasBackend: boolean;
   /** The thread only replies with what the storage holds, and then ends. */
   readonly isReadOnly: boolean;
   /**

@@ -151,6 +151,10 @@ function describe(dir: DataDir, log: LogSource, progress: Progress): Exported {
       `member ${nodeId.toString(16)} is not in its cluster, or was removed from it: etcd cannot start as this member`,
     );
   }
+  if (log.lacksSnapshotFile && /^3\.[0-6]\./.test(version ?? "")) {
+    const advice = "put it back, or run the member with --snapshot-count=1 until it has written a new one";
+    throw badData(`etcd ${version} needs a file member/snap/*.snap, and there is no good one: ${advice}`);
+  }
   return {
     member,
     memberCount: members.length,

@@ -117,7 +117,7 @@ export async function openMember(options: OpenOptions): Promise<OpenedMember> {
   let storage: DurableStorage;
   try {
     const log = { dir, metadata, logger, keepSegments, keepSnapshots, observer, isDisposable, waitsForRoom: true };
-    storage = await startStorageThread(log);
+    storage = await startStorageThread({ ...log, hasBackend: true });
   } catch (error) {
     await opening.then(
       (found) => found?.state.backend.close(),

@@ -102,8 +102,13 @@ class RepairRun {
   async #openLog(): Promise<DurableStorage> {
     const dir = this.#dir;
     for (const path of dir.wal === dataDir(dir.root).wal ? [dir.root] : [dir.root, dir.wal])
-      this.#closers.push((await lockDataDir(path)).release);
-    const storage = await startStorageThread({ dir, metadata: EMPTY_BYTES, logger: this.#deps.logger });
+      this.#closers.push((await lockMemberDir(path, "member")).release);
+    const storage = await startStorageThread({
+      dir,
+      metadata: EMPTY_BYTES,
+      logger: this.#deps.logger,
+      hasBackend: true,
+    });
     this.#closers.push(() => storage.close());
     return storage;
   }

@@ -3,11 +3,49 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
+import { silentLogger } from "@quorate/base";
 import { ETCD_RELEASES, filesIn, LabMember, newPlace, put, runQuorate, stateOf, writeSome } from "@quorate/harness";
-import { decodeKeyValue, decodeUtf8, encodeUtf8, KVService } from "@quorate/proto";
-import { BboltImage, openFileSource } from "@quorate/storage";
+import {
+  decodeKeyValue,
+  decodeUtf8,
+  encodeUtf8,
+  KVService,
+  newHardState,
+  newSnapshot,
+  newSnapshotMetadata,
+} from "@quorate/proto";
+import {
+  BboltImage,
+  createNodeDisk,
+  dataDir,
+  encodeBatch,
+  MemberStorage,
+  openFileSource,
+  readStoredLog,
+} from "@quorate/storage";
 import { tempFolder } from "@quorate/testkit";
 import { STAMP_BYTES } from "../etcd-backend/copy-stamp.ts";
+
+/** Writes the log again, as one that begins at a snapshot, and removes the snapshot files. */
+function cutLogWithoutSnapshotFiles(root, keepsEntries) {
+  const dir = dataDir(root);
+  const { confState } = readStoredLog(dir).snapshot.metadata;
+  removeSnapshotFiles(dir);
+  const { metadata, entries } = readStoredLog(dir);
+  const covered = keepsEntries ? entries.length >> 1 : entries.length;
+  const [{ index, term }, last] = [entries[covered - 1], entries.at(-1)];
+  rmSync(dir.wal, { recursive: true });
+  const cut = new MemberStorage(createNodeDisk(), { dir, metadata, logger: silentLogger });
+  cut.saveSnapshot(newSnapshot({ metadata: newSnapshotMetadata({ index, term, confState }) }));
+  cut.append(encodeBatch(newHardState({ term: last.term, commit: last.index }), entries.slice(covered), true));
+  cut.close();
+  removeSnapshotFiles(dir);
+  return dir;
+}
+
+function removeSnapshotFiles({ snap }) {
+  for (const name of readdirSync(snap)) if (name.endsWith(".snap")) rmSync(join(snap, name));
+}
 
 describe("server, in place of etcd", () => {
   async function lone() {
@@ -90,10 +128,10 @@ describe("server, in place of etcd", () => {
 
   describe("a directory as etcd leaves it", () => {
     /** A member of ours has stopped, and without its own backend the directory is etcd's. */
-    async function etcds(t, snapshotCount = 10_000) {
+    async function etcds(t, snapshotCount = 10_000, more = []) {
       const { place, flags } = await lone();
       const member = new LabMember(place, "inside");
-      const own = [flags[0], `--snapshot-count=${snapshotCount}`];
+      const own = [flags[0], `--snapshot-count=${snapshotCount}`, ...more];
       await member.serveFor(t, own);
       await writeSome(member.client, 0);
       const state = await stateOf(member.client);
@@ -122,9 +160,30 @@ describe("server, in place of etcd", () => {
       writeFileSync(begun.db, "");
       await goesOn(begun);
       const bare = await etcds(t, 10);
-      for (const name of readdirSync(bare.snap).filter((file) => file.endsWith(".snap"))) rmSync(join(bare.snap, name));
+      removeSnapshotFiles(bare);
       await goesOn(bare);
     });
+
+    for (const [log, keepsEntries, version] of [
+      ["whose first segment is gone", true, "3.7.1"],
+      ["that ends with a snapshot from the leader", false, "3.6.14"],
+    ]) {
+      it(`starts without snapshot files from a log ${log}, if the backend covers it`, async (t) => {
+        const claim = `--advertise-version=${version}`;
+        const data = await etcds(t, 10, [claim]);
+        const { root } = cutLogWithoutSnapshotFiles(data.place.dataDir, keepsEntries);
+        const own = readFileSync(data.db);
+        writeFileSync(data.db, "");
+        await refuses(data, /neither the backend nor a received snapshot reaches that index/);
+        writeFileSync(data.db, own);
+        await goesOn(data);
+        removeSnapshotFiles(dataDir(root));
+        const exported = runQuorate("export", `--data-dir=${root}`, `--to=${root}.new`);
+        if (version === "3.6.14") return assert.match(exported.stderr, /etcd 3.6.0 needs a file member.snap/);
+        assert.equal(exported.status, 0, exported.stderr);
+        await goesOn({ ...data, own: [claim, `--data-dir=${root}.new`] });
+      });
+    }
 
     it("refuses a backend of which the structure is damaged", async (t) => {
       const data = await etcds(t);

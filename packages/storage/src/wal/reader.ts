@@ -11,8 +11,11 @@ import {
   EntryType,
   type HardState,
   newHardState,
+  newSnapshot,
+  newSnapshotMetadata,
   ProtoError,
   type Record,
+  type Snapshot,
   type WalSnapshot,
 } from "@quorate/proto";
 import { corrupt, StorageError } from "../errors.ts";
@@ -256,6 +259,19 @@ export function validOf({ snapshots, hardState }: WalRead): WalSnapshot[] {
  */
 export function isFromStart({ snapshots, entries }: WalRead): boolean {
   return snapshots.some(({ index, term }) => index === 0 && term === 0) && (entries[0]?.index ?? 1) === 1;
+}
+
+/**
+ * Builds a snapshot without data from the newest snapshot record. That replaces the snapshot's file for a member, whose
+ * state is in its backend. Returns undefined if there is no usable record, or if the entries alone are a complete log,
+ * from which a lost backend can be rebuilt. The argument must be the result of reading all segments.
+ */
+export function snapshotFromRecord(whole: WalRead): Snapshot | undefined {
+  const { index = 0, term = 0, confState } = validOf(whole).at(-1) ?? {};
+  // etcd 3.4 recorded no ConfState.
+  if (confState === undefined || index === 0) return undefined;
+  if (isFromStart(whole) && whole.entries[index - 1]?.term === term) return undefined;
+  return newSnapshot({ metadata: newSnapshotMetadata({ index, term, confState }) });
 }
 
 /**
