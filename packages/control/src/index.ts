@@ -119,6 +119,7 @@ export {
   type OwnLog,
   type Start,
   type StartFlags,
+  type Traces,
 } from "./start/decide.ts";
 export { membershipAfter, votersInLog } from "./start/log-membership.ts";
 export { RejoinToken } from "./start/rejoin-token.ts";

@@ -80,6 +80,8 @@ const COLUMNS = [
   ["-", "on", "any"],
 ];
 
+const COMBINATIONS = COLUMNS.reduce((all, values) => all.flatMap((some) => values.map((v) => [...some, v])), [[]]);
+
 const ROWS = TABLE.trim()
   .split(/\n+/)
   .slice(1)
@@ -105,7 +107,8 @@ function decide([holds, joining, clusterState, peers, discovery, join, restore, 
     force: { "-": "off", on: "on", any: "ignore-quorum" }[force],
   };
   const log = LOGS[holds] && { holds: "log", isNew: false, isJoining: joining === "yes", ...LOGS[holds] };
-  const directory: Directory = { root: "/data", wal: "/wal", holds, ...log };
+  const traces = { paths: ["/old/member/wal"], meant: "/old" };
+  const directory: Directory = { root: "/data", wal: "/wal", holds, traces, ...log };
   const start = decideStart(flags, directory);
   if (start instanceof StartError) return `${start.code}: ${start.message}`;
   const way = [start.kind, ...Object.keys(start).filter((key) => start[key] === true)].join(" ");
@@ -114,10 +117,17 @@ function decide([holds, joining, clusterState, peers, discovery, join, restore, 
 }
 
 describe("control/start/decide", () => {
+  it("decides beside traces of data as for an empty directory, except that it never bootstraps", () => {
+    for (const [, ...values] of COMBINATIONS.filter((all) => all[0] === "nothing" && isPossible(all))) {
+      const [empty, traces] = ["nothing", "traces"].map((holds) => decide([holds, ...values]));
+      if (/^bootstrap(?!-)/.test(empty)) assert.match(traces, /^BadData: .*meant --data-dir=\/old; to start empty/);
+      else assert.equal(traces, empty);
+    }
+  });
+
   it("decides every combination of flags and directories as the table says", () => {
-    const combinations = COLUMNS.reduce((all, values) => all.flatMap((some) => values.map((v) => [...some, v])), [[]]);
     const unused = new Set(ROWS);
-    for (const values of combinations.filter(isPossible)) {
+    for (const values of COMBINATIONS.filter(isPossible)) {
       const rows = ROWS.filter(({ patterns }) => patterns.every((pattern, i) => pattern.test(values[i])));
       for (const row of rows) unused.delete(row);
       // The table has only a part of each error's message.

@@ -35,12 +35,22 @@ export type Directory = { readonly root: string; readonly wal: string } & Conten
 
 export type Contents =
   | { readonly holds: "nothing" }
+  /** There is no data where a member keeps it, but there are clear traces of some. */
+  | { readonly holds: "traces"; readonly traces: Traces }
   | LogContents
   /** There is a backend or a snapshot, but no log. */
   | { readonly holds: "only-backend" | "only-snapshot" }
   /** `quorate snapshot restore` or `quorate export` was interrupted while it wrote this directory. */
   | { readonly holds: "unfinished-restore" | "unfinished-export" }
   | { readonly holds: "etcd-proxy" };
+
+export type Traces = {
+  /** The folders of misplaced data, or with `isRemnant` the files that are left of lost data. */
+  readonly paths: readonly string[];
+  readonly isRemnant?: boolean;
+  /** The --data-dir with which the member would find the data, if there is one. */
+  readonly meant?: string | undefined;
+};
 
 type LogContents = {
   readonly holds: "log";
@@ -58,7 +68,11 @@ export type OwnLog = Pick<StoredLog, "snapshot" | "entries"> & {
   readonly clusterId: bigint;
 };
 
-export type Start = Way & { readonly force: Force };
+export type Start = Way & {
+  readonly force: Force;
+  /** The start fails with this error if its way continues as `bootstrap`. */
+  readonly ifBootstrap?: StartError;
+};
 
 /** The first two ways are for a directory with a log, and the others for an empty one. */
 type Way =
@@ -108,7 +122,13 @@ export function decideStart(flags: StartFlags, directory: Directory): Start | St
     case "log":
       return { ...wayWithLog(flags, directory), force: forceOf(flags, directory) };
     case "nothing":
-      return { ...wayWithoutData(flags), force: { kind: flags.force === "off" ? "off" : "ignored" } };
+      return startWithoutData(flags);
+    case "traces": {
+      // A member that joins or restores gets data, so only a bootstrap would serve an empty store.
+      const start = startWithoutData(flags);
+      const refusal = emptyByMistake(directory.root, directory.traces);
+      return start.kind === "bootstrap" ? refusal : { ...start, ifBootstrap: refusal };
+    }
     case "only-backend":
       return logIsMissing(directory, "backend");
     case "only-snapshot":
@@ -126,6 +146,10 @@ function wayWithLog({ clusterState, discovers, joinsAs }: StartFlags, { isJoinin
   if (isJoining && joinsAs !== undefined) return { kind: "resume-join" };
   // Discovery is never repeated, so a member that used it no longer knows the initial members.
   return { kind: "restart", mayBootstrap: clusterState === "new" && !discovers };
+}
+
+function startWithoutData(flags: StartFlags): Start {
+  return { ...wayWithoutData(flags), force: { kind: flags.force === "off" ? "off" : "ignored" } };
 }
 
 function wayWithoutData({ clusterState, hasInitialPeers, discovers, joinsAs, restores }: StartFlags): Way {
@@ -156,6 +180,18 @@ function forceOf({ force }: StartFlags, { isNew, stored }: LogContents): Force {
 function logIsMissing({ root, wal }: Directory, what: string): StartError {
   const advice = `if the log is elsewhere, set --wal-dir; if it is lost, ${REPLACE_MEMBER}`;
   return new StartError("BadData", `${root} holds a ${what}, but there is no log in ${wal}; ${advice}`);
+}
+
+function emptyByMistake(root: string, { paths, isRemnant, meant }: Traces): StartError {
+  const found = paths.join(" and ");
+  const advice = isRemnant
+    ? `a member has had data here, as ${found} shows; check --data-dir and its volume, restore a backup, or ${REPLACE_MEMBER}`
+    : `a member's data is in ${found}; ` +
+      (meant === undefined
+        ? `move it with its other files into ${root}/member`
+        : `you probably meant --data-dir=${meant}`);
+  const onPurpose = `to start empty on purpose, use another directory, or move away ${found}`;
+  return new StartError("BadData", `${root} would start empty, but ${advice}; ${onPurpose}`);
 }
 
 function unfinished({ root }: Directory, what: string, command: string): StartError {

@@ -20,7 +20,7 @@ import {
 } from "@quorate/control";
 import { replaceFile } from "@quorate/files";
 import { type DataDir, dataDir } from "@quorate/storage";
-import { textAfterFailure } from "./node-record-file.ts";
+import { readRecordFile, textAfterFailure } from "./node-record-file.ts";
 
 const NAME = "history.json";
 
@@ -42,6 +42,11 @@ export async function checkWalHistory(dir: DataDir): Promise<void> {
     `${dir.root} holds ${describeHistory(data)}, but ${dir.wal} holds ${describeHistory(wal)}; ` +
       "keep both, and start the member with a --data-dir and a --wal-dir of the same history",
   );
+}
+
+/** Lists the copies of `history.json` that have an ID. Only a member that has been part of a cluster writes one. */
+export function filesOfKnownHistory(dir: DataDir): string[] {
+  return pathsOf(dir).filter((path) => parseHistoryFile(readRecordFile(path) ?? "")?.kind === "known");
 }
 
 /** Writes `history.json` atomically and durably. */

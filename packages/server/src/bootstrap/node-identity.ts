@@ -46,6 +46,7 @@ type Context = {
   readonly deps: StartDeps;
   /** The version to advertise, unless a running cluster has another. */
   readonly version: string | undefined;
+  readonly ifBootstrap: Start["ifBootstrap"];
 };
 
 /**
@@ -99,6 +100,7 @@ async function discover(context: Context): Promise<Context> {
 }
 
 async function bootstrap(context: Context): Promise<Identity> {
+  if (context.ifBootstrap !== undefined) throw context.ifBootstrap;
   const plan = await planFounders(context);
   await verifyFirstStart({ client: context.deps.client, id: plan.id, others: plan.members }, true);
   return founderOf(plan, context.version);

@@ -1,10 +1,56 @@
 import assert from "node:assert/strict";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
 import { describe, it } from "node:test";
+import { formatHistoryFile } from "@quorate/control";
+import { dataDir } from "@quorate/storage";
+import { tempFolder } from "@quorate/testkit";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
-import { startFlagsOf } from "./node-start-facts.ts";
+import { inspectDataDir, startFlagsOf } from "./node-start-facts.ts";
+
+const WAL = "wal/0000000000000000-0000000000000000.wal";
+const BEGUN = { origin: "bootstrap", since: "2027-01-01T00:00:00.000Z" };
+
+/** Returns what the member m1 finds in the directory `root`, if there is only this file. */
+function inspect(root: string, file: string, content = ""): string {
+  const top = tempFolder();
+  mkdirSync(dirname(join(top, file)), { recursive: true });
+  writeFileSync(join(top, file), content);
+  const { holds, traces } = inspectDataDir(dataDir(join(top, root)), "m1", { force: "off" }, false).directory;
+  return traces?.meant === undefined ? holds : `meant ${relative(top, traces.meant)}`;
+}
 
 describe("server/bootstrap/node-start-facts", () => {
+  it("finds the data that a wrong --data-dir or a slip of mv or cp has misplaced", () => {
+    assert.equal(inspect("data/member", `data/member/${WAL}`), "meant data");
+    assert.equal(inspect("data/member/", "data/member/snap/db"), "meant data");
+    assert.equal(inspect("data", `data/${WAL}`), "traces");
+    for (const child of ["member", "data", "m1", "m1.etcd"])
+      assert.equal(inspect("data", `data/${child}/member/${WAL}`), `meant data/${child}`);
+    assert.equal(
+      inspect("data", "data/member/history.json", formatHistoryFile({ kind: "known", id: 1n, holders: [], ...BEGUN })),
+      "traces",
+    );
+  });
+
+  it("finds no trace in siblings, backups, data that was moved aside, or a first start that was killed", () => {
+    const aside = ["member.removed", "member.before-restore-1", "member.old", "lost+found", "backup/member"];
+    const others = [
+      "m2/member",
+      "m2.etcd/member",
+      "restore-from.tmp/staged-1-2-3",
+      "../m2/member",
+      "../data.old/member",
+    ];
+    for (const folder of [...aside, ...others])
+      assert.equal(inspect("data", `data/${folder}/${WAL}`), "nothing", folder);
+    for (const file of ["wal/other.wal", "snap/notes", "backend/main.ts", "member/wal/0.tmp", "snapshot.db"])
+      assert.equal(inspect("data", `data/${file}`), "nothing", file);
+    for (const text of ["", formatHistoryFile({ kind: "learning" }), formatHistoryFile({ kind: "new", ...BEGUN })])
+      assert.equal(inspect("data", "data/member/history.json", text), "nothing", text);
+  });
+
   it("has initial peers only as one of several members of --initial-cluster", () => {
     const hasPeers = (...flags: string[]): boolean =>
       startFlagsOf(readConfig(["--join=a:1", "--name=a", ...flags], {}, createConfigHost("0.0.0")).config)

@@ -7,6 +7,7 @@ import type { Config } from "../config/config.ts";
 import { type EtcdBackend, findEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
 import { hasJoinRecord } from "../join/node-join-record.ts";
 import { hasSnapshots, UNFINISHED_EXPORT, UNFINISHED_RESTORE } from "./node-data-checks.ts";
+import { findTraces } from "./node-traces.ts";
 
 export type FoundData = {
   readonly directory: Directory;
@@ -28,10 +29,11 @@ export function startFlagsOf(config: Config): StartFlags {
 }
 
 /**
+ * @param name the member's name.
  * @param hadLog whether the directory had a WAL when this start began.
  * @throws StartError `BadData` if etcd's backend is damaged; StorageError.
  */
-export function inspectDataDir(dir: DataDir, { force }: StartFlags, hadLog: boolean): FoundData {
+export function inspectDataDir(dir: DataDir, name: string, { force }: StartFlags, hadLog: boolean): FoundData {
   const found = (contents: Contents, etcd?: EtcdBackend): FoundData => ({
     directory: { root: dir.root, wal: dir.wal, ...contents },
     etcd,
@@ -44,7 +46,9 @@ export function inspectDataDir(dir: DataDir, { force }: StartFlags, hadLog: bool
     return found({ holds: "log", isNew: !hadLog, isJoining: hasJoinRecord(dir), stored }, etcd);
   }
   if (etcd !== undefined || findBackend(dir) !== undefined) return found({ holds: "only-backend" });
-  return found({ holds: hasSnapshots(dir) ? "only-snapshot" : "nothing" });
+  if (hasSnapshots(dir)) return found({ holds: "only-snapshot" });
+  const traces = findTraces(dir, name);
+  return found(traces === undefined ? { holds: "nothing" } : { holds: "traces", traces });
 }
 
 export function hasLogIn(dir: DataDir): boolean {

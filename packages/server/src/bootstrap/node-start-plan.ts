@@ -80,7 +80,7 @@ export async function planStart(
 async function decide(config: Config, dir: DataDir, deps: StartDeps, hadLog: boolean): Promise<Decided> {
   const flags = startFlagsOf(config);
   for (;;) {
-    const { directory, etcd } = inspectDataDir(dir, flags, hadLog);
+    const { directory, etcd } = inspectDataDir(dir, config.name, flags, hadLog);
     const start = decideStart(flags, directory);
     if (start instanceof StartError) throw start;
     const hasLog = directory.holds === "log";
@@ -91,7 +91,7 @@ async function decide(config: Config, dir: DataDir, deps: StartDeps, hadLog: boo
       hasLog && left === undefined
         ? undefined
         : await claimInDirectory(config.advertiseVersion, left, { dir, peerClient: deps.client });
-    const identity = await findIdentity(start, { config, dir, deps, version });
+    const identity = await findIdentity(start, { config, dir, deps, version, ifBootstrap: start.ifBootstrap });
     if (identity !== "restored") return { identity, force: start.force };
   }
 }

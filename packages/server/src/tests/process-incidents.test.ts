@@ -66,7 +66,7 @@ describe("server/process-incidents", { concurrency: 2 }, () => {
     await cluster.boot(member);
     await member.ended();
     assert.equal(readFileSync(record, "utf8"), "{damaged");
-    for (const name of ["snap", "backend"]) remove(name);
+    for (const name of ["snap", "backend", "history.json"]) remove(name);
     await start();
     assert.deepEqual([await stops(), existsSync(record)], [0, false]);
   });

@@ -19,7 +19,7 @@ import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { get, LabMember, pairs, put, SERVER_MAIN, spawnMember, suiteCluster, urlOf } from "@quorate/harness";
 import { ClusterService, KVService } from "@quorate/proto";
-import { type Exit, etcdBinary, freePort, skipWithoutEtcd, skipWithoutLinux } from "@quorate/testkit";
+import { type Exit, etcdBinary, freePort, skipWithoutEtcd, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { UNFINISHED_RESTORE } from "../bootstrap/node-data-checks.ts";
 
 const FAILED = 1;
@@ -188,6 +188,24 @@ describe("server/process-refusals", () => {
     const dataDir = copyOfUsed("lost-log");
     for (const path of segmentsOf(dataDir)) rmSync(path);
     await refusesUnchanged(dataDir, /lost-log/);
+  });
+
+  it("refuses to start empty beside a member's data, and names the path that was meant", async () => {
+    const inner = join(copyOfUsed("inner"), "member");
+    await refusesUnchanged(
+      inner,
+      /inner\/member\/wal.*probably meant --data-dir=[^ ]*\/inner;.*start empty on purpose/,
+    );
+    const left = copyOfUsed("only-history");
+    for (const name of ["wal", "snap", "backend"]) rmSync(join(left, "member", name), { recursive: true });
+    await refusesUnchanged(left, /start empty on purpose.*member\/history\.json/);
+    // Without a backup, --restore-from would start a new cluster.
+    await refuses([...flagsFor(left), `--restore-from=${tempFolder()}`], /start empty on purpose/);
+    rmSync(join(left, "member/history.json"));
+    const member = new LabMember({ name: "m1", ...ports, dataDir: left }, "spawned");
+    await member.start([`--initial-cluster=m1=${member.peerUrl}`]);
+    await member.ready();
+    await member.stop();
   });
 
   it("refuses a backend that is cut short", async () => {
