@@ -1,5 +1,6 @@
 /** Runs a one-shot command in this process, and handles its help, errors, progress output and exit code. */
 import { messageOf } from "@quorate/base";
+import { denialAdvice } from "@quorate/files";
 import { type EarlyExit, errorText, refuse } from "@quorate/flags";
 import { Progress } from "@quorate/telemetry";
 
@@ -22,5 +23,5 @@ function describe(error: unknown): string {
   const message = messageOf(error);
   return message.includes("uv_cwd")
     ? "the working directory has been deleted: leave it, or give absolute paths"
-    : message;
+    : message + denialAdvice(error);
 }

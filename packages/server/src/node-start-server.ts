@@ -7,6 +7,7 @@
  */
 import type { AuditLog } from "@quorate/api";
 import { assert } from "@quorate/base";
+import { denialAdvice } from "@quorate/files";
 import { createNodeDisk, hasWal } from "@quorate/storage";
 import { RecentWarnings } from "@quorate/telemetry";
 import { type OpenedAudit, openAudit } from "./audit/node-audit.ts";
@@ -42,8 +43,16 @@ export async function startServer(config: Config, given: ServerDeps): Promise<Ru
     return server;
   } catch (error) {
     await audit?.close();
-    throw error;
+    throw withDenialAdvice(error, config);
   }
+}
+
+/** Extends the message in place, so that the error keeps its class and its code. */
+function withDenialAdvice(error: unknown, config: Config): unknown {
+  const { root, wal } = dataDirOf(config);
+  const advice = denialAdvice(error, [root, wal]);
+  if (advice !== "" && error instanceof Error) error.message += advice;
+  return error;
 }
 
 class RepairingServer implements RunningServer {
@@ -154,7 +163,7 @@ class RepairingServer implements RunningServer {
     server.ended
       .then((end) => (end.kind === "removed" && this.#rejoin ? this.#rejoin.afterRemoval(server.member) : end))
       .then((end) => (end.kind === "failed" ? this.#open(end.error) : this.#resolveEnded(end)))
-      .catch((error: unknown) => this.#resolveEnded({ kind: "failed", error }));
+      .catch((error: unknown) => this.#resolveEnded({ kind: "failed", error: withDenialAdvice(error, this.#config) }));
   }
 
   #end(exit: Exit): void {

@@ -7,7 +7,7 @@ import { mkdirSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { assert, hasCode, messageOf } from "@quorate/base";
-import { isDenied, pathExists } from "@quorate/files";
+import { denialAdvice, isDenied, pathExists } from "@quorate/files";
 import { findEtcdBackend } from "@quorate/server";
 import {
   type DataDir,
@@ -145,7 +145,7 @@ function tryReadLog(dir: DataDir): StoredLog | string {
   try {
     return readStoredLog(dir);
   } catch (error) {
-    return messageOf(error);
+    return messageOf(error) + denialAdvice(error);
   }
 }
 

@@ -18,6 +18,5 @@ export function readRecordFile(path: string): string | undefined {
  */
 export function textAfterFailure(path: string, error: unknown): "" | undefined {
   if (!isDenied(error)) return hasCode(error, "ENOENT") ? undefined : "";
-  const advice = "the data directory and all its files must belong to the member's user";
-  throw new StorageError("BadDataDir", `cannot read ${path}: ${messageOf(error)}; ${advice}`, { path }, error);
+  throw new StorageError("BadDataDir", `cannot read ${path}: ${messageOf(error)}`, { path }, error);
 }

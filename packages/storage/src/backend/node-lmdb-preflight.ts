@@ -39,14 +39,15 @@ export function attempt<T>(path: string, operation: () => T): T {
   try {
     return operation();
   } catch (error) {
-    const message = `${path} cannot be opened: ${messageOf(error)}; ${remedyFor(error)}`;
+    const message = `${path} cannot be opened: ${messageOf(error)}${remedyFor(error)}`;
     throw new StorageError("IoFailed", message, { path }, error);
   }
 }
 
 function remedyFor(error: unknown): string {
-  if (hasCode(error, "EACCES") || hasCode(error, "EPERM"))
-    return "give the member's user permission to read and write it (chown or chmod)";
-  if (hasCode(error, "EMFILE") || hasCode(error, "ENFILE")) return "raise the limit of open files (ulimit -n)";
-  return "check that its disk is writable, has free space and is not failing";
+  // The member or command adds the remedy to every EACCES, with `denialAdvice`.
+  if (hasCode(error, "EACCES")) return "";
+  if (hasCode(error, "EPERM")) return "; give the member's user permission to read and write it (chown or chmod)";
+  if (hasCode(error, "EMFILE") || hasCode(error, "ENFILE")) return "; raise the limit of open files (ulimit -n)";
+  return "; check that its disk is writable, has free space and is not failing";
 }
