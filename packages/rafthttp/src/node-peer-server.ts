@@ -1,7 +1,7 @@
 /** Creates the HTTP/1.1 server for a peer URL, with or without TLS. Its timeouts and limits are all set explicitly. */
 import * as http from "node:http";
 import type { Socket } from "node:net";
-import { type AcceptorOptions, CERTIFICATE_ONLY, guardHttp, type HandshakeOptions, handshakeOf } from "@quorate/tls";
+import { type AcceptorOptions, guardHttp, type HandshakeOptions, handshakeOf } from "@quorate/tls";
 import { withInquiries } from "./node-long-requests.ts";
 import { checkPeerNames } from "./node-peer-names.ts";
 import type { TlsOptions } from "./tls-options.ts";
@@ -55,7 +55,7 @@ function secured(tls: TlsOptions): HandshakeOptions {
   const { cert, key, ca, minVersion, maxVersion, ciphers, clientCertAuth: requestCert } = tls;
   const options = { cert, key, ca, minVersion, maxVersion, ciphers, requestCert };
   const handshake = {
-    ...handshakeOf(options, [CERTIFICATE_ONLY, "http/1.1"], tls.renewed?.serving),
+    ...handshakeOf(options, ["http/1.1"], tls.renewed?.serving),
     rules: tls.rules,
     onDenied: tls.onDenied,
   };

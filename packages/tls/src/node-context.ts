@@ -19,7 +19,7 @@ import {
 } from "node:tls";
 import { isNamed, parseSubjectAltName } from "./certificate-names.ts";
 import type { CertificateRules } from "./node-certificate-rules.ts";
-import type { HandshakeOptions } from "./node-handshake.ts";
+import { CERTIFICATE_ONLY, type HandshakeOptions } from "./node-handshake.ts";
 import { readKeyPair } from "./node-key-pair.ts";
 import { systemCas } from "./node-system-cas.ts";
 import { certificatesIn } from "./pem.ts";
@@ -45,7 +45,7 @@ export function handshakeOf(
   protocols: readonly string[],
   source?: CredentialSource,
 ): HandshakeOptions {
-  const ALPNProtocols = [...protocols];
+  const ALPNProtocols = protocols.length === 0 ? [] : [CERTIFICATE_ONLY, ...protocols];
   if ("context" in tls) return { ...tls, settings: { ...tls.settings, ALPNProtocols } };
   const asksClients = tls.requestCert === true && tls.rejectUnauthorized !== false;
   return { context: serverContexts(tls, asksClients, source), asksClients, settings: { ALPNProtocols, ...tls } };

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
+import { createServer as createHttpServer } from "node:http";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { createServer, type Server } from "node:tls";
 import { createLogger } from "@quorate/telemetry";
 import { createCertificateAuthority, DnsServer, freePort, listenOnLoopback, tempFolder } from "@quorate/testkit";
-import { newSrvLookup } from "@quorate/tls";
+import { guardHttp, handshakeOf, newSrvLookup } from "@quorate/tls";
 import type { Discovery } from "../start-command.ts";
 import { formatEndpoint } from "./endpoint-list.ts";
 import { discoverEndpoints } from "./node-discover.ts";
@@ -30,10 +31,10 @@ function record(port: number, priority = 0): { name: string; port: number; prior
   return { name: "localhost", port, priority, weight: 1 };
 }
 
-async function discover(options: Partial<Discovery>): Promise<string[]> {
+async function discover(options: Partial<Discovery>, { address } = dns): Promise<string[]> {
   const discovery = { domain: DOMAIN, serviceName: "", isInsecure: false, trustedCaFile: undefined, ...options };
   const logger = createLogger({ level: "info", format: "json" }, { sink: { write: () => {} }, wallMs: Date.now });
-  const found = await discoverEndpoints(discovery, { lookup: newSrvLookup([dns.address]), logger });
+  const found = await discoverEndpoints(discovery, { lookup: newSrvLookup([address]), logger });
   return found.map(formatEndpoint).sort();
 }
 
@@ -74,6 +75,22 @@ describe("proxy/gateway/node-discover", () => {
     for (const domain of [DOMAIN, `${DOMAIN}.`]) {
       assert.deepEqual(await discover({ domain, trustedCaFile }), at(ports.domain));
     }
+  });
+
+  it("causes no rejection at a member that requires client certificates", async (t) => {
+    const tls = { ...ours.issue("member", { hosts: [DOMAIN], ipv4: [] }), ca: ours.ca, requestCert: true };
+    const [member, rejections] = [createHttpServer(), []];
+    const bounds = { maxConnections: 9, maxNewcomers: 9, handshakeTimeoutMs: 60_000 };
+    const onRefused = (_address, why) => rejections.push(why);
+    guardHttp(member, { ...bounds, secure: handshakeOf(tls, ["h2", "http/1.1"]), onRefused });
+    const port = await listenOnLoopback(member);
+    t.after(() => member.close());
+    const closed = new Promise((resolve) => member.on("connection", (raw) => raw.on("close", resolve)));
+    const own = await DnsServer.start({ [`_etcd-client-ssl._tcp.${DOMAIN}`]: [record(port)] });
+    t.after(() => own.close());
+    const found = await discover({ trustedCaFile }, own);
+    await closed;
+    assert.deepEqual([found, rejections], [at(port), []]);
   });
 
   it("asks for the service with its suffix", async () => {

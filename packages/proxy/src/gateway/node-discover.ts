@@ -8,7 +8,7 @@ import type { Socket } from "node:net";
 import { connect } from "node:tls";
 import { messageOf } from "@quorate/base";
 import type { StructuredLogger } from "@quorate/telemetry";
-import { clientOptions, findClientRecords, type SrvLookup } from "@quorate/tls";
+import { CERTIFICATE_ONLY, clientOptions, findClientRecords, type SrvLookup } from "@quorate/tls";
 import type { Discovery } from "../start-command.ts";
 import { type Endpoint, formatEndpoint } from "./endpoint-list.ts";
 import { dial } from "./node-dial.ts";
@@ -75,10 +75,13 @@ function handshakeFor({ domain, trustedCaFile }: Discovery): Handshake | undefin
   if (trustedCaFile === undefined) return undefined;
   const trust = clientOptions({ ca: readFileSync(trustedCaFile, "utf8") });
   const servername = domain.replace(/\.$/, "");
+  // We have no client certificate, and a member would log that. Members of etcd choose one of the other protocols.
+  const ALPNProtocols = [CERTIFICATE_ONLY, "h2", "http/1.1"];
   return (socket) =>
     new Promise((resolve, reject) => {
-      const secured = connect({ socket, servername, ...trust }, resolve);
+      // Close gracefully, because with TLS 1.3 our last handshake message is still unsent.
+      const secured = connect({ socket, servername, ALPNProtocols, ...trust }, () => secured.end(() => resolve()));
       secured.setTimeout(HANDSHAKE_MS, () => secured.destroy(new Error("TLS handshake timed out")));
-      secured.on("error", reject);
+      secured.on("error", (error) => (secured.authorized ? resolve() : reject(error)));
     });
 }

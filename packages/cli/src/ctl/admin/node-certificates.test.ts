@@ -35,7 +35,7 @@ describe("cli/ctl/admin/node-certificates", () => {
       const tls = { ...authority.issue("server"), ca: authority.ca, requestCert: true, maxVersion };
       const events = [];
       const server = createHttpServer().on("request", () => events.push("request"));
-      const secure = handshakeOf(tls, [CERTIFICATE_ONLY, "http/1.1"]);
+      const secure = handshakeOf(tls, ["http/1.1"]);
       const bounds = { maxConnections: 9, maxNewcomers: 9, handshakeTimeoutMs: 60_000 };
       guardHttp(server, { ...bounds, secure, onRefused: (_address, why) => events.push(why) });
       t.after(() => server.close());
