@@ -7,7 +7,12 @@ const EXIT_FAILED = 1;
 const CALLER = "server/node-run.ts";
 
 /** The process's log and its exit function. `exit` is passed in because only main files may call `process.exit`. */
-export type ProcessHost = { readonly log: NodeLog; readonly exit: (code: number) => never };
+export type ProcessHost = {
+  readonly log: NodeLog;
+  readonly exit: (code: number) => never;
+  /** Called first on every SIGINT and SIGTERM. */
+  readonly onStopRequest?: () => void;
+};
 
 /** Go's names for these signals, as they appear in etcd's log. */
 const SIGNAL_WORDS = { SIGINT: "interrupt", SIGTERM: "terminated" } as const;
@@ -17,10 +22,12 @@ const SIGNAL_WORDS = { SIGINT: "interrupt", SIGTERM: "terminated" } as const;
  * removed from the cluster. If a signal stopped the member, the process dies from the same signal. A supervisor then
  * sees 128 plus the signal's number.
  */
-export async function runToEnd(server: RunningServer, { log, exit }: ProcessHost, signals: StopSignals): Promise<void> {
+export async function runToEnd(server: RunningServer, host: ProcessHost, signals: StopSignals): Promise<void> {
+  const { log, exit, onStopRequest } = host;
   const logger = log.logger.from(CALLER);
   let received: NodeJS.Signals | undefined;
   signals.onNext((signal) => {
+    onStopRequest?.();
     received = signal;
     logger.info("received signal; shutting down", { signal: SIGNAL_WORDS[signal] });
     server.stop();
@@ -50,8 +57,9 @@ export function failOnUncaught({ log: { logger }, exit }: ProcessHost): void {
  * Handles SIGINT and SIGTERM. During startup a signal ends the process at once. After `runToEnd` has been called, the
  * first signal stops the member gracefully, and a second signal ends the process at once.
  */
-export function exitOnSignals({ log, exit }: ProcessHost): StopSignals {
+export function exitOnSignals({ log, exit, onStopRequest }: ProcessHost): StopSignals {
   return new StopSignals((signal) => {
+    onStopRequest?.();
     log.flush();
     endBySignal(signal, exit);
   });

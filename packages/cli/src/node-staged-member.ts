@@ -5,7 +5,8 @@
 import { readdirSync, rmdirSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { pathExists } from "@quorate/files";
-import { createNodeDisk, type DataDir, dataDir, LOCK_NAME, lockDataDir } from "@quorate/storage";
+import { lockMemberDir } from "@quorate/server";
+import { createNodeDisk, type DataDir, dataDir, LOCK_NAME } from "@quorate/storage";
 import { removeTree } from "./node-temp-file.ts";
 import { withCleanUpOnExit } from "./node-termination.ts";
 
@@ -33,7 +34,7 @@ export async function createMemberDir<T>(
   fill: (dir: DataDir) => Promise<T>,
 ): Promise<T> {
   const removals = [root, ...(walDir === undefined ? [] : [walDir])].map(prepareUndo);
-  const lock = await lockDataDir(root);
+  const lock = await lockMemberDir(root, "command");
   const staging = dataDir(`${root}/${unfinished}`);
   const undo = (): void => {
     removeTree(staging.root);

@@ -4,6 +4,7 @@ import { printableLines, redactCommandLine, redactText } from "@quorate/flags";
 import {
   createConfigHost,
   type Notice,
+  noteRequestedStop,
   optimizeSooner,
   type RunningServer,
   readConfig,
@@ -41,7 +42,7 @@ async function main(): Promise<void> {
     return;
   }
   const logger = log.logger.from(CALLER);
-  const host: ProcessHost = { log, exit: (code) => process.exit(code) };
+  const host: ProcessHost = { log, exit: (code) => process.exit(code), onStopRequest: noteRequestedStop };
   failOnUncaught(host);
   const signals = exitOnSignals(host);
   const logNotice = ({ level, line, fields }: Notice): void => logger[level](line, fields);

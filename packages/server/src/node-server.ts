@@ -17,6 +17,7 @@ import { Metrics, RecentLogs, type RecentWarnings, SlowLog, type StructuredLogge
 import type { Denial } from "@quorate/tls";
 import { NodePasswords } from "./auth/node-passwords.ts";
 import { lostDiskDeps, undoFirstStart } from "./bootstrap/node-lost-disk.ts";
+import { giveFilesNow } from "./bootstrap/node-member-lock.ts";
 import { type CheckedStart, checkOpened } from "./bootstrap/node-opened-checks.ts";
 import { planStart, type StartPlan } from "./bootstrap/node-start-plan.ts";
 import type { Config } from "./config/config.ts";
@@ -177,6 +178,7 @@ class QuorateServer implements RunningServer {
       await member.etcdCopy.start();
       await this.#deps.beforeServing(plan.forced && member.raft.logBounds.last);
       await this.#deps.uncleanStops.recordStart(plan.hadLog !== true, this.#deps.logger);
+      giveFilesNow();
       member.start(inspector.recorder);
       this.#readyTimer = announceStart(member, this.#options, this.#deps.logger, () => {
         this.#ports.announce();

@@ -68,7 +68,7 @@ export { crc32 } from "./node-crc32.ts";
 export { newSha256, sha1 } from "./node-digests.ts";
 export { createNodeDisk } from "./node-disk.ts";
 export { checkRoomFor, freeBytes, freeBytesNow } from "./node-disk-room.ts";
-export { type DataDirLock, lockDataDir, lockDataDirForReading } from "./node-lock.ts";
+export { type DataDirLock, hasDiedWithLock, lockDataDir, lockDataDirForReading } from "./node-lock.ts";
 export { startThread } from "./node-start-thread.ts";
 export { readStorageOnThread, type StorageThreadOptions, startStorageThread } from "./node-storage-thread.ts";
 export { type LogSource, openLogSource, readStoredLog, type StoredLog } from "./node-stored-log.ts";

@@ -10,6 +10,7 @@ import {
   closeSync,
   constants,
   fstatSync,
+  ftruncateSync,
   mkdirSync,
   openSync,
   readdirSync,
@@ -28,12 +29,19 @@ import { type FileLock, lockByAddon, lockByCommand, shareByAddon } from "./node-
 /** A lock that was acquired. */
 export type DataDirLock = { readonly release: () => Promise<void> };
 
+export type HeldLock = DataDirLock & {
+  /** Tells `hasDiedWithLock` that it is no fault if this process ends without releasing the lock. It never throws. */
+  readonly markRequestedStop: () => void;
+};
+
 /**
  * The limit of attempts to take the lock. The previous holder removes the lock file when it releases the lock. If this
  * process opened the file just before that, it locks a deleted file and must try again.
  */
 const MAX_TRIES = 100;
 const FILE_MODE = 0o600;
+/** The lock file is empty, or has this size after a requested stop. A size can be set even on a full disk. */
+const MARKED_BYTES = 1;
 
 /**
  * Locks the directory, creating it if needed.
@@ -44,7 +52,7 @@ export async function lockDataDir(
   root: string,
   ways: readonly FileLock[] = [lockByAddon, lockByCommand],
   system: NodeJS.Platform = process.platform,
-): Promise<DataDirLock> {
+): Promise<HeldLock> {
   makeDurably(root);
   const name = platformOf(system).isLinux ? await bindLockSocket(root) : undefined;
   let fd: number | undefined;
@@ -67,7 +75,25 @@ export async function lockDataDir(
     await release();
     throw error;
   }
-  return { release };
+  resize(fd, 0);
+  return { release, markRequestedStop: () => resize(fd, MARKED_BYTES) };
+}
+
+/** Whether the last holder of the lock was killed or has crashed. Call it before locking. It never throws. */
+export function hasDiedWithLock(root: string): boolean {
+  try {
+    return statSync(join(root, LOCK_NAME)).size !== MARKED_BYTES;
+  } catch {
+    return false;
+  }
+}
+
+function resize(fd: number | undefined, bytes: number): void {
+  try {
+    if (fd !== undefined) ftruncateSync(fd, bytes);
+  } catch {
+    // The size is only evidence for a report.
+  }
 }
 
 /**
@@ -92,8 +118,8 @@ export async function lockDataDirForReading(root: string): Promise<DataDirLock> 
 function holdFile(root: string, ways: readonly FileLock[]): number | undefined {
   const path = join(root, LOCK_NAME);
   for (let tries = 0; tries < MAX_TRIES; tries++) {
-    // Windows cannot lock a file that is open only for appending.
-    const fd = openForLock(root, path, constants.O_RDWR | constants.O_CREAT);
+    // Windows cannot lock a file that is open only for appending. Root must not resize a file behind a link.
+    const fd = openForLock(root, path, constants.O_RDWR | constants.O_CREAT | constants.O_NOFOLLOW);
     const isHeld = firstOf(ways, fd);
     if (isHeld === true && isSameFile(path, fd)) return fd;
     closeSync(fd);

@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { formatBytes } from "@quorate/base";
 import { pathExists } from "@quorate/files";
-import { findEtcdBackend, writeEtcdBackend } from "@quorate/server";
+import { findEtcdBackend, lockMemberDir, writeEtcdBackend } from "@quorate/server";
 import {
   BboltImage,
   type BucketPairs,
@@ -18,7 +18,6 @@ import {
   findBackend,
   ImagePlanner,
   type ImageSource,
-  lockDataDir,
   mapBytes,
   openFileSource,
   openLmdbBackend,
@@ -37,7 +36,7 @@ export async function defragmentDirectory(root: string): Promise<string> {
   const dir = dataDir(root);
   // Check this first, because taking the lock would create the directory if its name is mistyped.
   if (!pathExists(dir.snap)) throw new Error(`${root} is not a member's data directory`);
-  const lock = await lockDataDir(root);
+  const lock = await lockMemberDir(root, "command");
   try {
     const [ours, etcds] = [findBackend(dir), findEtcdBackend(dir)?.path];
     // If both files are found, etcd has run after Quorate, and etcd's file is newer. Do not rewrite that file. If we

@@ -17,6 +17,7 @@ import { decodeWalMetadata } from "@quorate/proto";
 import {
   copyHistoryRecord,
   findEtcdBackend,
+  lockMemberDir,
   readEtcdBackend,
   UNFINISHED_EXPORT,
   writeEtcdBackend,
@@ -30,7 +31,6 @@ import {
   dataDir,
   hasWal,
   type LogSource,
-  lockDataDir,
   openFileSource,
   openLogSource,
   type Pair,
@@ -96,7 +96,7 @@ function checkDirs(source: DataDir, to: string): void {
 
 async function lock(dir: string): Promise<DataDirLock> {
   try {
-    return await lockDataDir(dir);
+    return await lockMemberDir(dir, "command");
   } catch (error) {
     if (!hasCode(error, "Locked")) throw error;
     throw badData(

@@ -1,10 +1,23 @@
-/** A file of another user is reported as unreadable. It is never treated as missing. */
+/**
+ * A file of another user is reported as unreadable, with its owner and the remedy. It is never treated as missing.
+ * A run as root leaves no such file.
+ */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { chmodSync, chownSync, cpSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  chownSync,
+  cpSync,
+  linkSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import { before, describe, it } from "node:test";
-import { LabMember, newPlace, SERVER_MAIN } from "@quorate/harness";
+import { LabMember, newPlace, runQuorate, SERVER_MAIN } from "@quorate/harness";
 import { etcdBinary, skipWithoutEtcd, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { Running } from "../testing/node-ctl.ts";
 
@@ -58,6 +71,9 @@ describe("cli/process-unreadable", { skip }, () => {
   for (const [name, unreadable, wordsFor] of [
     ["a start", /^member$/, start("--initial-cluster-state=existing")],
     ["a start", /backend.[\da-f]{16}$/, start()],
+    ["a start", /^member.wal$/, start()],
+    ["a start", /\.wal$/, start()],
+    ["a start", /^member.snap$/, start()],
     ["a start", /repair.json$/, start()],
     ["a start", /history.json$/, start()],
     ["a start", /db.lmdb$/, start()],
@@ -87,10 +103,75 @@ describe("cli/process-unreadable", { skip }, () => {
       const { code, err } = await running.ended;
       const last = err.trim().split("\n").at(-1);
       assert.match(last, /EACCES|permission denied/i);
-      assert.ok(last.includes(path), last);
+      assert.ok(last.includes(`${path} belongs to user 0`), last);
+      assert.match(last, /this process runs as user 65534.*chown/);
       assert.doesNotMatch(err, /--replace/);
       assert.equal(code, 1);
       assert.deepEqual(names(), stored);
     });
   }
+
+  it("names the remedy for a volume that it cannot write, and never a chown of the volume's parent", async () => {
+    const volume = join(home, "volume");
+    mkdirSync(volume, 0o755);
+    for (const [dir, remedy] of [
+      [volume, `\`chown -R 65534:65534 ${volume}\``],
+      [`${volume}/data`, `\`install -d -m 700 -o 65534 -g 65534 ${volume}/data\``],
+    ]) {
+      const { err } = await new Running([...AS_NOBODY, ...start()(dir)], {}).ended;
+      assert.ok(err.includes(`${volume} belongs to user 0`) && err.includes(remedy), err);
+    }
+  });
+
+  describe("after a run as root", () => {
+    const rootsIn = (dir: string): string[] =>
+      execFileSync("find", [dir, "-user", "0", "-printf", "%P "], { encoding: "utf8" }).split(" ").slice(0, -1).sort();
+
+    function ownedCopy(): string {
+      const dir = join(tempFolder(), "data");
+      cpSync(member.place.dataDir, dir, { recursive: true });
+      execFileSync("chown", ["-R", "65534:65534", dirname(dir)]);
+      return dir;
+    }
+
+    it("the owner starts the member, whether root's run was stopped or killed", async (t) => {
+      const dataDir = ownedCopy();
+      const asRoot = new LabMember({ ...member.place, dataDir }, "spawned");
+      await asRoot.serveFor(t, ["--force-new-cluster", "--peer-auto-tls"]);
+      await asRoot.stop();
+      assert.deepEqual(rootsIn(dataDir), []);
+      await asRoot.serveFor(t, ["--etcd-copy=continuous"]);
+      writeFileSync(join(dataDir, "member/snap/later"), "");
+      await asRoot.wait("a later file is the owner's", () => rootsIn(dataDir).length === 0 || undefined);
+      await asRoot.kill();
+      await new LabMember(asRoot.place, "spawned", [...AS_NOBODY, SERVER_MAIN]).serveFor(t);
+    });
+
+    it("root keeps its own files, and those behind links", async (t) => {
+      const [dataDir, outside] = [ownedCopy(), tempFolder()];
+      for (const dir of [dataDir, outside]) writeFileSync(join(dir, "secret"), "");
+      symlinkSync(outside, join(dataDir, "member/folder"));
+      symlinkSync(join(outside, "secret"), join(dataDir, "member/file"));
+      linkSync(join(outside, "secret"), join(dataDir, "member/hard"));
+      await (await new LabMember({ ...member.place, dataDir }, "spawned").serveFor(t)).stop();
+      assert.deepEqual(
+        [rootsIn(dataDir), rootsIn(outside)],
+        [
+          ["member/hard", "secret"],
+          ["", "secret"],
+        ],
+      );
+    });
+
+    it("a restore and an export into the owner's empty directory are the owner's", () => {
+      const dir = ownedCopy();
+      for (const words of [restore(dir).slice(1), ["export", `--data-dir=${dir}`, `--to=${dir}.new`]]) {
+        mkdirSync(`${dir}.new`);
+        chownSync(`${dir}.new`, 65534, 65534);
+        const { status, stderr } = runQuorate(...words);
+        assert.deepEqual([status, rootsIn(dirname(dir))], [0, []], stderr);
+        rmSync(`${dir}.new`, { recursive: true });
+      }
+    });
+  });
 });

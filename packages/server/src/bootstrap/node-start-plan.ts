@@ -8,14 +8,7 @@ import { mkdirSync } from "node:fs";
 import { StartError } from "@quorate/base";
 import { decideStart, type Force, LEARNING } from "@quorate/control";
 import { pathExists } from "@quorate/files";
-import {
-  checkAddressSpaceForMember,
-  type DataDir,
-  type DataDirLock,
-  dataDir,
-  findBackend,
-  lockDataDir,
-} from "@quorate/storage";
+import { checkAddressSpaceForMember, type DataDir, type DataDirLock, dataDir, findBackend } from "@quorate/storage";
 import type { Config } from "../config/config.ts";
 import type { FirstStart } from "../member/node-open-member.ts";
 import { Staging } from "../restore/node-staging.ts";
@@ -23,6 +16,7 @@ import { checkFreeSpace, foreignFilesIn, permissionProblem } from "./node-data-c
 import { type ForceClaim, recordStart, verifyForcedStart, verifyIgnoredFlag } from "./node-forced-start.ts";
 import { checkWalHistory, removeHistoryRecord, writeHistoryRecord } from "./node-history-file.ts";
 import { findIdentity, type Identity, type StartDeps } from "./node-identity.ts";
+import { lockMemberDir } from "./node-member-lock.ts";
 import { hasLogIn, inspectDataDir, startFlagsOf } from "./node-start-facts.ts";
 import { claimInDirectory } from "./node-stored-version.ts";
 
@@ -119,7 +113,7 @@ class DirectoryLocks implements DataDirLock {
   readonly #locks = new Map<string, DataDirLock>();
 
   async take(path: string): Promise<void> {
-    if (!this.#locks.has(path)) this.#locks.set(path, await lockDataDir(path));
+    if (!this.#locks.has(path)) this.#locks.set(path, await lockMemberDir(path, "member"));
   }
 
   readonly release = async (): Promise<void> => {

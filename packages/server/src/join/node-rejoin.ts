@@ -6,8 +6,9 @@ import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { messageOf, StartError } from "@quorate/base";
 import { confirmRemoval, RejoinToken, type RemovedMember } from "@quorate/control";
 import { replaceFile } from "@quorate/files";
-import { createNodeDisk, type DataDir, lockDataDir } from "@quorate/storage";
+import { createNodeDisk, type DataDir } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
+import { lockMemberDir } from "../bootstrap/node-member-lock.ts";
 import type { JoinConfig } from "../config/config.ts";
 import type { ServerEnd } from "../running-server.ts";
 import { withJoinRuntime } from "./node-joining.ts";
@@ -47,7 +48,7 @@ export class Rejoin {
   async afterRemoval(member: RemovedMember): Promise<ServerEnd> {
     await this.#recording;
     if (!this.#token.asksForRejoin) return { kind: "removed" };
-    const lock = await lockDataDir(this.#root);
+    const lock = await lockMemberDir(this.#root, "member");
     try {
       const doubt = await withJoinRuntime<string | undefined>(
         this.#join,

@@ -3,11 +3,11 @@
  * adds its own time to `member/unclean-stops.json`. That file is only evidence: a failure to read or write it never
  * prevents a start, and nothing else depends on it.
  */
-import { existsSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { messageOf } from "@quorate/base";
 import { replaceFile } from "@quorate/files";
-import { type DataDir, LOCK_NAME } from "@quorate/storage";
+import { type DataDir, hasDiedWithLock } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
 
 const FORMAT = 1;
@@ -23,8 +23,7 @@ export class UncleanStops {
   /** Create it before the directory is locked. */
   constructor(dir: DataDir) {
     this.#dir = dir;
-    // This must not throw. If the directory cannot be read, the start reports that itself.
-    this.#wasUnclean = existsSync(`${dir.root}/${LOCK_NAME}`);
+    this.#wasUnclean = hasDiedWithLock(dir.root);
   }
 
   /** The number of unclean stops in the last hour. */

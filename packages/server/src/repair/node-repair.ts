@@ -23,12 +23,12 @@ import {
   type DurableStorage,
   dataDir,
   importSnapshot,
-  lockDataDir,
   startStorageThread,
   withCallbacks,
 } from "@quorate/storage";
 import { ProcessReader, renderRepairingMetrics, type StructuredLogger } from "@quorate/telemetry";
 import { readHistoryRecord } from "../bootstrap/node-history-file.ts";
+import { lockMemberDir } from "../bootstrap/node-member-lock.ts";
 import type { Config } from "../config/config.ts";
 import { positionOf } from "../etcd-backend/node-etcd-data.ts";
 import { dataDirOf, peerTlsOf } from "../node-server-options.ts";

@@ -1,11 +1,31 @@
 /** What `status` says of a slow disk, of repeated kills, and of a quota that is full of current keys. */
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import {
+  closeSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { buildSlowSync, ETCD_RELEASES, get, LabCluster, metricSum, put, SERVER_MAIN } from "@quorate/harness";
+import {
+  buildSlowSync,
+  ETCD_RELEASES,
+  get,
+  LabCluster,
+  metricSum,
+  put,
+  SERVER_MAIN,
+  spawnMember,
+} from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { skipWithoutEtcd, tempFolder } from "@quorate/testkit";
+import { skipWithoutEtcd, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { release } from "../testing/node-release.ts";
 import { LONG_TIMEOUTS, statusAt } from "../testing/node-status.ts";
 
@@ -24,6 +44,15 @@ async function startOne(t, options = {}) {
     stops: () => metricSum(member, "quorate_server_unclean_stops_recent"),
     status: () => statusAt(cluster.clientUrls, ...LONG_TIMEOUTS),
   };
+}
+
+/** Opens a pipe for writing. Returns undefined until another process has opened it for reading. */
+function openIfRead(pipe) {
+  try {
+    return openSync(pipe, constants.O_WRONLY | constants.O_NONBLOCK);
+  } catch {
+    return undefined;
+  }
 }
 
 describe("server/process-incidents", { concurrency: 2 }, () => {
@@ -51,6 +80,34 @@ describe("server/process-incidents", { concurrency: 2 }, () => {
     const { exitCode, codes, text } = await status();
     assert.deepEqual([exitCode, codes], [0, ["warning MemberProblem"]]);
     assert.match(text, /m1 had 3 unclean stops in the last hour/);
+  });
+
+  it("counts no requested stop, and no killed command", { skip: skipWithoutLinux("signals and mkfifo") }, async (t) => {
+    const { cluster, member, start, stops } = await startOne(t);
+    const { dataDir } = member.place;
+    const history = join(dataDir, "member/history.json");
+    /** Sends the signal while the process holds the lock, and waits for a pipe in place of `history.json`. */
+    const interrupt = async (spawn, signal) => {
+      await member.stop();
+      renameSync(history, `${history}.aside`);
+      execFileSync("mkfifo", [history]);
+      const { stop } = await spawn();
+      await member.wait("the pipe is opened", () => openIfRead(history)).then((fd) => t.after(() => closeSync(fd)));
+      await stop(signal);
+      renameSync(`${history}.aside`, history);
+      await start();
+      return stops();
+    };
+    const opening = () => cluster.boot(member).then(() => member.process);
+    const exporting = () => spawnMember(["export", `--data-dir=${dataDir}`, `--to=${dataDir}.new`], `${dataDir}.out`);
+    const counts = [await interrupt(opening, "SIGTERM"), await interrupt(exporting, "SIGKILL")];
+    // The second signal cuts the graceful stop short.
+    member.process.child.kill("SIGINT");
+    await member.stop().then(start);
+    counts.push(await stops());
+    // The mark of a requested stop does not outlive the next start.
+    await member.kill().then(start);
+    assert.deepEqual([...counts, await stops()], [0, 0, 0, 1]);
   });
 
   it("starts with a damaged or unwritable record, and writes none at a refused or first start", async (t) => {
