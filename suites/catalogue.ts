@@ -54,6 +54,12 @@ export const SUITES: Catalogue = {
       takes: "25 min",
       run: ["install/main.js"],
     },
+    leaks: {
+      does: "leaks each kind of stream, watch and connection for five minutes; a small member must go on serving others",
+      needs: "Linux",
+      takes: "60 min",
+      run: ["leaks/main.js"],
+    },
     manual: {
       does: "runs the commands and programs of the manual",
       needs: ".ci/install system conda etcd",

@@ -30,6 +30,8 @@ jobs:
           - suite -- failover
           - suite -- fuzz --seed=random
           - suite -- install
+          - suite -- leaks
+          - suite -- leaks --proxy --seconds=60
           - suite -- mixed
           - suite -- mutants
           - suite -- overload

@@ -100,6 +100,7 @@ const COMMANDS: readonly Job[] = [
   rotating("clusters", "suite clients returning --quick"),
   rotating("clusters", "suite clients streams --quick"),
   rotating("clusters", "suite damage --count=16"),
+  rotating("clusters", "suite leaks --seconds=4 streams unread json tls"),
   rotating("clusters", "suite repair --count=2"),
   fixed(
     "clusters",

@@ -94,7 +94,7 @@ function describeBusiest(loads: readonly LoadMember[], sort: LoadMeasure): strin
     const [row] = summary[dimension];
     const share = (row?.rates[sort] ?? 0) / summary.total[sort];
     if (row === undefined || row.name.text.length === 0 || !(share >= MIN_SHARE)) return undefined;
-    return `${Math.round(100 * Math.min(1, share))}% ${noun} ${keyText(row.name)}`;
+    return `${Math.round(100 * Math.min(1, share))}% ${noun} ${dimension === "addresses" ? latin1FromBytes(row.name.text) : keyText(row.name)}`;
   };
   const keys = topOf("keys", "for the key") ?? topOf("prefixes", "for the prefix");
   const parts = [topOf("users", "from the user"), topOf("addresses", "from the address"), keys];

@@ -35,6 +35,8 @@ export type GrpcClientOptions = {
   readonly tickMs?: number;
   /** For tests: an odd number near 2^31 leaves the connection only a few stream IDs. */
   readonly firstStreamId?: number;
+  /** For tests: the address to connect from. */
+  readonly localAddress?: string;
   /** Called at most once, when the server has responded. From then on calls are sent at once. */
   readonly onReady?: () => void;
   /** Called once, when the connection is lost or could not be established. */
@@ -65,12 +67,14 @@ export class GrpcClient {
 
   /** `onChange` is used by `ConnectionGroup`. See `ClientConnectionDeps` for when it is called. */
   constructor(options: GrpcClientOptions, onChange?: () => void) {
-    const { host, port, tls } = options;
+    const { host, port, tls, localAddress } = options;
     const limits: Limits = { ...DEFAULT_LIMITS, ...CLIENT_WINDOWS, ...options.limits };
     const turn = options.turn ?? new Turn();
     this.#turn = turn;
     const address =
-      options.path === undefined ? { host: options.address ?? host, port, lookup } : { host, path: options.path };
+      options.path === undefined
+        ? { host: options.address ?? host, port, lookup, ...(localAddress && { localAddress }) }
+        : { host, path: options.path };
     const socket =
       tls === undefined
         ? connectNet({ ...address, noDelay: true })

@@ -38,7 +38,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   onDrain: (() => void) | undefined = undefined;
   /** The caller's identity. The handler sets it, and nothing here reads it. */
   client: unknown = undefined;
-  /** What the call counts in a budget. The handler sets it, and it is released when the call ends. */
+  /** What the call counts in a budget. The handler sets it, and it is released when the stream closes. */
   holding: { setUnread(bytes: number): void; release(): void } | undefined = undefined;
   isHeadSent = false;
   readonly #head: RequestHead<unknown>;
@@ -290,12 +290,13 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   }
 
   onReset(_code: ErrorCode, _isByPeer: boolean): void {
-    this.dropDeadline();
+    this.onClosed();
     if (!this.#finished) this.#cancel(StatusCode.Canceled);
   }
 
   /** @internal Called when the stream has closed. */
-  dropDeadline(): void {
+  onClosed(): void {
+    this.holding?.release();
     if (this.#deadline !== undefined) this.#context.deadlines.remove(this.#deadline);
   }
 
@@ -422,7 +423,6 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
 
   #finish(code: StatusCode): void {
     this.#finished = true;
-    this.holding?.release();
     if (this.#observed) this.#method.observer?.handled(code, this.#started);
     this.#inbox?.close();
     if (this.#reservedBytes > 0) this.#reserve(0);

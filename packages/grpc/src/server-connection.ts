@@ -169,7 +169,7 @@ export class ServerConnection implements Role<Exchange, Head> {
   }
 
   onStreamClosed({ owner }: Stream<Exchange>): void {
-    if (owner instanceof ServerCall) owner.dropDeadline();
+    if (owner instanceof ServerCall) owner.onClosed();
   }
 
   onDrained(stream: Stream<Exchange>): void {

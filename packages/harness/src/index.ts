@@ -4,6 +4,7 @@ export { authenticate, enableAuth } from "./auth.ts";
 export * from "./bulk-data.ts";
 export { assertSameHash, haveEqualHashes } from "./equal-hashes.ts";
 export { type Answered, CallError, LabClient, type OpenStream } from "./lab-client.ts";
+export { workBesideLeak } from "./node-beside-leak.ts";
 export { filesIn } from "./node-files-in.ts";
 export { LabCluster, moveLeader, STABLE_LEADER, suiteCluster } from "./node-lab-cluster.ts";
 export {

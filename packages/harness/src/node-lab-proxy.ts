@@ -15,8 +15,8 @@ export class LabProxy {
     this.#process = process;
   }
 
-  static async start(flags: readonly string[], logFile: string): Promise<LabProxy> {
-    const spawned = spawnMember(["grpc-proxy", "start", "--listen-addr=127.0.0.1:0", ...flags], logFile);
+  static async start(flags: readonly string[], logFile: string, program?: readonly string[]): Promise<LabProxy> {
+    const spawned = spawnMember(["grpc-proxy", "start", "--listen-addr=127.0.0.1:0", ...flags], logFile, program);
     const port = await waitUntil("the proxy serves", WITHIN_MS, () => {
       if (spawned.child.exitCode !== null) throw new Error(spawned.output());
       return STARTED.exec(spawned.output())?.[1];
@@ -26,6 +26,10 @@ export class LabProxy {
 
   get log(): string {
     return this.#process.output();
+  }
+
+  get pid(): number | undefined {
+    return this.#process.child.pid;
   }
 
   /** A new client. It is closed when the proxy stops. */

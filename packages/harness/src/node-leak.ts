@@ -3,9 +3,7 @@
  * from `LEAK_ADDRESS`, which needs Linux, so that the server can tell it from the other clients of a test.
  */
 import { request } from "node:http";
-import { type ClientHttp2Session, type ClientHttp2Stream, connect as connectHttp2 } from "node:http2";
-import { connect } from "node:net";
-import { connect as connectTls } from "node:tls";
+import { type ClientCall, GrpcClient, type GrpcClientOptions, Metadata, StatusCode, Turn } from "@quorate/grpc";
 import {
   ElectionService,
   encodeUtf8,
@@ -15,6 +13,8 @@ import {
   LockService,
   type Method,
   newLeaseGrantRequest,
+  type WatchRequest,
+  type WatchResponse,
   WatchService,
 } from "@quorate/proto";
 import { getPrefix, watchPrefix } from "./requests.ts";
@@ -42,35 +42,43 @@ export type LeakKind = (typeof LEAK_KINDS)[number];
 type Attempt = Promise<string | undefined>;
 
 const AT_ONCE = 32;
-const PREFIX_BYTES = 5;
+/** Small windows make the server keep what this client does not read. */
+const LIMITS = { streamWindowBytes: 65_535, maxWindowBytes: 65_535 };
 const WATCH = watchPrefix(LEAK_PREFIX);
 const JSON_WATCH = JSON.stringify({ create_request: { key: btoa(LEAK_PREFIX) } });
 const ignore = (): void => {};
+
+type Watches = { readonly call: ClientCall<WatchRequest, WatchResponse>; readonly waiting: ((why?: string) => void)[] };
 
 export class Leak {
   opened = 0;
   refused = 0;
   /** The reason of the last refusal. */
   refusal: string | undefined;
-  readonly #port: number;
-  readonly #token: string | undefined;
-  readonly #sessions = new Set<{ destroy(): unknown }>();
-  #session: ClientHttp2Session | undefined;
-  #watches: { readonly stream: ClientHttp2Stream; readonly waiting: ((why?: string) => void)[] } | undefined;
+  readonly #options: GrpcClientOptions;
+  readonly #metadata: Metadata;
+  readonly #closers = new Set<() => void>();
+  readonly #client: GrpcClient;
+  #watches: Watches | undefined;
   #lease: Promise<bigint> | undefined;
-  #isStopped = false;
+  #isClosed = false;
 
   constructor(port: number, token?: string) {
-    this.#port = port;
-    this.#token = token;
+    this.#options = { host: "127.0.0.1", port, localAddress: LEAK_ADDRESS, limits: LIMITS, turn: new Turn() };
+    this.#metadata = Metadata.of(token === undefined ? [] : [["token", token]]);
+    this.#client = new GrpcClient(this.#options);
   }
 
-  /** Leaks until `isDone` or `close`. */
+  /**
+   * Leaks until `isDone` or `close`.
+   * @throws if the server closes the connection that has the leaked calls.
+   */
   async run(kind: LeakKind, isDone: () => boolean): Promise<void> {
     const loop = async (): Promise<void> => {
-      while (!this.#isStopped && !isDone()) {
+      while (!isDone()) {
         const refusal = await this.#attempt(kind);
-        if (this.#isStopped) return;
+        if (this.#isClosed) return;
+        if (this.#client.isClosing && kind !== "tls") throw new Error(`the connection has ended: ${refusal}`);
         this[refusal === undefined ? "opened" : "refused"]++;
         this.refusal = refusal ?? this.refusal;
       }
@@ -79,149 +87,128 @@ export class Leak {
   }
 
   close(): void {
-    this.#isStopped = true;
-    for (const session of this.#sessions) session.destroy();
+    this.#isClosed = true;
+    this.#client.close();
+    for (const close of this.#closers) close();
   }
 
   #attempt(kind: LeakKind): Attempt {
     const name = encodeUtf8("leak-queue");
     switch (kind) {
       case "streams":
-        return responseOf(this.#call(WatchService.watch, WATCH).resume());
+      case "unread":
+        return this.#open(WatchService.watch, WATCH, kind === "unread");
       case "watches":
-        return this.#watch(LEAK_PREFIX);
+        return this.#watch(`${LEAK_PREFIX}0`);
       case "long-keys":
         return this.#watch(LEAK_PREFIX.padEnd(20_000, "k"));
-      case "unread":
-        return responseOf(this.#call(WatchService.watch, WATCH));
       case "unread-ranges":
-        return responseOf(this.#call(KVService.rangeStream, getPrefix(LEAK_PREFIX)));
+        return this.#open(KVService.rangeStream, getPrefix(LEAK_PREFIX), true);
       case "renewals":
-        return responseOf(this.#call(LeaseService.leaseKeepAlive, { ID: 1n }).resume());
+        return this.#open(LeaseService.leaseKeepAlive, { ID: 1n });
       case "health":
-        return responseOf(this.#call(HealthService.watch, { service: "" }).resume());
+        return this.#open(HealthService.watch, { service: "" });
       case "locks":
         return this.#lock(name);
       case "observers":
-        return this.#untilHandled(this.#call(ElectionService.observe, { name }));
+        return firstOf(this.#open(ElectionService.observe, { name }), this.#open(KVService.range, getPrefix("none")));
       case "json":
         return this.#jsonWatch();
       case "connections":
       case "tls":
-        return new Promise((resolve) => {
-          const session = this.#connect(kind === "tls");
-          session.once("remoteSettings", () => resolve(undefined)).once("close", () => resolve("closed"));
-        });
+        return this.#connect(kind === "tls" ? { tls: { rejectUnauthorized: false, ca: [] } } : {});
     }
   }
 
-  #connect(isSecure: boolean): ClientHttp2Session {
-    const place = { host: "127.0.0.1", port: this.#port, localAddress: LEAK_ADDRESS };
-    const createConnection = () =>
-      isSecure ? connectTls({ ...place, ALPNProtocols: ["h2"], rejectUnauthorized: false }) : connect(place);
-    const options = { createConnection, maxSessionMemory: 4_000, peerMaxConcurrentStreams: 2 ** 30 };
-    const session = connectHttp2(`http://127.0.0.1:${this.#port}`, options).on("error", ignore);
-    this.#sessions.add(session);
-    return session.once("close", () => this.#sessions.delete(session));
+  #connect(tls: Pick<GrpcClientOptions, "tls">): Attempt {
+    return new Promise((resolve) => {
+      const close = (): void => client.close();
+      const onClosed = (): void => {
+        this.#closers.delete(close);
+        resolve("closed");
+      };
+      const client = new GrpcClient({ ...this.#options, ...tls, onReady: () => resolve(undefined), onClosed });
+      this.#closers.add(close);
+    });
   }
 
-  #call<Req, Res>(method: Method<Req, Res>, message: Req | undefined): ClientHttp2Stream {
-    this.#session ??= this.#connect(false);
-    const headers = { ":method": "POST", ":path": method.path, "content-type": "application/grpc", te: "trailers" };
-    const stream = this.#session
-      .request({ ...headers, ...(this.#token && { token: this.#token }) })
-      .on("error", ignore);
-    if (message !== undefined) stream.write(framed(method.encodeRequest(message)));
-    if (!method.isClientStreaming) stream.end();
-    return stream;
+  /** A call counts as open once the server has begun its response. */
+  #open<Req, Res>(method: Method<Req, Res>, message: Req, isUnread = false): Attempt {
+    return new Promise((resolve) => {
+      const call = this.#client.stream(
+        method,
+        { metadata: this.#metadata },
+        {
+          onHead: () => resolve(undefined),
+          onMessage: ignore,
+          onStatus: ({ code, message: why }) => resolve(code === StatusCode.OK ? undefined : why),
+        },
+      );
+      if (isUnread) call.pause();
+      if (method.isClientStreaming) call.write(message);
+      else call.send(message);
+    });
   }
 
   /** Creates a watch on the one stream that all watches share. */
   #watch(prefix: string): Attempt {
     this.#watches ??= this.#openWatches();
-    const { stream, waiting } = this.#watches;
-    stream.write(framed(WatchService.watch.encodeRequest(watchPrefix(prefix))));
+    const { call, waiting } = this.#watches;
+    call.write(watchPrefix(prefix));
     return new Promise((resolve) => waiting.push(resolve));
   }
 
-  #openWatches(): { stream: ClientHttp2Stream; waiting: ((why?: string) => void)[] } {
-    const waiting: ((why?: string) => void)[] = [];
-    const stream = this.#call(WatchService.watch, undefined);
-    onMessages(stream, (bytes) => {
-      const { created, cancelReason } = WatchService.watch.decodeResponse(bytes);
-      if (created) waiting.shift()?.(cancelReason || undefined);
-    });
-    stream.once("close", () => {
-      this.#isStopped = true;
-      for (const resolve of waiting) resolve("closed");
-    });
-    return { stream, waiting };
+  #openWatches(): Watches {
+    const waiting: Watches["waiting"] = [];
+    const call = this.#client.stream(
+      WatchService.watch,
+      { metadata: this.#metadata },
+      {
+        onMessage: ({ created, cancelReason }) => void (created && waiting.shift()?.(cancelReason || undefined)),
+        onStatus: ({ message }) => {
+          this.#client.close();
+          for (const resolve of waiting) resolve(message);
+        },
+      },
+    );
+    return { call, waiting };
   }
 
-  /** All calls share a lease, and so a key. They wait behind the key of the first call, which has its own lease. */
+  /** All calls share a lease, and so a key. They wait behind the key of a first call, which has its own lease. */
   async #lock(name: Uint8Array): Attempt {
     this.#lease ??= this.#grant().then(async (lease) => {
-      await responseOf(this.#call(LockService.lock, { name, lease }).resume());
+      await this.#open(LockService.lock, { name, lease });
       return this.#grant();
     });
-    return this.#untilHandled(this.#call(LockService.lock, { name, lease: await this.#lease }), true);
+    const lock = this.#open(LockService.lock, { name, lease: await this.#lease });
+    return firstOf(lock, this.#open(LeaseService.leaseRevoke, { ID: 1n }));
   }
 
   #grant(): Promise<bigint> {
-    const stream = this.#call(LeaseService.leaseGrant, newLeaseGrantRequest({ TTL: 3_600 }));
+    const [request, options] = [newLeaseGrantRequest({ TTL: 3_600 }), { metadata: this.#metadata }];
     return new Promise((resolve) => {
-      onMessages(stream, (bytes) => resolve(LeaseService.leaseGrant.decodeResponse(bytes).ID));
-      stream.once("close", () => resolve(0n));
+      this.#client.unary(LeaseService.leaseGrant, request, options, (_, response) => resolve(response?.ID ?? 0n));
     });
   }
 
-  /** A call that waits gets no response. It counts as open once a later call has been served. */
-  #untilHandled(stream: ClientHttp2Stream, writes = false): Attempt {
-    const later = writes
-      ? this.#call(LeaseService.leaseRevoke, { ID: 1n })
-      : this.#call(KVService.range, getPrefix("none"));
-    return Promise.race([responseOf(stream.resume()), responseOf(later.resume()).then(() => undefined)]);
-  }
-
   #jsonWatch(): Attempt {
+    const { host, port } = this.#options;
     return new Promise((resolve) => {
-      const place = { host: "127.0.0.1", port: this.#port, localAddress: LEAK_ADDRESS, agent: false };
+      const place = { host, port, localAddress: LEAK_ADDRESS, agent: false };
       const call = request({ ...place, method: "POST", path: "/v3/watch" }, (response) => {
         response.on("error", ignore).resume();
         if (response.statusCode !== 200) call.destroy();
         resolve(response.statusCode === 200 ? undefined : `HTTP ${response.statusCode}`);
       });
-      this.#sessions.add(call);
-      call.on("error", () => resolve("closed")).once("close", () => this.#sessions.delete(call));
+      const close = (): void => void call.destroy();
+      this.#closers.add(close);
+      call.on("error", () => resolve("closed")).once("close", () => this.#closers.delete(close));
       call.end(JSON_WATCH);
     });
   }
 }
 
-function responseOf(stream: ClientHttp2Stream): Attempt {
-  return new Promise((resolve) => {
-    stream.once("close", () => resolve("closed"));
-    stream.once("response", ({ "grpc-message": message }) => {
-      if (message !== undefined) stream.resume().close();
-      resolve(message === undefined ? undefined : decodeURIComponent(`${message}`));
-    });
-  });
-}
-
-function framed(message: Uint8Array): Buffer {
-  const frame = Buffer.concat([Buffer.alloc(PREFIX_BYTES), message]);
-  frame.writeUInt32BE(message.length, 1);
-  return frame;
-}
-
-function onMessages(stream: ClientHttp2Stream, take: (message: Uint8Array) => void): void {
-  let rest: Buffer = Buffer.alloc(0);
-  stream.on("data", (chunk: Buffer) => {
-    rest = Buffer.concat([rest, chunk]);
-    while (rest.length >= PREFIX_BYTES && rest.length >= PREFIX_BYTES + rest.readUInt32BE(1)) {
-      const end = PREFIX_BYTES + rest.readUInt32BE(1);
-      take(rest.subarray(PREFIX_BYTES, end));
-      rest = rest.subarray(end);
-    }
-  });
+/** A call that waits gets no response. It counts as open once a later call has been served. */
+function firstOf(waiting: Attempt, later: Attempt): Attempt {
+  return Promise.race([waiting, later.then(() => undefined)]);
 }

@@ -2,6 +2,7 @@
 import type { StatusCode, Timers } from "@quorate/base";
 import type { KeyRange } from "@quorate/mvcc";
 import type { Call, Client } from "../call/call.ts";
+import type { Holding } from "../holdings/client-memory.ts";
 import type { Account } from "./account.ts";
 import type { AccountUsers } from "./ports.ts";
 
@@ -39,6 +40,10 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
 
   set client(client: Client) {
     this.inner.client = client;
+  }
+
+  get holding(): Holding | undefined {
+    return this.inner.holding;
   }
 
   get onDrain(): Callback {

@@ -8,7 +8,6 @@ import { OK } from "../account/accounted-call.ts";
 import { type CallDeps, ForwardingCall } from "../account/forwarding-call.ts";
 import type { Call, Client, GatedCall } from "../call/call.ts";
 import type { Status } from "../call/statuses.ts";
-import type { Holding } from "../holdings/client-memory.ts";
 import type { RequestGates } from "./request-gates.ts";
 
 /** A stream as its service sees it. */
@@ -44,10 +43,6 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
       this.#pending?.onCancel?.();
       this.onCancel?.();
     };
-  }
-
-  get holding(): Holding | undefined {
-    return this.inner.holding;
   }
 
   override pause(): void {

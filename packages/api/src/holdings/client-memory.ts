@@ -67,6 +67,8 @@ export class ClientMemory {
   readonly #users = new Map<string, Holder>();
   readonly #addresses = new Map<string, Holder>();
   readonly #held: Bytes = { heap: 0, process: 0 };
+  /** The part of `#held` that is of the kind "events". */
+  readonly #unread: Bytes = { heap: 0, process: 0 };
   /** There is no budget until the first `update`. */
   readonly #budget: Bytes = { heap: Number.POSITIVE_INFINITY, process: Number.POSITIVE_INFINITY };
   #wasNear = false;
@@ -93,7 +95,7 @@ export class ClientMemory {
       const { limitBytes, dataBytes } = limits[limit];
       const left = (CEILING[limit] * limitBytes - this.costs.base[limit] - dataBytes) / (1 + RESERVE);
       // Data that grows must not take away the reserve, or a leak of long ago would lock out all clients.
-      const taken = Math.min(this.#budget[limit], this.#held[limit]);
+      const taken = Math.min(this.#budget[limit], this.#held[limit] - this.#unread[limit]);
       this.#budget[limit] = Math.max(left, MIN_BUDGET * limitBytes, taken);
     }
     const { shortage } = this;
@@ -113,7 +115,7 @@ export class ClientMemory {
     const holder = holders.get(key) ?? new Holder(name);
     if (!this.#admits(holder, kind)) return undefined;
     holders.set(key, holder);
-    const holding = new OpenHolding(this.#ledger, holder, kind);
+    const holding = new OpenHolding(this.#ledger, holder);
     holding.add(kind, 1, heapBytes, otherBytes);
     return holding;
   }
@@ -140,6 +142,9 @@ export class ClientMemory {
       holder.bytes.process += process;
       this.#held.heap += heap;
       this.#held.process += process;
+      if (kind !== "events") return;
+      this.#unread.heap += heap;
+      this.#unread.process += process;
     },
     forgetIfEmpty: ({ name: { user, address }, counts }) => {
       if (HELD_KINDS.some((kind) => counts[kind] > 0)) return;
@@ -153,8 +158,12 @@ export class ClientMemory {
   }
 
   #fits({ bytes, processBytes }: Holder, kind: HeldKind, limit: Limit): boolean {
-    const left = (1 + RESERVE) * this.#budget[limit] - this.#held[limit];
-    return bytes[limit] * RESERVE < left || (left > 0 && processBytes[kind] < MINOR_PART * bytes.process);
+    const free = (1 + RESERVE) * this.#budget[limit] - this.#held[limit];
+    // Unread responses grow without being admitted, so they can pass the reserve. They must not lock out clients that
+    // read theirs.
+    const left = processBytes.events > 0 ? free : Math.max(free, (free + this.#unread[limit]) / 2);
+    const ofKind = processBytes[kind] + (kind === "connections" || kind === "events" ? 0 : processBytes.events);
+    return bytes[limit] * RESERVE < left || (left > 0 && ofKind < MINOR_PART * bytes.process);
   }
 }
 
@@ -172,12 +181,10 @@ class OpenHolding implements Holding {
   readonly #ledger: Ledger;
   /** It is undefined after the release. */
   #holder: Holder | undefined;
-  readonly #kind: HeldKind;
   readonly #amounts: Partial<Record<HeldKind, Amount>> = {};
   #unreadBytes = 0;
 
-  constructor(ledger: Ledger, holder: Holder, kind: HeldKind) {
-    this.#kind = kind;
+  constructor(ledger: Ledger, holder: Holder) {
     this.#ledger = ledger;
     this.#holder = holder;
   }
@@ -199,7 +206,8 @@ class OpenHolding implements Holding {
   }
 
   setUnread(bytes: number): void {
-    if (bytes !== this.#unreadBytes) this.add(this.#kind, 0, 0, bytes - this.#unreadBytes);
+    // A response stays in memory whole while any part of it is unread, so the bytes count twice.
+    if (bytes !== this.#unreadBytes) this.add("events", 0, 0, 2 * (bytes - this.#unreadBytes));
     this.#unreadBytes = bytes;
   }
 

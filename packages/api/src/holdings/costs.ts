@@ -1,12 +1,12 @@
 /**
  * What clients hold open, and the memory that each such thing takes. The costs were measured on Node 20 and 24 and
- * rounded up. docs/adr/0007 has the method.
+ * rounded up. docs/adr/0025 has the method.
  */
 
 /**
  * - `streams`: the calls that stay open, except those of the next two kinds.
  * - `locks`: the calls of Lock and Campaign.
- * - `events`: the responses that wait for a watch stream whose client does not read.
+ * - `events`: the responses that wait because their client does not read them.
  */
 export const HELD_KINDS = ["connections", "streams", "locks", "observers", "watches", "events"] as const;
 export type HeldKind = (typeof HELD_KINDS)[number];

@@ -21,6 +21,7 @@ const FIRST_KEYS = 10;
  * rows, and later rows may be much larger.
  */
 const MAX_PIECE_BYTES = 16 * 1024 * 1024;
+const RETRY_MS = 500;
 const NUL: Uint8Array = bytesFromLatin1("\0");
 
 type StreamCall = Call<RangeRequest, Uint8Array>;
@@ -83,10 +84,18 @@ export class RangeStreams {
     this.#reads.add(call, (store) => this.#sending(store, progress, call));
   }
 
+  /** The client has left too much unread on its other calls. */
+  #sendLater(progress: Progress, call: StreamCall): void {
+    this.#server.timers.after(RETRY_MS, () => {
+      if (!call.isFinished) this.#send(progress, call);
+    });
+  }
+
   /** Sends pieces until the client's buffers are full. */
   *#sending(store: Store, progress: Progress, call: StreamCall): Work<void> {
     if (!mayRange(this.#server, progress.request, call)) return;
     while (!call.isFinished) {
+      if (call.holding?.admits("events") === false) return this.#sendLater(progress, call);
       const before = { ...progress };
       const piece = yield* this.#reading(store, progress);
       if (call.defersRead(byteLength(piece.rows), () => this.#send(progress, call))) {

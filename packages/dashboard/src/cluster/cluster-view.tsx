@@ -1,6 +1,6 @@
 /** The Cluster view: the members, their problems and their load, and the buttons for maintenance. */
 import { diagnose, isAboutResource, observationsOf } from "@quorate/diagnosis";
-import { type ClusterReport, Contact, type LoadMember, LoadService, type ReportedMember } from "@quorate/proto";
+import { type ClusterReport, Contact, type LoadMember, type ReportedMember } from "@quorate/proto";
 import { useState } from "preact/hooks";
 import { usePoll } from "../frame/hooks.ts";
 import { useReport } from "../frame/report.ts";
@@ -66,7 +66,7 @@ function useLoads(report: ClusterReport | undefined): readonly LoadMember[] | un
   const { client } = useSession();
   const isNeeded = report !== undefined && diagnose(observationsOf(report)).some(isAboutResource);
   const load = async (signal: AbortSignal): Promise<LoadMember[]> =>
-    isNeeded ? (await client.call(LoadService.report, { cluster: true, limit: 0 }, { signal, timeoutMs: LOAD_MS })).members : [];
+    isNeeded ? (await (await import("../load/fetch-loads.ts")).fetchLoads(client, 0, signal)).members : [];
   const { value, error } = usePoll(load, LOAD_MS, [client, isNeeded]);
   return error === undefined ? value : undefined;
 }

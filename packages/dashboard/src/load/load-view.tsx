@@ -1,6 +1,6 @@
 /** The Load view: the clients and keys that cause the cluster's load, as `quorate top` shows them. */
 import { type LoadDimension, type LoadMeasure, type LoadSummary, summarizeLoad } from "@quorate/client";
-import { type LoadResponse, LoadService } from "@quorate/proto";
+import type { LoadResponse } from "@quorate/proto";
 import { useState } from "preact/hooks";
 import { usePoll } from "../frame/hooks.ts";
 import { NeedsRoot } from "../frame/needs-root.tsx";
@@ -12,11 +12,11 @@ import { formatSeconds } from "../ui/format.ts";
 import { Card, PageHeader, Segmented } from "../ui/layout.tsx";
 import { Await, Notice } from "../ui/states.tsx";
 import { Name } from "../ui/text.tsx";
+import { fetchLoads } from "./fetch-loads.ts";
 import { Holders, LaggingWatchers, MEASURES, MemberRates, Ranking, SlowRequests } from "./tables.tsx";
 
 const SUBTITLE = "Who and what keeps the members busy.";
 const INTERVAL_MS = 2_000;
-const TIMEOUT_MS = 5_000;
 const ROWS = 10;
 const DIMENSIONS: readonly { readonly value: LoadDimension; readonly label: string }[] = [
   { value: "prefixes", label: "Prefix" },
@@ -41,11 +41,7 @@ export function LoadView() {
 
 function LoadForRoot() {
   const { client } = useSession();
-  const live = usePoll(
-    (signal) => client.call(LoadService.report, { cluster: true, limit: 2 * ROWS }, { signal, timeoutMs: TIMEOUT_MS }),
-    INTERVAL_MS,
-    [client],
-  );
+  const live = usePoll((signal) => fetchLoads(client, 2 * ROWS, signal), INTERVAL_MS, [client]);
   const [paused, setPaused] = useState<LoadResponse>();
   return (
     <>

@@ -8,13 +8,16 @@ import {
   ClusterService,
   DashboardService,
   KVService,
+  LeaseService,
   MaintenanceService,
   newAlarmRequest,
 } from "@quorate/proto";
 import { startLearner } from "../testing/node-learner.ts";
+import { statusAt } from "../testing/node-status.ts";
 
 /** Far less than automatic defragmentation otherwise waits for. */
 const QUOTA = `--quota-backend-bytes=${4 * 1024 * 1024}`;
+const KEEPS_ALARM = "--auto-disarm-nospace=false";
 const VALUE = "x".repeat(200_000);
 
 async function alarmsOf({ client }: LabMember): Promise<bigint[]> {
@@ -45,6 +48,29 @@ describe("server/nospace", { concurrency: true }, () => {
     await fillAndCompact(cluster);
     await disarmed(cluster);
     await (await cluster.leader()).client.ok(KVService.put, put("a", "1"));
+  });
+
+  it("names the client and the key that fill the quota, from its refused writes alone", async (t) => {
+    const [{ client, clientUrl }] = (
+      await LabCluster.startFor(t, { mode: "inside", size: 1, flags: [QUOTA, KEEPS_ALARM] })
+    ).members;
+    await client.ok(KVService.put, put("small", "1"));
+    await client.ok(MaintenanceService.alarm, { action: AlarmAction.ACTIVATE, memberID: 0n, alarm: AlarmType.NOSPACE });
+    assert.deepEqual((await statusAt([clientUrl])).problems[0].largestUser.command, ["top", "--sort=written"]);
+    await client.failure(KVService.put, put("/jobs/big", VALUE));
+    const { text } = (await statusAt([clientUrl])).problems[0].largestUser;
+    assert.match(text, /100% from the address 127\.0\.0\.1, 100% for the key "\/jobs\/big"/);
+  });
+
+  it("points to the leases, and to their client, if they fill the quota", async (t) => {
+    const [{ client, clientUrl }] = (
+      await LabCluster.startFor(t, { mode: "inside", size: 1, flags: [QUOTA, KEEPS_ALARM] })
+    ).members;
+    await Promise.all(Array.from({ length: 2_000 }, () => client.ok(LeaseService.leaseGrant, { ID: 0n, TTL: 600 })));
+    await client.ok(MaintenanceService.alarm, { action: AlarmAction.ACTIVATE, memberID: 0n, alarm: AlarmType.NOSPACE });
+    const [{ advice, largestUser }] = (await statusAt([clientUrl])).problems;
+    assert.match(advice[0].text, /^There are 2000 leases for 0 keys/);
+    assert.match(largestUser.text, /from the address 127\.0\.0\.1/);
   });
 
   it("counts the writes that it refuses for the dashboard's chart", async (t) => {

@@ -79,7 +79,13 @@ function jsonOf(cluster: Observations, problems: readonly Problem[]): object {
   const members = cluster.members.map((member) => {
     const { state, replicaLag: _, ...rest } = member;
     // Leave these raw observations out of the JSON. `problems` has the conclusions drawn from them.
-    const evidence = { health: undefined, connected: undefined, tested: undefined, leaderId: undefined, counts: undefined };
+    const evidence = {
+      health: undefined,
+      connected: undefined,
+      tested: undefined,
+      leaderId: undefined,
+      counts: undefined,
+    };
     return { ...rest, ...state, ...evidence, term: undefined, lag: lagOf(member, cluster) };
   });
   const { historyId, alarms } = cluster;
@@ -149,7 +155,11 @@ function conditionOf(member: ObservedMember, cluster: Observations): string | un
 }
 
 /** Control characters are escaped even in a pipe, so that a member's name cannot forge a line of advice. */
-function printProblem(out: Output, { severity, summary, advice, largestUser }: Problem, flags: readonly string[]): void {
+function printProblem(
+  out: Output,
+  { severity, summary, advice, largestUser }: Problem,
+  flags: readonly string[],
+): void {
   out.line("");
   out.line(printable(`${severity === "error" ? "Error" : "Warning"}: ${summary}`));
   for (const step of largestUser === undefined ? advice : [largestUser, ...advice]) {

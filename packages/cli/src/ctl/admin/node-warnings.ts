@@ -1,6 +1,12 @@
 /** Fetches and prints the members' recent warnings for `status`. A failure here never changes its exit code. */
 import { idToHex, messageOf } from "@quorate/base";
-import { briefWarnings, describeSlowest, describeUnseenWarnings, describeWarning, type ObservedMember } from "@quorate/diagnosis";
+import {
+  briefWarnings,
+  describeSlowest,
+  describeUnseenWarnings,
+  describeWarning,
+  type ObservedMember,
+} from "@quorate/diagnosis";
 import { printable } from "@quorate/flags";
 import { type LoadMember, type MemberWarnings, type RecentWarning, WarningsService } from "@quorate/proto";
 import { formatAge } from "../../restore-from/age.ts";
@@ -59,7 +65,12 @@ export function hasSlowRequests(members: readonly MemberWarnings[]): boolean {
 }
 
 /** Control characters are escaped even in a pipe, so that a stranger's text cannot forge a line. */
-export function printWarnings(out: Output, members: readonly MemberWarnings[], loads: readonly LoadMember[], showsAll: boolean): void {
+export function printWarnings(
+  out: Output,
+  members: readonly MemberWarnings[],
+  loads: readonly LoadMember[],
+  showsAll: boolean,
+): void {
   const lists = members.map(({ name, warnings }) => ({
     name,
     ...(showsAll ? { shown: warnings, omitted: 0 } : briefWarnings(warnings)),

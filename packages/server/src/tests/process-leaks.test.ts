@@ -1,0 +1,127 @@
+/** A client that leaks cannot kill a member or the proxy, and `status` names it. `suites/leaks` has the long runs. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { statusOf } from "@quorate/api";
+import {
+  authenticate,
+  enableAuth,
+  LabCluster,
+  LabProxy,
+  Leak,
+  metricSum,
+  put,
+  runQuorate,
+  SERVER_MAIN,
+  workBesideLeak,
+} from "@quorate/harness";
+import { KVService, LeaseService, LoadService } from "@quorate/proto";
+import { skipWithoutLinux } from "@quorate/testkit";
+import { statusAt } from "../testing/node-status.ts";
+
+const SMALL_HEAP = [process.execPath, "--max-old-space-size=48", "--max-semi-space-size=4", SERVER_MAIN];
+const { message: TOO_MUCH } = statusOf("ClientHoldsTooMuch");
+const REFUSALS = {
+  ...{ streams: TOO_MUCH, renewals: TOO_MUCH, health: TOO_MUCH, locks: TOO_MUCH, observers: TOO_MUCH },
+  watches: `rpc error: code = Unavailable desc = ${TOO_MUCH}`,
+  "long-keys": `rpc error: code = Unavailable desc = ${TOO_MUCH}`,
+  connections: "closed",
+};
+
+async function leakUntilRefused(t, port, kind, token?) {
+  const leak = new Leak(port, token);
+  t.after(() => leak.close());
+  await leak.run(kind, () => leak.refused > 0 || leak.opened > 100_000);
+  assert.equal(leak.refusal, REFUSALS[kind], kind);
+  return leak;
+}
+
+async function holdersAt({ client }) {
+  return (await client.ok(LoadService.report, { cluster: false, limit: 0 })).members.find(({ load }) => load).load
+    .holders;
+}
+
+async function smallMember(t) {
+  const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, program: SMALL_HEAP });
+  return cluster.leader();
+}
+
+describe("server/process: a client that leaks", { skip: skipWithoutLinux("127.0.0.2"), concurrency: 2 }, () => {
+  it("is refused for each kind while others work, and its memory is free again when it leaves", async (t) => {
+    const member = await smallMember(t);
+    for (const kind of Object.keys(REFUSALS)) {
+      const leak = await leakUntilRefused(t, member.place.clientPort, kind);
+      await workBesideLeak(member.place.clientPort, 0);
+      const { codes, problems } = await statusAt([member.clientUrl]);
+      assert.deepEqual(codes, ["error MemberProblem"], kind);
+      assert.match(problems[0].largestUser.text, /^The largest holder is the address 127\.0\.0\.2, with /);
+      leak.close();
+      const isGone = async () => (await holdersAt(member)).every(({ address }) => address !== "127.0.0.2") || undefined;
+      await member.wait(`the ${kind} are released`, isGone);
+    }
+    assert.deepEqual((await statusAt([member.clientUrl])).codes, []);
+    assert.match(member.log, /clients hold nearly all the memory.*"address":"127\.0\.0\.2"/);
+  });
+
+  it("is a user if there is one, whose name only root learns", async (t) => {
+    const member = await smallMember(t);
+    await enableAuth(member.client, "secret", ["root", "leaker"]);
+    const token = (await authenticate(member.client, "leaker", "secret")).get("token");
+    await leakUntilRefused(t, member.place.clientPort, "streams", token);
+    const { problems } = await statusAt([member.clientUrl], "--user=root:secret");
+    assert.match(problems[0].largestUser.text, /the user "leaker" at the address 127\.0\.0\.2.*streams: \d+, watches/);
+    const anonymous = await statusAt([member.clientUrl]);
+    assert.deepEqual(anonymous.problems.find(({ kind }) => kind === "client_memory").largestUser.command, ["top"]);
+    assert.doesNotMatch(JSON.stringify(anonymous), /leaker|127\.0\.0\.2/);
+    const { stdout } = runQuorate("top", "--user=root:secret", `--endpoints=${member.clientUrl}`);
+    assert.match(stdout, /HOLDS .*\n.* leaker@127\.0\.0\.2\n/);
+  });
+
+  it("does not make the cluster refuse writes when the data is near its own limit", async (t) => {
+    const member = await smallMember(t);
+    const level = () => metricSum(member, "quorate_memory_level");
+    const grant = () => member.client.ok(LeaseService.leaseGrant, { ID: 0n, TTL: 3_600 });
+    while ((await level()) === 0) await Promise.all(Array.from({ length: 500 }, grant));
+    await leakUntilRefused(t, member.place.clientPort, "streams");
+    // These leases make the guard measure again, and take far less than the leak.
+    await Promise.all(Array.from({ length: 4_000 }, grant));
+    assert.match((await statusAt([member.clientUrl])).text, /There are \d+ leases for 0 keys/);
+    await member.client.ok(KVService.put, put("a", "1"));
+    assert.doesNotMatch(member.log, /memory limit reached/);
+  });
+
+  it("moves the watches of our client to a member that has memory", async (t) => {
+    const onPlaced = (member, i) => i === 0 && member.use(SMALL_HEAP);
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 2, onPlaced });
+    const [small, large] = cluster.members;
+    const db = await cluster.connect();
+    const { revision } = await db.put("k", "1");
+    const count = 4_000;
+    const firstOf = async (watch) => (await watch[Symbol.asyncIterator]().next()).value;
+    const events = await Promise.all(
+      Array.from({ length: count }, () => firstOf(db.watch({ key: "k", fromRevision: revision }))),
+    );
+    assert.equal(events.filter(Boolean).length, count);
+    await large.stop();
+    await cluster.boot(large);
+    await db.put("k", "2");
+    const watchesAt = async (member) => (await holdersAt(member))[0].watches;
+    const areAllOpen = async () => (await watchesAt(small)) + (await watchesAt(large)) === count || undefined;
+    await cluster.wait("all watches are open again", areAllOpen);
+    assert.ok(small.log.includes(TOO_MUCH));
+  });
+
+  it("is refused by the proxy, which passes on a member's refusal too", async (t) => {
+    const member = await smallMember(t);
+    const endpoints = [`--endpoints=${member.clientUrl}`];
+    const small = await LabProxy.start(endpoints, join(member.place.dataDir, "../small.log"), SMALL_HEAP);
+    t.after(() => small.stop());
+    const leak = await leakUntilRefused(t, small.port, "watches");
+    await workBesideLeak(small.port, 0);
+    leak.close();
+    const large = await LabProxy.start(endpoints, join(member.place.dataDir, "../large.log"));
+    t.after(() => large.stop());
+    await leakUntilRefused(t, large.port, "watches");
+    await large.client().ok(KVService.put, put("a", "1"));
+  });
+});
