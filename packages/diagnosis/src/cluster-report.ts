@@ -72,6 +72,7 @@ export function reportedStateOf({ version, isReplica, report }: ReportedMember):
   const { revision, compactRevision, dbSize, dbSizeInUse } = store;
   return {
     ...{ version, revision, compactRevision, dbSize, dbSizeInUse },
+    release: report?.quorateVersion ? `Quorate ${report.quorateVersion}` : undefined,
     isLeader: raft.role === RaftRole.LEADER,
     hasLeader: raft.leader !== 0n,
     leaderId: raft.leader,

@@ -9,6 +9,8 @@ import type { Survivor } from "./lost-quorum.ts";
 /** What a member reports about itself. */
 export type MemberState = {
   readonly version: string;
+  /** The program that the member runs, such as "Quorate 0.6.0" or "etcd 3.5.21", if it is known. */
+  readonly release?: string | undefined;
   readonly isLeader: boolean;
   readonly hasLeader: boolean;
   /** The ID of the leader according to this member, if the member reports it. */

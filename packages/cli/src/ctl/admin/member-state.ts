@@ -6,6 +6,7 @@ import { idFromHex, idToHex } from "@quorate/base";
 import type { Alarm, MemberStatus } from "@quorate/client";
 import type { MemberState, Observations, RaftFacts } from "@quorate/diagnosis";
 import { activeSeriesIn, gaugeIn, labelIn, quotaIn } from "../../metrics-text.ts";
+import { isQuorate } from "../../migrate/http-info.ts";
 
 const MEMORY_LEVELS = ["ok", "high", "exhausted"] as const;
 
@@ -30,6 +31,7 @@ export function stateOf(status: MemberStatus | undefined, metrics: string): Iden
   const auditLog = (["refusing", "blocked"] as const).find((state) => gauge(`quorate_audit_${state}`) === 1);
   const isReplica = status?.isReplica ?? gauge("quorate_server_is_replica") === 1;
   const common = {
+    release: releaseIn(metrics),
     quota: quota > 0 && !isReplica ? quota : undefined,
     compactRevision: gaugeIn(metrics, "etcd_debugging_mvcc_compact_revision"),
     memory: MEMORY_LEVELS[gaugeIn(metrics, "quorate_memory_level") ?? -1],
@@ -104,6 +106,13 @@ export function replicaLagIn(metrics: string, id: bigint): number | undefined {
     metrics,
   );
   return found === null ? undefined : Number(found[1]);
+}
+
+/** Quorate names its release only in its state report, which releases before 0.4.0 and repairing members lack. */
+function releaseIn(metrics: string): string | undefined {
+  const version = labelIn(metrics, "etcd_server_version");
+  if (isQuorate(metrics)) return "Quorate of an unknown release";
+  return version && `etcd ${version}`;
 }
 
 function isCatchingUpIn(metrics: string): boolean {

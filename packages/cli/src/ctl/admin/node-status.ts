@@ -4,6 +4,7 @@ import {
   describeDeadClientUrls,
   diagnose,
   isAboutResource,
+  labelOf,
   lagOf,
   leaderOf,
   type Observations,
@@ -104,11 +105,24 @@ function printMembers(out: Output, cluster: Observations): void {
   );
   const alarmText = alarms === undefined ? "unknown" : [...new Set(alarms.map(({ type }) => type))].join(", ");
   out.line("");
+  const releases = describeReleases(cluster);
+  if (releases !== undefined) out.line(printable(releases));
   out.line(
     `Revision: ${revisionOf(cluster) ?? "unknown"}. Alarms: ${alarmText || "none"}. Auth: ${authOf(cluster) ?? "unknown"}.`,
   );
   // The history ID is printed only on a terminal. Scripts can read it with --json.
   if (out.isTerminal && cluster.historyId !== undefined) out.line(`History: ${idToHex(cluster.historyId)}.`);
+}
+
+/** Names the members only if they differ, or if the release of some is unknown. */
+function describeReleases({ members }: Observations): string | undefined {
+  const releases = [...new Set(members.map(({ state }) => state?.release))];
+  if (releases.length <= 1) return releases[0] && `Release: ${releases[0]}.`;
+  const parts = releases.map((release) => {
+    const running = members.filter(({ state }) => state?.release === release);
+    return `${release ?? "unknown"} (${running.map(labelOf).join(", ")})`;
+  });
+  return `Releases: ${parts.join("; ")}.`;
 }
 
 function describeRestore({ atMs, savedMs }: Restored): string {
