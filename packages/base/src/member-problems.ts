@@ -17,6 +17,7 @@ export const PROBLEM_KINDS = [
   "peer_address",
   "peer_name",
   "peer_lookup",
+  "peer_duplicate",
   "clock",
   "defrag",
   "checkpoint",

@@ -386,6 +386,16 @@ it("diagnosis: says that an added member must leave the directory on which it ha
   assert.match(JSON.stringify(advice), /--initial-cluster-state existing.*move its data directory aside/);
 });
 
+it("diagnosis: blames a second process of a member, and not its network", () => {
+  const problems = [{ kind: "peer_duplicate", peers: [0xa3n], addresses: ["10.0.0.3", "10.0.0.9"] }];
+  const witness = health({ problems }, { replication: "stuck", dialFailure: "other" });
+  const found = diagnose(cluster({ members: [member(1, witness), member(2, witness), member(3, health())] }));
+  assert.deepEqual(
+    found.map(({ severity, summary }) => `${severity} ${summary}`),
+    ["error m3 runs twice: processes with its ID connect from 10.0.0.3 and from 10.0.0.9"],
+  );
+});
+
 it("diagnosis: describes each slow disk once", () => {
   const slow = (amount) => health({ problems: [{ kind: "slow_disk", peers: [], amount }] });
   const slowest = { ...slow(2_000), slowness: { cause: "disk" } };

@@ -9,7 +9,7 @@ import type { Problem } from "./problem.ts";
 import { checkCommits, checkProgress, checkSteppedDown } from "./progress.ts";
 import { checkPeerPort, checkResponse, checkStrayEndpoints, failsOnCertificate } from "./reachability.ts";
 import { recoveryAdvice, recoveryOf } from "./recovery.ts";
-import { checkPeerUrl, checkReported, checkSettings } from "./reported.ts";
+import { checkDuplicate, checkPeerUrl, checkReported, checkSettings } from "./reported.ts";
 import { checkAuditLog, checkDisk, checkMemory, checkOpenFiles, checkRepair, checkSlowness } from "./resources.ts";
 
 /** Returns the problems, errors before warnings. Certificate errors come first, since they usually cause the others. */
@@ -35,10 +35,7 @@ export function diagnose(cluster: Observations): Problem[] {
 function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
   if (cluster.supersededEndpoints?.some((url) => url === member.endpoint)) return [];
   const problems = [
-    ...checkResponse(member, cluster),
-    ...checkProgress(member, cluster),
-    ...checkPeerUrl(member, cluster),
-    ...checkPeerPort(member, cluster),
+    ...checkLinks(member, cluster),
     ...checkSteppedDown(member),
     ...checkSlowness(member),
     ...checkRepair(member),
@@ -48,6 +45,13 @@ function checkMember(member: ObservedMember, cluster: Observations): Problem[] {
     ...checkAuditLog(member),
   ];
   return member.isReplica === true ? problems.map((problem) => ({ ...problem, severity: "warning" })) : problems;
+}
+
+/** Two processes with one ID break each other's connections, so the other checks would blame the network. */
+function checkLinks(member: ObservedMember, cluster: Observations): Problem[] {
+  const duplicate = checkDuplicate(member, cluster);
+  if (duplicate.length > 0) return duplicate;
+  return [checkResponse, checkProgress, checkPeerUrl, checkPeerPort].flatMap((check) => check(member, cluster));
 }
 
 function checkLeader(cluster: Observations): Problem[] {

@@ -13,7 +13,7 @@ const READ_LOG = "The member's log names the cause";
 const FIX_FILE = "Fix the file that the log names, or its owner and mode. The old contents stay in use until a restart";
 const unusable = (file: string): Explanation => [`WHO cannot load ${file}, so the next start will fail`, FIX_FILE];
 
-const EXPLANATIONS: Readonly<Record<Exclude<ProblemKind, "peer_url">, Explanation>> = {
+const EXPLANATIONS: Readonly<Record<Exclude<ProblemKind, "peer_url" | "peer_duplicate">, Explanation>> = {
   data_missing: [
     "The data files of WHO were deleted or moved, so the data there is lost at the next stop",
     "If they were moved, move them back. Otherwise stop no member until you have a snapshot of a healthy one, or a " +
@@ -111,9 +111,11 @@ export function checkReported({ members }: Observations): Problem[] {
   });
 }
 
-/** Returns true if another check describes this problem: `checkPeerUrl`, or `checkSlowness`. */
+/** Returns true if another check describes this problem: `checkPeerUrl`, `checkDuplicate` or `checkSlowness`. */
 function hasOwnCheck({ state }: ObservedMember, kind: string): boolean {
-  return kind === "peer_url" || (kind === "slow_disk" && state?.slowness?.cause === "disk");
+  return (
+    kind === "peer_url" || kind === "peer_duplicate" || (kind === "slow_disk" && state?.slowness?.cause === "disk")
+  );
 }
 
 /** Returns true if `member` reports that it refuses the certificate of `peer`. */
@@ -145,6 +147,25 @@ export function checkPeerUrl(member: ObservedMember, cluster: Observations): Pro
   if (!hasLeader(cluster))
     advice.push({ text: "That command needs a leader. If all members have moved, see docs/guides/members.md" });
   return [{ code: "MemberProblem", kind: "peer_url", severity: "warning", summary, advice }];
+}
+
+/** Reports a member whose peers are dialled by two live processes with its ID. */
+export function checkDuplicate(member: ObservedMember, { members }: Observations): Problem[] {
+  const report = members
+    .flatMap(({ state }) => state?.health?.problems ?? [])
+    .find(({ kind, peers, addresses }) => kind === "peer_duplicate" && peers[0] === member.id && addresses.length > 1);
+  if (report === undefined) return [];
+  const summary = `${labelOf(member)} runs twice: processes with its ID connect from ${report.addresses.join(" and from ")}`;
+  const listed = member.peerUrls.length === 0 ? "the member's peer URL" : member.peerUrls.join(",");
+  const advice = [
+    {
+      text: `One of them runs on a copy of the data directory. Keep the one at ${listed}, and stop the other for good`,
+    },
+    {
+      text: "Then restart the one that you keep. If it refuses to start, start it empty with --join ENDPOINTS --replace",
+    },
+  ];
+  return [{ code: "MemberProblem", kind: "peer_duplicate", severity: "error", summary, advice }];
 }
 
 /** A member that does not report a setting takes no part in its comparison. */

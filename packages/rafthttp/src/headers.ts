@@ -17,6 +17,9 @@ export const Header = {
  */
 export const BARE_STREAM = "X-Quorate-Bare-Stream";
 
+/** Another header of Quorate's own. Its random value is the same in all dials of one stream by one process. */
+export const READER_ID = "X-Quorate-Reader-ID";
+
 /** The oldest cluster version that this code supports; the same as etcd's. */
 export const MIN_CLUSTER_VERSION = "3.0.0";
 /** The version assumed for a peer that sends none. */

@@ -6,6 +6,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { idFromHex, idToHex, type Logger, messageOf } from "@quorate/base";
 import { type Message, MessageType } from "@quorate/proto";
 import { ByteQueue } from "./byte-queue.ts";
+import { callerOf } from "./duplicates.ts";
 import { RafthttpError } from "./errors.ts";
 import { BARE_STREAM, checkRequest, Header, type Identity, one, remoteOf } from "./headers.ts";
 import { checkLength, parseMessage } from "./message-codec.ts";
@@ -121,7 +122,7 @@ function handleStream(deps: HandlerDeps, path: string, request: IncomingMessage,
     response.setHeader("connection", "close").removeHeader("transfer-encoding");
   response.writeHead(200);
   response.flushHeaders();
-  peer.attachStream(match[1] as StreamKind, response);
+  peer.attachStream(match[1] as StreamKind, response, callerOf(request.headers, request.socket.remoteAddress));
 }
 
 async function handlePipeline(deps: HandlerDeps, request: IncomingMessage, response: ServerResponse): Promise<void> {

@@ -9,6 +9,7 @@
 import type { ServerResponse } from "node:http";
 import { messageOf, RingQueue, type Timers, type TracePoints } from "@quorate/base";
 import { type Message, MessageType } from "@quorate/proto";
+import { type Caller, DuplicateDetector } from "./duplicates.ts";
 import { RafthttpError } from "./errors.ts";
 import type { Identity } from "./headers.ts";
 import { createMessageDecoder, createMessageEncoder } from "./message-codec.ts";
@@ -54,6 +55,7 @@ export class Peer {
   readonly #picker: UrlPicker;
   readonly #status: PeerStatus;
   readonly #refusals = new Refusals();
+  readonly #duplicates = new DuplicateDetector();
   readonly #writers: Readonly<Record<StreamKind, StreamWriter>>;
   readonly #readers: readonly StreamReader[];
   readonly #pipeline: Pipeline;
@@ -131,8 +133,14 @@ export class Peer {
   }
 
   /** Starts writing to a stream that the peer has dialled. */
-  attachStream(kind: StreamKind, response: ServerResponse): void {
+  attachStream(kind: StreamKind, response: ServerResponse, caller: Caller): void {
+    if (kind === "message" && this.hasDialled) this.#tookOver(caller);
     this.#writers[kind].attach(response);
+  }
+
+  /** Says where the peer's processes connect from, while more than one uses its ID. Otherwise it is empty. */
+  get duplicates(): string[] {
+    return this.#duplicates.places(performance.now());
   }
 
   /** Queues the messages decoded from one chunk of a stream. The list is empty if the chunk completed no message. */
@@ -298,6 +306,18 @@ export class Peer {
     if (this.#closed || !this.#status.deactivate()) return;
     this.stats.disconnects++;
     this.#deps.logger.warn(`peer ${this.#name} became inactive: ${messageOf(error)}`);
+  }
+
+  #tookOver(caller: Caller): void {
+    const wasKnown = this.duplicates.length > 0;
+    this.#duplicates.tookOver(caller, performance.now());
+    const places = this.duplicates;
+    if (places.length === 0) return;
+    const { logger } = this.#deps;
+    const line = `peer ${this.#name} runs twice: it connects from ${places.join(" and from ")}`;
+    // One process often exits within a second. With this field each takeover counts, so the warning still recurs.
+    if (wasKnown) logger.countRepeat?.(line, { "remote-addr": caller.place });
+    else logger.warn(line);
   }
 
   /** Logs the first rejection since the peer was last active, and counts the others. */

@@ -23,7 +23,7 @@ export type ProberDeps = {
   readonly timers: Pick<Timers, "every">;
   readonly onRoundTrip: (seconds: number) => void;
   /** `countRepeat` receives the warnings that are left out of the log. */
-  readonly logger: Logger & { countRepeat?(line: string): void };
+  readonly logger: Logger & { countRepeat?(line: string, fields?: Readonly<Record<string, string>>): void };
 };
 
 export class Prober {

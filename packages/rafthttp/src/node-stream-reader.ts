@@ -2,6 +2,7 @@
  * The reading end of one stream from one peer (step 26 of the path of a write). The reader dials the peer and decodes
  * the messages that the peer writes. It dials again, with a new decoder, when the connection ends or stays silent.
  */
+import { randomUUID } from "node:crypto";
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { hasCode, messageOf, readDirectly } from "@quorate/base";
 import type { Message } from "@quorate/proto";
@@ -13,6 +14,7 @@ import {
   isCompatible,
   MIN_CLUSTER_VERSION,
   one,
+  READER_ID,
   requestHeaders,
 } from "./headers.ts";
 import { partialBytesOf, type StreamDecoder } from "./message-codec.ts";
@@ -42,6 +44,7 @@ export type StreamReaderDeps = {
 
 export class StreamReader {
   readonly #deps: StreamReaderDeps;
+  readonly #id = randomUUID();
   readonly #stop = new AbortController();
   #redial: NodeJS.Timeout | undefined;
   #lastDialAt = Number.NEGATIVE_INFINITY;
@@ -72,7 +75,7 @@ export class StreamReader {
     const options = {
       method: "GET",
       path: `${path}/${identity.id.toString(16)}`,
-      headers: { ...requestHeaders(identity, peerId), [BARE_STREAM]: "1" },
+      headers: { ...requestHeaders(identity, peerId), [BARE_STREAM]: "1", [READER_ID]: this.#id },
       signal: this.#stop.signal,
     };
     let request: ClientRequest;

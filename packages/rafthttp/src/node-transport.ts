@@ -124,6 +124,11 @@ export class Transport {
     return this.#peers.get(id)?.hasDialled === true;
   }
 
+  /** Says where a peer's processes connect from, while more than one uses its ID. Otherwise it returns none. */
+  duplicatesOf(id: bigint): string[] {
+    return this.#peers.get(id)?.duplicates ?? [];
+  }
+
   activePeers(): number {
     return [...this.#peers.values()].filter((peer) => peer.activeSince !== undefined).length;
   }

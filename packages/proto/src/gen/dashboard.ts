@@ -1226,6 +1226,8 @@ export type ProblemReport = {
   peers: bigint[];
   /** The milliseconds that a sync takes for "slow_disk", and the number of stops for "unclean_stops". Otherwise 0. */
   amount: number;
+  /** For "peer_duplicate", where each process of the peer connects from. Each such peer has a report of its own. */
+  addresses: string[];
 };
 
 /** A ProblemReport with defaults for what `init` leaves out. */
@@ -1234,6 +1236,7 @@ export function newProblemReport(init: Partial<ProblemReport> = {}): ProblemRepo
     kind: init.kind ?? "",
     peers: init.peers ?? [],
     amount: init.amount ?? 0,
+    addresses: init.addresses ?? [],
   };
 }
 
@@ -1247,6 +1250,7 @@ export function sizeProblemReport(x: ProblemReport): number {
     size += 1 + sizeNumber(length) + length;
   }
   if (x.amount !== 0) size += 1 + sizeInt(x.amount);
+  for (let i = 0; i < x.addresses.length; i++) size += 1 + sizeString(x.addresses[i]!);
   return size;
 }
 
@@ -1267,6 +1271,10 @@ export function writeProblemReport(w: Writer, x: ProblemReport): void {
     w.number(24);
     w.int(x.amount);
   }
+  for (let i = 0; i < x.addresses.length; i++) {
+    w.number(34);
+    w.string(x.addresses[i]!);
+  }
 }
 
 /**
@@ -1277,6 +1285,7 @@ export function readProblemReport(r: Reader): ProblemReport {
   let kind = "";
   const peers: bigint[] = [];
   let amount = 0;
+  const addresses: string[] = [];
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10:
@@ -1294,14 +1303,18 @@ export function readProblemReport(r: Reader): ProblemReport {
       case 24:
         amount = r.int();
         break;
+      case 34:
+        addresses.push(r.string());
+        break;
       default:
-        r.skip(tag, 3);
+        r.skip(tag, 4);
     }
   }
   return {
     kind,
     peers,
     amount,
+    addresses,
   };
 }
 

@@ -164,7 +164,7 @@ export const MESSAGE_FIELDS: Readonly<Record<string, string>> = {
   ReportedMember: "uint64 ID, string name, string* peerURLs, string* clientURLs, bool isLearner, Contact contact, string error, string version, MemberReport report, bool isRepairing, bool isReplica",
   MemberReport: "string version, int64 uptime_ms int, RaftReport raft, StoreReport store, LoadReport load, CertificateReport* certificates, RepairReport repair, SlownessReport slowness, int64 leader_priority int, LoadHistory history, bool is_dashboard_off, string quorate_version, bool is_catching_up, string audit_log, HealthReport health",
   HealthReport: "string stall, int64 stall_ms int, string disk, bool is_receiving, bool has_just_started, bool has_stepped_down, PeerHealth* peers, bool is_out_of_files, string audit_error, ProblemReport* problems, SettingReport* settings, string* configured_peer_urls, string auth, bool is_superseded",
-  ProblemReport: "string kind, uint64* peers, int64 amount int",
+  ProblemReport: "string kind, uint64* peers, int64 amount int, string* addresses",
   SettingReport: "string name, string value",
   PeerHealth: "uint64 ID, bool is_connected, string dial_failure, string replication",
   SlownessReport: "string cause, int64 own_ms int, int64 peers_ms int",

@@ -73,11 +73,14 @@ export class MemberProblems {
 
   list(): HealthReport["problems"] {
     const found = this.#ask();
-    return PROBLEM_KINDS.flatMap((kind) => {
+    const { transport } = this.#member;
+    return PROBLEM_KINDS.flatMap((kind): HealthReport["problems"] => {
       const state = found[kind];
       const peers = Array.isArray(state) ? state : [];
+      if (kind === "peer_duplicate")
+        return peers.map((id) => ({ kind, peers: [id], amount: 0, addresses: transport.duplicatesOf(id) }));
       const amount = typeof state === "number" ? state : 0;
-      return state === true || peers.length > 0 || amount > 0 ? [{ kind, peers, amount }] : [];
+      return state === true || peers.length > 0 || amount > 0 ? [{ kind, peers, amount, addresses: [] }] : [];
     });
   }
 
@@ -85,7 +88,8 @@ export class MemberProblems {
   #ask(): Record<ProblemKind, boolean | bigint[] | number> {
     const { tlsFiles, limitsFile, auditPolicy, isTracingFailing, uncleanStops } = this.#deps;
     const { machine, transport, repairMonitor, resources, etcdCopy, unwrittenFiles, leadership } = this.#member;
-    const connected = [...machine.parts.cluster.members.keys()].filter((id) => transport.activeSince(id) !== undefined);
+    const ids = [...machine.parts.cluster.members.keys()];
+    const connected = ids.filter((id) => transport.activeSince(id) !== undefined);
     // While a peer's name does not resolve here, its address matches no certificate, not even the right one.
     const unmatched = this.denials.deniedFor("address");
     const isUnresolved = (id: bigint): boolean => dialFailureOf(transport.stats(id)?.dialError ?? "") === "name";
@@ -103,6 +107,7 @@ export class MemberProblems {
       peer_address: unmatched.filter((id) => !isUnresolved(id)),
       peer_name: this.denials.deniedFor("name"),
       peer_lookup: unmatched.filter(isUnresolved),
+      peer_duplicate: ids.filter((id) => transport.duplicatesOf(id).length > 0),
       clock: connected.filter((id) => transport.stats(id)?.hasClockDrift),
       defrag: resources.defragmenter.isFailing,
       checkpoint: unwrittenFiles.checkpoint,

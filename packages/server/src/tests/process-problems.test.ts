@@ -1,13 +1,22 @@
 /** `status`, the dashboard and the metrics when the files and settings of running members drift apart. */
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { renameSync, rmSync } from "node:fs";
+import { cpSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { connect } from "node:tls";
-import { LabCluster, put, SERVER_MAIN, urlOf, writeIn } from "@quorate/harness";
-import { decodeReportedMember, KVService } from "@quorate/proto";
-import { commandOutput, createCertificateAuthority, freePort, request, tempFolder } from "@quorate/testkit";
+import { VERSION } from "@quorate/base";
+import { LabCluster, LabMember, newPlace, put, SERVER_MAIN, urlOf, writeIn } from "@quorate/harness";
+import { ClusterService, decodeReportedMember, KVService, newMemberAddRequest } from "@quorate/proto";
+import {
+  commandOutput,
+  createCertificateAuthority,
+  etcdRelease,
+  freePort,
+  request,
+  tempFolder,
+} from "@quorate/testkit";
+import { release } from "../testing/node-release.ts";
 import { LONG_TIMEOUTS, statusAt, untilStatus } from "../testing/node-status.ts";
 
 /** With this timeout a busy machine causes no election. */
@@ -123,10 +132,52 @@ describe("server/process-problems", { concurrency: 2 }, () => {
     const { problems, text } = await untilStatus(cluster, [...differences, "warning MemberProblem"], third);
     assert.match(text, /2147483648 at m1, m2; 50000000 at m3.*100000 at m3.*simple at m1, m2; ES256 key \w+ at m3/);
     assert.doesNotMatch(text, /firewall/);
+    assert.doesNotMatch(first.log, /runs twice/);
     await quorate(first, ...problems[3].advice[0].command);
     await untilKinds(third, "");
     await untilStatus(cluster, differences, first);
   });
+
+  for (const [name, { program, skip }, releases] of [
+    ["this release", {}, `Release: Quorate ${VERSION}.`],
+    ["an older release", release("1466ccf"), `Releases: Quorate ${VERSION} (m1); Quorate 0.6.0 (m2).`],
+    ["etcd", etcdRelease("3.7"), `Releases: Quorate ${VERSION} (m1); etcd 3.7.`],
+  ]) {
+    it(`names the releases, and both processes if a copy of a member of ${name} is started`, { skip }, async (t) => {
+      const flags = ["--strict-reconfig-check=false"];
+      const cluster = await LabCluster.placeFor(t, { mode: "spawned", size: 2, flags });
+      const [first, original] = cluster.members;
+      if (program !== undefined) original.use(program);
+      await Promise.all(cluster.members.map((member) => cluster.boot(member).then(() => member.healthy())));
+      const table = await quorate(first, "status");
+      assert.ok(table.includes(`\n\n${releases}`), table);
+
+      // The next commit would end whichever process misses it. Two voters that never start prevent that.
+      for (let i = 0; i < 2; i++) {
+        const peerURLs = [urlOf(await freePort())];
+        await first.client.ok(ClusterService.memberAdd, newMemberAddRequest({ peerURLs }));
+      }
+      await first.wait("there is no leader", async () => (await first.status())?.leader === 0n || undefined);
+      const copy = new LabMember(await newPlace(cluster.root, "copy"), "spawned", program);
+      t.after(() => copy.dispose());
+      cpSync(original.place.dataDir, copy.place.dataDir, { recursive: true });
+      await copy.start(flags);
+      const look = () => statusAt([first.clientUrl], "--command-timeout=2s");
+      const isDuplicate = ({ kind }) => kind === "peer_duplicate";
+      await untilKinds(first, "peer_duplicate");
+      const { severity, summary } = await first.wait("status says so", async () =>
+        (await look()).problems.find(isDuplicate),
+      );
+      assert.equal(severity, "error");
+      for (const text of ["m2 runs twice", original.peerUrl, copy.peerUrl]) assert.ok(summary.includes(text), summary);
+
+      const findWarning = async () => (await look()).warnings.find((line) => line.includes(copy.peerUrl));
+      await first.wait("the warning recurs", findWarning);
+      await copy.kill();
+      await untilKinds(first, "");
+      assert.match(await findWarning(), /runs twice/);
+    });
+  }
 
   it("reports a data directory that is gone while writes succeed, and shows whether auth is on", async (t) => {
     const folder = tempFolder();
