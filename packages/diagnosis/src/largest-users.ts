@@ -1,6 +1,6 @@
 /**
- * Says who uses up the resource that a problem is about. The answer comes from the members' load reports. Those need the
- * role root, unlike the problems, so they take no part in `diagnose`.
+ * Says who uses up the resource that a problem is about. The answer comes from the members' load reports. Those need
+ * the role root, unlike the problems, so they take no part in `diagnose`.
  */
 import { formatBytes, latin1FromBytes } from "@quorate/base";
 import { type LoadDimension, type LoadMeasure, type LoadSummary, summarizeLoad } from "@quorate/client";

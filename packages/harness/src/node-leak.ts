@@ -46,7 +46,7 @@ const AT_ONCE = 32;
 const LIMITS = { streamWindowBytes: 65_535, maxWindowBytes: 65_535 };
 const WATCH = watchPrefix(LEAK_PREFIX);
 const JSON_WATCH = JSON.stringify({ create_request: { key: btoa(LEAK_PREFIX) } });
-const ignore = (): void => {};
+const ignore = (): undefined => undefined;
 
 type Watches = { readonly call: ClientCall<WatchRequest, WatchResponse>; readonly waiting: ((why?: string) => void)[] };
 
@@ -103,7 +103,7 @@ export class Leak {
       case "long-keys":
         return this.#watch(LEAK_PREFIX.padEnd(20_000, "k"));
       case "unread-ranges":
-        return this.#open(KVService.rangeStream, getPrefix(LEAK_PREFIX), true);
+        return this.#unlessRefused(this.#open(KVService.rangeStream, getPrefix(LEAK_PREFIX), true));
       case "renewals":
         return this.#open(LeaseService.leaseKeepAlive, { ID: 1n });
       case "health":
@@ -111,7 +111,7 @@ export class Leak {
       case "locks":
         return this.#lock(name);
       case "observers":
-        return firstOf(this.#open(ElectionService.observe, { name }), this.#open(KVService.range, getPrefix("none")));
+        return this.#unlessRefused(this.#open(ElectionService.observe, { name }));
       case "json":
         return this.#jsonWatch();
       case "connections":
@@ -150,6 +150,11 @@ export class Leak {
     });
   }
 
+  /** A call that waits gets no response. It counts as open once a later call has been served. */
+  #unlessRefused(waiting: Attempt): Attempt {
+    return Promise.race([waiting, this.#open(KVService.range, getPrefix("none")).then(ignore)]);
+  }
+
   /** Creates a watch on the one stream that all watches share. */
   #watch(prefix: string): Attempt {
     this.#watches ??= this.#openWatches();
@@ -181,7 +186,7 @@ export class Leak {
       return this.#grant();
     });
     const lock = this.#open(LockService.lock, { name, lease: await this.#lease });
-    return firstOf(lock, this.#open(LeaseService.leaseRevoke, { ID: 1n }));
+    return this.#unlessRefused(lock);
   }
 
   #grant(): Promise<bigint> {
@@ -206,9 +211,4 @@ export class Leak {
       call.end(JSON_WATCH);
     });
   }
-}
-
-/** A call that waits gets no response. It counts as open once a later call has been served. */
-function firstOf(waiting: Attempt, later: Attempt): Attempt {
-  return Promise.race([waiting, later.then(() => undefined)]);
 }
