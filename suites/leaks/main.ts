@@ -38,7 +38,9 @@ async function leakBeside(kind: LeakKind, ports: Record<"leak" | "honest", numbe
     }
   };
   try {
-    await Promise.all([leak.run(kind, isOver), work()]);
+    // The server may stop serving a client that reads nothing, so the leak need not end.
+    const working = work();
+    await Promise.race([leak.run(kind, isOver).then(() => working), working]);
   } finally {
     leak.close();
   }

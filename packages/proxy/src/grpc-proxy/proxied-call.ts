@@ -3,8 +3,9 @@
  * request. A failed call is retried on another member only if it is a read or certainly had no effect. Otherwise the
  * client gets the member's status.
  */
+import { type Holding, statusOf } from "@quorate/api";
 import type { Cancel } from "@quorate/base";
-import { classify, type GrpcChannel, ignore } from "@quorate/client";
+import { classify, type GrpcChannel, type Host, ignore } from "@quorate/client";
 import {
   type ClientCall,
   type Metadata,
@@ -17,8 +18,9 @@ import {
 import { kindOf, type RequestKind } from "@quorate/proto";
 import { NOT_SENT } from "./caller.ts";
 import type { Member, MemberNeeds, MemberPicker } from "./member-picker.ts";
+import { Stall } from "./stall.ts";
 
-export type ProxiedCallDeps = { readonly members: MemberPicker; readonly now: () => number };
+export type ProxiedCallDeps = { readonly members: MemberPicker; readonly now: () => number; readonly client: { readonly host: Host } };
 
 export type ForwardedMethod = {
   readonly upstream: MethodDescriptor<Uint8Array, Uint8Array>;
@@ -47,6 +49,7 @@ export class ProxiedCall implements MemberNeeds {
   #hasResponded = false;
   #hasLeft = false;
   #stopWaiting: Cancel = ignore;
+  #stall: Stall | undefined;
 
   constructor(method: ForwardedMethod, call: BytesCall, request: Uint8Array, deps: ProxiedCallDeps) {
     this.#method = method;
@@ -57,12 +60,23 @@ export class ProxiedCall implements MemberNeeds {
 
   readonly acceptsLearner = (): boolean => ON_LEARNER.test(this.#method.upstream.path) && this.#kind() === "local";
 
-  begin(): void {
-    this.#call.onCancel = () => {
+  /** @param holding is set if the call counts in the budget of its client. */
+  begin(holding?: Holding): void {
+    const cancel = (): void => {
       this.#stopWaiting();
+      this.#stall?.end();
       this.#upstream?.cancel();
     };
-    this.#call.onDrain = () => this.#upstream?.resume();
+    const giveUp = (): void => {
+      this.#end(statusOf("ClientHoldsTooMuch"));
+      cancel();
+    };
+    this.#stall = holding && new Stall(holding, this.#deps.client.host, giveUp);
+    this.#call.onCancel = cancel;
+    this.#call.onDrain = () => {
+      this.#stall?.end();
+      this.#upstream?.resume();
+    };
     this.#sendOrWait();
   }
 
@@ -91,7 +105,7 @@ export class ProxiedCall implements MemberNeeds {
       onMessage: (message) => {
         connection.responded();
         if (!this.#method.upstream.isServerStreaming) this.#response = message;
-        else if (!call.write(message)) this.#upstream?.pause();
+        else if (!call.write(message)) this.#pause();
       },
       onStatus: (status, trailers) => {
         untrack();
@@ -102,6 +116,11 @@ export class ProxiedCall implements MemberNeeds {
       },
     });
     this.#upstream.send(this.#request);
+  }
+
+  #pause(): void {
+    this.#upstream?.pause();
+    this.#stall?.paused(1);
   }
 
   /**
@@ -136,6 +155,7 @@ export class ProxiedCall implements MemberNeeds {
   }
 
   #end({ code, message }: Status, trailers: Metadata = NO_METADATA): void {
+    this.#stall?.end();
     this.#call.setTrailers(trailers.own);
     if (code !== StatusCode.OK) this.#call.fail(code, message);
     else if (this.#method.upstream.isServerStreaming) this.#call.end();

@@ -18,6 +18,7 @@ import {
 } from "@quorate/proto";
 import { NOT_SENT } from "./caller.ts";
 import { withRoundTrips } from "./distance.ts";
+import { Stall } from "./stall.ts";
 
 type WatchCall = ServerCall<WatchRequest, WatchResponse>;
 
@@ -60,6 +61,7 @@ export class ProxiedWatches {
   readonly #call: WatchCall;
   readonly #caller: Caller;
   readonly #holding: Holding;
+  readonly #stall: Stall;
   readonly #host: Host;
   readonly #pool: ClientCore["pool"];
   readonly #watches = new Map<number, Watch>();
@@ -81,6 +83,7 @@ export class ProxiedWatches {
     this.#call = call;
     this.#caller = caller;
     this.#holding = holding;
+    this.#stall = new Stall(holding, host, () => this.#fail(TOO_MUCH));
     this.#host = host;
     this.#pool = pool;
   }
@@ -268,6 +271,7 @@ export class ProxiedWatches {
     if (!this.#isBlocked) return;
     this.#paused.add(watch);
     watch.control?.pause();
+    this.#stall.paused(this.#paused.size);
   }
 
   #sendOwn(response: Partial<WatchResponse>): void {
@@ -281,6 +285,7 @@ export class ProxiedWatches {
   /** Resumes the paused watches in order. A watch that fills the stream's buffer again goes to the end of the queue. */
   #onDrain(): void {
     this.#isBlocked = false;
+    this.#stall.end();
     for (const watch of this.#paused) {
       if (this.#isBlocked) return;
       this.#paused.delete(watch);
@@ -308,6 +313,7 @@ export class ProxiedWatches {
   }
 
   #close(): void {
+    this.#stall.end();
     this.#progress?.cancel();
     this.#progress = undefined;
     if (this.#creating !== undefined) this.#remove(this.#creating);

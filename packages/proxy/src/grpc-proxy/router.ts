@@ -115,8 +115,8 @@ function addForwarded(router: Router, method: AnyMethod, deps: RouterDeps): void
   const forwarded = { upstream: { ...plain, decodeResponse }, decodeRequest: method.decodeRequest };
   const kind = HELD_AS.get(path) ?? (method.isServerStreaming ? "streams" : undefined);
   const forward: LocalHandler = (request, call) => {
-    if (kind === undefined || holdCall(call, kind, deps.memory) !== undefined)
-      new ProxiedCall(forwarded, call, request, deps).begin();
+    const holding = kind && holdCall(call, kind, deps.memory);
+    if (kind === undefined || holding !== undefined) new ProxiedCall(forwarded, call, request, deps).begin(holding);
   };
   router.handle({ ...plain, decodeRequest }, deps.own.get(path) ?? forward, observerOf(path, deps.metrics));
 }
