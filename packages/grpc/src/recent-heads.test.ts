@@ -9,6 +9,7 @@ import { Flag, FrameType } from "./http2/frame.ts";
 import { parseRequestHead } from "./request-head.ts";
 import { goBlocks, goFields, newGoEncoder } from "./testing/go-headers.ts";
 import { BIDI, CLIENT, frame, RawClient } from "./testing/raw-client.ts";
+import { isExpiredOnArrival } from "./timeout.ts";
 
 const MAX_LIST_BYTES = 1_000;
 const ODD_TIMEOUTS = ["", "u", "1", "1x", "-1S", "1.5S", "123456789u", " 1S", "0n", "1S", "1H"];
@@ -59,7 +60,8 @@ describe("grpc/recent-heads", () => {
           client.send(frame(FrameType.Headers, Flag.EndHeaders, id, block));
           const plain = parseRequestHead(decoder.decode(block, 0, block.length), () => ({ method: true }));
           const call = client.calls.pop();
-          assert.equal(call === undefined, plain.isMalformed || plain.refusal !== undefined, client.why);
+          const isRefused = plain.isMalformed || plain.refusal !== undefined || isExpiredOnArrival(plain.timeoutMs);
+          assert.equal(call === undefined, isRefused, client.why);
           if (call !== undefined) pairs.push([call, plain]);
         }
         // The comparison comes last, so that it also finds a later call that changes an earlier one.
