@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { bytesFromLatin1 } from "@quorate/base";
+import { bytesFromLatin1, StatusCode } from "@quorate/base";
 import { KVService, newPutRequest, newWatchCreateRequest, WatchService } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
 import fc from "fast-check";
@@ -47,7 +47,7 @@ describe("api/client memory", () => {
   it("still admits a few things of another kind from the largest holder", () => {
     const memory = newMemory();
     leak(memory, "a");
-    assert.equal(leak(memory, "a", "connections").length, 36);
+    assert.deepEqual([leak(memory, "a", "locks").length, leak(memory, "a", "connections").length], [36, 127]);
   });
 
   it("admits others although unread responses have passed the reserve", () => {
@@ -120,6 +120,8 @@ describe("api/client memory", () => {
     leak(memory, "", "watches");
     watch.write(create);
     assert.match((await watch.until(2))[1].cancelReason, /holds too much memory/);
+    const resumed = lab.send(WatchService.watch, create);
+    assert.equal((await resumed.ended).code, StatusCode.Unavailable, "a new stream goes to another member");
     watch.pause();
     for (let i = 0; i < 300; i++) {
       await lab.ok(KVService.put, newPutRequest({ key, value: new Uint8Array(1_000) }));

@@ -35,7 +35,7 @@ const PROCESS_PER_HEAP_BYTE = 2;
  * A kind is not refused while it is less than this part of what its holder has. So a client that leaks watches can
  * still renew its leases, and an operator on the same machine can still connect.
  */
-const MINOR_PART = 1 / 32;
+const MINOR_PART = { connections: 1 / 10, others: 1 / 32 };
 /** The budget counts as nearly used from the first of these parts, until its use falls below the second. */
 const NEAR = { from: 0.7, until: 0.6 };
 
@@ -163,7 +163,8 @@ export class ClientMemory {
     // read theirs.
     const left = processBytes.events > 0 ? free : Math.max(free, (free + this.#unread[limit]) / 2);
     const ofKind = processBytes[kind] + (kind === "connections" || kind === "events" ? 0 : processBytes.events);
-    return bytes[limit] * RESERVE < left || (left > 0 && ofKind < MINOR_PART * bytes.process);
+    const minorPart = MINOR_PART[kind === "connections" ? kind : "others"];
+    return bytes[limit] * RESERVE < left || (left > 0 && ofKind < minorPart * bytes.process);
   }
 }
 

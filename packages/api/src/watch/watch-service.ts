@@ -137,8 +137,7 @@ class ServedStream implements PumpedStream {
   }
 
   stop(): void {
-    failCall(this.#call, "Stopped");
-    this.#close();
+    this.#end("Stopped");
   }
 
   backlog(): Backlog | undefined {
@@ -193,8 +192,10 @@ class ServedStream implements PumpedStream {
           this.#stopHeartbeats ??= this.#server.timers.every(HEARTBEAT_MS, () => this.#sendHeartbeat());
         if (mustAwaitHistory(this.#server, requestUnion.value.history))
           this.#stream.refuse(renderStatus(statusOf("HistoryPending")));
-        else if (!this.#held.admitsWatch) this.#stream.refuse(renderStatus(statusOf("ClientHoldsTooMuch")));
-        else this.#create(watchOf(requestUnion.value));
+        else if (this.#held.admitsWatch) this.#create(watchOf(requestUnion.value));
+        // A stream without watches has none to lose, and its client may be resuming them. Send it to another member.
+        else if (this.#stream.size === 0) return this.#end("ClientHoldsTooMuch");
+        else this.#stream.refuse(renderStatus(statusOf("ClientHoldsTooMuch")));
         break;
       case "cancelRequest":
         this.#stream.cancel(requestUnion.value.watchId);
@@ -237,6 +238,11 @@ class ServedStream implements PumpedStream {
     // compaction. Clients that use heartbeats cannot send progress requests themselves.
     this.#stream.requestProgress();
     this.drain();
+  }
+
+  #end(code: "Stopped" | "ClientHoldsTooMuch"): void {
+    failCall(this.#call, code);
+    this.#close();
   }
 
   #onGone(): void {

@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import type { ClientMemory } from "@quorate/api";
 import { originOf } from "./origin.ts";
 
-const REFUSAL = "this address holds too much memory here, mostly in connections";
+const REFUSAL = "this address holds too much memory here";
 
 /** A port that serves both schemes passes a socket from its TLS server to its plain server. */
 const counted = new WeakSet<Socket>();

@@ -111,7 +111,7 @@ export class ProxiedWatches {
 
   #create(received: WatchCreateRequest): void {
     if (received.watchId !== 0 && this.#watches.has(received.watchId)) return this.#refuse(DUPLICATE_ID);
-    if (!this.#holding.admits("watches")) return this.#refuse(renderStatus(TOO_MUCH));
+    if (!this.#holding.admits("watches")) return this.#refuseTooMuch();
     // The keys are views of a chunk of the connection's input, which they must not keep in memory.
     const request = { ...received, key: received.key.slice(), rangeEnd: received.rangeEnd.slice() };
     const watch: Watch = {
@@ -143,6 +143,12 @@ export class ProxiedWatches {
     this.#sendOwn({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
   }
 
+  /** As at a member, a stream without watches fails, so that its client resumes them elsewhere or later. */
+  #refuseTooMuch(): void {
+    if (this.#watches.size === 0) this.#fail(TOO_MUCH);
+    else this.#refuse(renderStatus(TOO_MUCH));
+  }
+
   /**
    * A new watch that all members refuse for lack of memory is refused here too. If it waited, so would the requests
    * behind it, with which the client may want to cancel its other watches.
@@ -152,7 +158,7 @@ export class ProxiedWatches {
     if (!isRefused || ++watch.refusals < this.#pool.statuses.length) return this.#onOutage(watch, error);
     this.#creating = undefined;
     this.#remove(watch);
-    this.#refuse(renderStatus(TOO_MUCH));
+    this.#refuseTooMuch();
     this.#call.resume();
   }
 
