@@ -103,7 +103,7 @@ export type Needs<Req> = {
   /** Whether a request is refused while memory is low. The default is false. */
   readonly needsMemory?: (request: Req) => boolean;
   /** How an open call counts in the budget of its client. The default is "streams" if the method streams. */
-  readonly holds?: "locks" | "observers";
+  readonly holds?: "renewals" | "locks" | "observers";
 };
 
 type NeedsOf<Service> = {
@@ -214,6 +214,7 @@ export const METHODS: {
     leaseKeepAlive: {
       permission: "user",
       describe: ({ ID }) => ({ kind: "read", details: { lease: leaseText(ID) }, isExempt: true }),
+      holds: "renewals",
       isSmall: always,
       whileBehind: always,
     },

@@ -12,6 +12,10 @@ import { recoveryAdvice, recoveryOf } from "./recovery.ts";
 import { checkDuplicate, checkPeerUrl, checkReported, checkSettings } from "./reported.ts";
 import { checkAuditLog, checkDisk, checkMemory, checkOpenFiles, checkRepair, checkSlowness } from "./resources.ts";
 
+const MAY_BE_FULL = {
+  text: 'A member also closes new connections if a client has leaked too many. Look for "rejected connection" in its log',
+};
+
 /** Returns the problems, errors before warnings. Certificate errors come first, since they usually cause the others. */
 export function diagnose(cluster: Observations): Problem[] {
   const problems = [
@@ -66,6 +70,7 @@ function checkLeader(cluster: Observations): Problem[] {
     }
     const advice = [
       { text: "Check that the members are running, and that the endpoints, TLS settings and dial timeout are right" },
+      ...(members.some(({ error = "" }) => /other end closed|ECONNRESET/.test(error)) ? [MAY_BE_FULL] : []),
     ];
     return [{ code: "Unreachable", severity: "error", summary: "No member responds", advice }];
   }

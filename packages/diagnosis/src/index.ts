@@ -2,7 +2,7 @@
 export { observationsOf, reportedCertificatesOf, reportedStateOf } from "./cluster-report.ts";
 export { NEARLY_FULL } from "./data.ts";
 export { diagnose } from "./diagnose.ts";
-export { describeSlowest, isAboutResource, withLargestUsers } from "./largest-users.ts";
+export { describeHeaviest, isAboutResource, withLargestUsers } from "./largest-users.ts";
 export { rankSurvivors, type Survivor } from "./lost-quorum.ts";
 export {
   labelOf,

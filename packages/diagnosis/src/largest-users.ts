@@ -28,8 +28,14 @@ const HELD_WORDS: Partial<Record<(typeof HELD)[number], string>> = { locks: "wai
 const MIN_SHARE = 0.3;
 /** A few small writes explain no shortage. This is in bytes per second. */
 const MIN_WRITTEN = 1_000;
-const MIN_ROWS = 1_000;
-const MIN_CALLS = 100;
+/** For each measure, the rate from which it may explain a slow member, and the words for a rate. */
+const HEAVY: readonly (readonly [LoadMeasure, perSecond: number, (rate: number) => string])[] = [
+  ["calls", 5, (rate) => `made ${rate} calls`],
+  ["rowsScanned", 1_000, (rate) => `read ${rate} rows`],
+  ["bytesRead", 500_000, (rate) => `read ${formatBytes(rate)}`],
+  ["bytesWritten", 50_000, (rate) => `wrote ${formatBytes(rate)}`],
+  ["bytesWatched", 200_000, (rate) => `got ${formatBytes(rate)} of watch events`],
+];
 
 export function isAboutResource(problem: Problem): boolean {
   return resourceOf(problem) !== undefined;
@@ -45,14 +51,15 @@ export function withLargestUsers(problems: readonly Problem[], loads: readonly L
   });
 }
 
-/** Describes the slowest request of the last minute, if any was slow. */
-export function describeSlowest(loads: readonly LoadMember[]): string | undefined {
-  const [slow] = summarizeLoad(loads, { limit: 1 }).slow;
-  if (slow === undefined) return undefined;
-  const { method, key, durationMs, rowsScanned, bytes, member } = slow;
-  const what = key === undefined ? method : `${method} of ${keyText(key)}`;
-  const cost = `${durationMs} ms, ${rowsScanned} rows and ${formatBytes(bytes)}`;
-  return `The slowest request of the last minute was ${what} from ${clientText(slow)}, at ${member} (${cost})`;
+/**
+ * Describes who causes most of the heaviest kind of load, if any is heavy. The slowest requests would not tell, because
+ * they are often those of the victims.
+ */
+export function describeHeaviest(loads: readonly LoadMember[]): string | undefined {
+  const { total } = summarizeLoad(loads, { limit: 0 });
+  const [measure, perSecond, words] = HEAVY.toSorted((a, b) => total[b[0]] / b[1] - total[a[0]] / a[1])[0]!;
+  const who = total[measure] < perSecond ? undefined : describeBusiest(loads, measure);
+  return who && `In the last minute, clients ${words(Math.round(total[measure]))} a second, ${who}`;
 }
 
 function resourceOf({ code, kind = "" }: Problem): Resource | undefined {
@@ -67,13 +74,8 @@ function describeUser(resource: Resource, loads: readonly LoadMember[]): string 
       const rate = `${formatBytes(Math.round(total.bytesWritten))} a second`;
       return who && `In the last minute, clients sent ${rate} of writes, ${who}. If that is a fault, stop it first`;
     }
-    case "time": {
-      const isScanning = total.rowsScanned >= Math.max(MIN_ROWS, 10 * total.calls);
-      const measure = isScanning ? "rowsScanned" : "calls";
-      const who = isScanning || total.calls >= MIN_CALLS ? describeBusiest(loads, measure) : undefined;
-      const load = isScanning ? `read ${Math.round(total.rowsScanned)} rows` : `made ${Math.round(total.calls)} calls`;
-      return who && `In the last minute, clients ${load} a second, ${who}`;
-    }
+    case "time":
+      return describeHeaviest(loads);
     case "memory of clients":
       return describeHolder(holders[0]);
     case "connections":

@@ -56,8 +56,8 @@ const EXPLANATIONS: Readonly<Record<Exclude<ProblemKind, "peer_url" | "peer_dupl
   tracing: ["WHO cannot send traces to the collector", READ_LOG],
   client_memory: [
     "The clients of WHO hold AMOUNT% of the memory that they may; from 100%, the largest can open nothing more",
-    "That client probably leaks: restart it, and make it close what it opens. If it needs all that, give the members " +
-      "more memory",
+    "That client probably leaks, or one behind it if it is a proxy. Restart it, and make it close what it opens. If " +
+      "it needs all that, give the members more memory",
   ],
   slow_disk: [
     "The disk of WHO is slow: a sync of the WAL takes AMOUNT ms",

@@ -42,6 +42,11 @@ export class Metadata {
     return this.#fields;
   }
 
+  /** The length of all names and values. */
+  get byteLength(): number {
+    return this.#fields.reduce((sum, { name, value }) => sum + name.length + value.length, 0);
+  }
+
   /** The metadata that a proxy should forward. It omits the fields that belong to the connection or to gRPC itself. */
   get own(): Metadata {
     this.#own ??= new Metadata(

@@ -18,6 +18,7 @@ import { Turn } from "./node-turn.ts";
 import type { RequestHead } from "./request-head.ts";
 import type { Router, ServerMethod } from "./router.ts";
 import { type OnFields, ServerConnection } from "./server-connection.ts";
+import type { ClientBudget } from "./workload.ts";
 
 export type GrpcServerOptions = {
   readonly router: Router;
@@ -43,6 +44,8 @@ export type GrpcServerOptions = {
   readonly maxHandshakes?: number;
   /** Returns why a new connection must be refused, if it must. */
   readonly objection?: ((socket: Socket) => string | undefined) | undefined;
+  /** Returns the budget of the client at a socket that `objection` has seen. */
+  readonly budgetOf?: ((socket: Socket) => ClientBudget | undefined) | undefined;
   /** Called with the address and the cause of a failed handshake. */
   readonly onRefused?: (remoteAddress: string, why: string) => void;
   /** Computes the `peer` of the calls on a socket. Default: the remote address and port. */
@@ -314,6 +317,7 @@ export class GrpcServer {
         deadlines: turn.deadlines,
         gzip: turn.gzip,
         holdings: turn.holdings,
+        budget: this.#options.budgetOf?.(socket),
         peer,
       },
     );

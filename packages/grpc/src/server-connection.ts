@@ -22,7 +22,7 @@ import type { Router, ServerMethod } from "./router.ts";
 import { ServerCall } from "./server-call.ts";
 import { EXPIRED, type Status, StatusCode } from "./status.ts";
 import { isExpiredOnArrival } from "./timeout.ts";
-import { Workload } from "./workload.ts";
+import { type ClientBudget, Workload } from "./workload.ts";
 
 export type ServerConnectionOptions = {
   readonly router: Router;
@@ -48,6 +48,7 @@ export type ServerConnectionDeps = {
   readonly deadlines: Deadlines;
   readonly gzip: Gzip;
   readonly holdings: SharedUsage;
+  readonly budget?: ClientBudget | undefined;
   /** The value of `peer` for all calls on this connection. */
   readonly peer: unknown;
 };
@@ -65,14 +66,14 @@ export class ServerConnection implements Role<Exchange, Head> {
   constructor(options: ServerConnectionOptions, deps: ServerConnectionDeps) {
     const { limits, keepalive, maxReceiveBytes } = options;
     this.#options = options;
-    const { pool, now, wake, deadlines, gzip, holdings, peer } = deps;
+    const { pool, now, wake, deadlines, gzip, holdings, budget, peer } = deps;
     const connection: Connection<Exchange, Head> = new Connection(
       { isServer: true, limits, keepalive, maxRequestBytes: maxReceiveBytes },
       { role: this, pool, now, wake, holdings },
     );
     this.connection = connection;
     const maxInflated = Math.max(1, Math.floor(limits.maxHeldBytes / maxReceiveBytes));
-    const workload = new Workload({ limits, maxInflated, holdings }, connection.sender.queue, wake);
+    const workload = new Workload({ limits, maxInflated, holdings, budget }, connection.sender.queue, wake);
     const { httpRequestTimeoutMs } = limits;
     this.#context = {
       connection,
@@ -90,6 +91,8 @@ export class ServerConnection implements Role<Exchange, Head> {
   /** Checks the connection's timeouts. Call it about once a second. */
   tick(nowMs: number): void {
     this.connection.tick(nowMs);
+    // A read may wait for the client to read on its other connections.
+    if (this.#context.workload.hasQueuedReads) this.#context.workload.admit();
   }
 
   /** True while a handler's request to keep this connection open (`retainConnection`) has not expired. */

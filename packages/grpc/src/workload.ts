@@ -29,7 +29,15 @@ export interface Waiting {
   run(): void;
 }
 
+/** The budget of a connection's client, which all connections from its address share. */
+export type ClientBudget = {
+  /** Whether the client may have more unread responses. */
+  readonly admitsMore: () => boolean;
+  readonly addUnread: (bytes: number) => void;
+};
+
 export type WorkloadOptions = {
+  readonly budget?: ClientBudget | undefined;
   readonly limits: Limits;
   /** The limit on running calls with compressed requests, each of which may inflate to the maximum request size. */
   readonly maxInflated: number;
@@ -57,6 +65,10 @@ export class Workload {
     this.#holdings = options.holdings;
     this.#queue = queue;
     this.#wake = wake;
+  }
+
+  get hasQueuedReads(): boolean {
+    return this.#reads.size > 0;
   }
 
   /** Whether a new call has to wait. */
@@ -142,6 +154,8 @@ export class Workload {
 
   #report(): void {
     const bytes = this.#responseBytes;
+    if (bytes === this.#reportedBytes) return;
+    this.#options.budget?.addUnread(bytes - this.#reportedBytes);
     this.#holdings.responseBytes += bytes - this.#reportedBytes;
     this.#reportedBytes = bytes;
   }
@@ -157,7 +171,7 @@ export class Workload {
   }
 
   get #isBackedUp(): boolean {
-    return this.#responseBytes * 2 > this.#maxAnswerBytes;
+    return this.#responseBytes * 2 > this.#maxAnswerBytes || this.#options.budget?.admitsMore() === false;
   }
 
   get #hasCapacity(): boolean {

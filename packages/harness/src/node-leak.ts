@@ -26,7 +26,9 @@ export const LEAK_KINDS = [
   "streams",
   "watches",
   "long-keys",
+  "long-metadata",
   "unread",
+  "unread-reads",
   "unread-ranges",
   "renewals",
   "health",
@@ -98,6 +100,14 @@ export class Leak {
       case "streams":
       case "unread":
         return this.#open(WatchService.watch, WATCH, kind === "unread");
+      case "long-metadata":
+        return this.#open(WatchService.watch, WATCH, false, Metadata.of([["baggage", `${performance.now()}`.padEnd(8_000, "b")]]));
+      case "unread-reads":
+        return this.#connect({}, (client) => {
+          const call = client.stream(KVService.range, {}, { onMessage: ignore, onStatus: ignore });
+          call.pause();
+          call.send(getPrefix(LEAK_PREFIX));
+        });
       case "watches":
         return this.#watch(`${LEAK_PREFIX}0`);
       case "long-keys":
@@ -120,7 +130,7 @@ export class Leak {
     }
   }
 
-  #connect(tls: Pick<GrpcClientOptions, "tls">): Attempt {
+  #connect(tls: Pick<GrpcClientOptions, "tls">, use?: (client: GrpcClient) => void): Attempt {
     return new Promise((resolve) => {
       const close = (): void => client.close();
       const onClosed = (): void => {
@@ -129,15 +139,16 @@ export class Leak {
       };
       const client = new GrpcClient({ ...this.#options, ...tls, onReady: () => resolve(undefined), onClosed });
       this.#closers.add(close);
+      use?.(client);
     });
   }
 
   /** A call counts as open once the server has begun its response. */
-  #open<Req, Res>(method: Method<Req, Res>, message: Req, isUnread = false): Attempt {
+  #open<Req, Res>(method: Method<Req, Res>, message: Req, isUnread = false, metadata = this.#metadata): Attempt {
     return new Promise((resolve) => {
       const call = this.#client.stream(
         method,
-        { metadata: this.#metadata },
+        { metadata },
         {
           onHead: () => resolve(undefined),
           onMessage: ignore,

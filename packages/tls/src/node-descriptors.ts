@@ -10,6 +10,11 @@ export type PortKind = "client" | "peer";
 
 /** When the descriptors for clients run out, a port with at most this many connections may use a small reserve. */
 const QUIET_PORT_CONNECTIONS = 8;
+/**
+ * An address with over half of the connections cannot take this last part of the descriptors for clients. So while one
+ * client leaks connections, the others and `status` can still connect.
+ */
+const PART_FOR_OTHERS = 1 / 16;
 
 class DescriptorBudget {
   readonly limit: number = openFileLimit();
@@ -18,6 +23,9 @@ class DescriptorBudget {
   readonly #spare = poolOf(this.shares.spare);
   readonly #peers = poolOf(this.shares.peers);
   readonly #pools = new WeakMap<Socket, Admission<Socket>>();
+  /** The proven connections in `#clients`, in all and by their address. */
+  readonly #proven = new Set<Socket>();
+  readonly #provenAt = new Map<string, number>();
 
   /**
    * Counts a connection until it closes. At the limit it evicts a connection that has not sent a request yet. If there
@@ -26,7 +34,13 @@ class DescriptorBudget {
   admit(socket: Socket, kind: PortKind, connectionsOfPort: number, onFull?: () => void): boolean {
     // Do not count a connection twice when one server passes it to another, either directly or wrapped in TLS.
     if (this.#pools.has(socket) || isTlsSocket(socket)) return true;
-    const usesSpare = !this.#clients.hasCapacity && connectionsOfPort <= QUIET_PORT_CONNECTIONS;
+    const hasTooMany = kind === "client" && this.#hasTooMany(socket.remoteAddress ?? "");
+    const usesSpare = (hasTooMany || !this.#clients.hasCapacity) && connectionsOfPort <= QUIET_PORT_CONNECTIONS;
+    if (hasTooMany && !usesSpare) {
+      onFull?.();
+      socket.destroy();
+      return false;
+    }
     const forClients = usesSpare ? this.#spare : this.#clients;
     const pool = kind === "peer" ? this.#peers : forClients;
     if (pool.isFull) onFull?.();
@@ -41,12 +55,32 @@ class DescriptorBudget {
    * startup, or something else may have used up the descriptors.
    */
   get isExhausted(): boolean {
+    if (this.#isNearlyFull && [...this.#provenAt.keys()].some((address) => this.#hasTooMany(address))) return true;
     return !this.#clients.hasCapacity || (Number.isFinite(this.limit) && !canOpenFile());
   }
 
   /** Marks the connection as legitimate, so that it is never closed to admit another. */
   prove(socket: Socket): void {
-    this.#pools.get(socket)?.prove(socket);
+    const pool = this.#pools.get(socket);
+    pool?.prove(socket);
+    if (pool !== this.#clients || this.#proven.has(socket) || socket.destroyed) return;
+    const address = socket.remoteAddress ?? "";
+    this.#proven.add(socket);
+    this.#provenAt.set(address, (this.#provenAt.get(address) ?? 0) + 1);
+    socket.once("close", () => {
+      this.#proven.delete(socket);
+      const left = this.#provenAt.get(address)! - 1;
+      if (left > 0) this.#provenAt.set(address, left);
+      else this.#provenAt.delete(address);
+    });
+  }
+
+  get #isNearlyFull(): boolean {
+    return this.#proven.size >= (1 - PART_FOR_OTHERS) * this.shares.clients;
+  }
+
+  #hasTooMany(address: string): boolean {
+    return this.#isNearlyFull && 2 * (this.#provenAt.get(address) ?? 0) > this.#proven.size;
   }
 }
 

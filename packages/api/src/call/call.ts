@@ -61,6 +61,8 @@ export interface Call<Req, Res> {
   readonly account?: Account | undefined;
   /** What a call that may stay open counts in the budget of its client. The call releases it when it ends. */
   holding?: Holding | undefined;
+  /** The size of the metadata that the transport keeps while the call is open. */
+  readonly metadata?: { readonly byteLength: number };
 
   /** Receives the messages of a streaming client. The service sets it. Messages wait while the call is paused. */
   onMessage: ((request: Req) => void) | undefined;

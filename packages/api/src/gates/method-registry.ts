@@ -144,7 +144,7 @@ export class MethodRegistry {
       else start();
     };
     const onCall: CallHandler<Req, Res> = (call) => {
-      if (!this.#holds(call, "streams")) return;
+      if (!this.#holds(call, needs.holds ?? "streams")) return;
       const passes = this.#isServed(needs, undefined, call.client);
       if (passes && !call.client.wantsLeader) return admit(call, () => open(call));
       // The call may have to wait for a leader or for the member to catch up. Pause its requests until the service has

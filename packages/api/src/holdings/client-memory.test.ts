@@ -9,7 +9,7 @@ import { ClientMemory } from "./client-memory.ts";
 import { HELD_KINDS } from "./costs.ts";
 
 const COSTS = {
-  heap: { connections: 10, streams: 10, locks: 10, observers: 10, watches: 10, events: 10 },
+  heap: { connections: 10, streams: 10, renewals: 10, locks: 10, observers: 10, watches: 10, events: 10 },
   httpCall: 0,
   socket: { plain: 0, tls: 0 },
   base: { heap: 0, process: 0 },

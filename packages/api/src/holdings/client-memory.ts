@@ -128,6 +128,7 @@ export class ClientMemory {
     return Array.from(new Set([...byMemory, ...byConnections]), ({ name, counts, bytes }) => ({
       ...name,
       ...counts,
+      streams: counts.streams + counts.renewals,
       bytes: bytes.process,
     }));
   }
@@ -162,7 +163,7 @@ export class ClientMemory {
     // Unread responses grow without being admitted, so they can pass the reserve. They must not lock out clients that
     // read theirs.
     const left = processBytes.events > 0 ? free : Math.max(free, (free + this.#unread[limit]) / 2);
-    const ofKind = processBytes[kind] + (kind === "connections" || kind === "events" ? 0 : processBytes.events);
+    const ofKind = processBytes[kind] + (kind === "connections" || kind === "streams" ? processBytes.events : 0);
     const minorPart = MINOR_PART[kind === "connections" ? kind : "others"];
     return bytes[limit] * RESERVE < left || (left > 0 && ofKind < minorPart * bytes.process);
   }
@@ -225,7 +226,7 @@ class OpenHolding implements Holding {
 }
 
 function noneOfEach(): Record<HeldKind, number> {
-  return { connections: 0, streams: 0, locks: 0, observers: 0, watches: 0, events: 0 };
+  return { connections: 0, streams: 0, renewals: 0, locks: 0, observers: 0, watches: 0, events: 0 };
 }
 
 /** Returns the holders with the largest sizes above 0, largest first. There may be too many holders to sort them. */

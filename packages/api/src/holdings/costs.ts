@@ -4,11 +4,12 @@
  */
 
 /**
- * - `streams`: the calls that stay open, except those of the next two kinds.
+ * - `streams`: the calls that stay open, except those of the next three kinds.
+ * - `renewals`: the streams that renew leases.
  * - `locks`: the calls of Lock and Campaign.
  * - `events`: the responses that wait because their client does not read them.
  */
-export const HELD_KINDS = ["connections", "streams", "locks", "observers", "watches", "events"] as const;
+export const HELD_KINDS = ["connections", "streams", "renewals", "locks", "observers", "watches", "events"] as const;
 export type HeldKind = (typeof HELD_KINDS)[number];
 
 export type ClientCosts = {
@@ -25,7 +26,7 @@ export type ClientCosts = {
 const MIB = 1024 * 1024;
 
 export const MEMBER_COSTS: ClientCosts = {
-  heap: { connections: 11_000, streams: 2_800, locks: 4_500, observers: 3_000, watches: 400, events: 200 },
+  heap: { connections: 11_000, streams: 2_800, renewals: 2_000, locks: 4_500, observers: 3_000, watches: 400, events: 200 },
   httpCall: 4_000,
   socket: { plain: 8_000, tls: 60_000 },
   base: { heap: 20 * MIB, process: 100 * MIB },

@@ -20,7 +20,8 @@ export function holdCall<Req, Res>(
   identities.identify(call.client, (caller) => {
     if (call.isFinished) return;
     const user = identities.areAsked ? (caller?.user ?? "") : certificateNameOf(credentials);
-    call.holding = memory.open({ user, address: origin?.address ?? "" }, kind, isHttp ? memory.costs.httpCall : 0);
+    const heapBytes = isHttp ? memory.costs.httpCall : (call.metadata?.byteLength ?? 0);
+    call.holding = memory.open({ user, address: origin?.address ?? "" }, kind, heapBytes);
     if (call.holding !== undefined) return;
     if (caller !== undefined) call.client = { ...call.client, caller };
     const { onCancel } = call;

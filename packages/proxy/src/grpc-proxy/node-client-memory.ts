@@ -5,7 +5,7 @@ import { heapLimitBytes, processLimitBytes, type StructuredLogger } from "@quora
 /** A watch costs far more than at a member, because it has its own call to a member. */
 const COSTS: ClientCosts = {
   ...MEMBER_COSTS,
-  heap: { ...MEMBER_COSTS.heap, streams: 3_500, watches: 8_500 },
+  heap: { ...MEMBER_COSTS.heap, streams: 3_500, renewals: 2_800, watches: 8_500 },
 };
 const UPDATE_MS = 1_000;
 

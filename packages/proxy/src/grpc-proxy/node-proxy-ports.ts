@@ -48,7 +48,7 @@ export class ProxyPorts {
       keepalive: side.pings,
       maxReceiveBytes: side.maxRequestBytes,
       onRefused,
-      objection: heldConnections(memory, isSecure),
+      ...heldConnections(memory, isSecure),
       describePeer: grpcPeerOf,
       http1: createHandlerServer(handler, isSecure),
       http: createHttpHandler(handler, isSecure),

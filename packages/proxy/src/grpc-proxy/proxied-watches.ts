@@ -291,12 +291,12 @@ export class ProxiedWatches {
   /** Resumes the paused watches in order. A watch that fills the stream's buffer again goes to the end of the queue. */
   #onDrain(): void {
     this.#isBlocked = false;
-    this.#stall.end();
     for (const watch of this.#paused) {
       if (this.#isBlocked) return;
       this.#paused.delete(watch);
       watch.control?.resume();
     }
+    if (this.#paused.size === 0) this.#stall.end();
   }
 
   #freeId(): number {

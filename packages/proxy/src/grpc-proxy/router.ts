@@ -100,7 +100,7 @@ function addStreams(router: Router, { client, metrics, memory, translations }: R
   router.handleStream(
     leaseKeepAlive,
     (call) => {
-      if (holdCall(call, "streams", memory) !== undefined) proxyKeepAlive(call, callerOf(call));
+      if (holdCall(call, "renewals", memory) !== undefined) proxyKeepAlive(call, callerOf(call));
     },
     observerOf(leaseKeepAlive.path, metrics),
   );

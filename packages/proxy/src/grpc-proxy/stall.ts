@@ -1,16 +1,18 @@
 /**
- * Bounds the memory of a call whose client has stopped reading. The proxy then pauses its own calls to members, but
- * each of those goes on receiving until its window is full. So once the client has read nothing for a while, these
+ * Bounds the memory of a call whose client reads too slowly, or not at all. The proxy then pauses its own calls to members, but
+ * each of those goes on receiving until its window is full. So once the client has lagged for a while, these
  * windows count in its budget. If it then holds too much, its call ends, and it can resume when it reads again.
  */
 import type { Holding } from "@quorate/api";
 import type { Cancel } from "@quorate/base";
 import type { Host } from "@quorate/client";
 
-/** A client that is only busy reads again within this time. */
+/** A client that is only busy catches up within this time. */
 const STALL_MS = 1_000;
 /** The initial window of a call to a member. */
 const WINDOW_BYTES = 1024 * 1024;
+/** Each frame in a window also has an object on the heap. */
+const HEAP_PART = 1 / 4;
 
 export class Stall {
   readonly #holding: Holding;
@@ -38,7 +40,7 @@ export class Stall {
     });
   }
 
-  /** Call it when the client has read, or the call has ended. */
+  /** Call it when the client has caught up, or the call has ended. */
   end(): void {
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
@@ -46,7 +48,8 @@ export class Stall {
   }
 
   #count(windows: number): void {
-    if (windows !== this.#counted) this.#holding.add("events", 0, 0, (windows - this.#counted) * WINDOW_BYTES);
+    const bytes = (windows - this.#counted) * WINDOW_BYTES;
+    if (bytes !== 0) this.#holding.add("events", 0, HEAP_PART * bytes, bytes);
     this.#counted = windows;
   }
 }

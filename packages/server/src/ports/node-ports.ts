@@ -301,7 +301,7 @@ export class Ports {
       },
       maxReceiveBytes: options.maxRequestBytes + GRPC_OVERHEAD_BYTES,
       onRefused: this.#onRefused,
-      objection: memory && heldConnections(memory, isSecure),
+      ...(memory && heldConnections(memory, isSecure)),
       onFields: headerPrinter(process.env),
       ...(options.auth.takesCommonNames ? { describePeer: grpcPeerOf } : {}),
       ...(isSecure && this.#handshake !== undefined ? { tls: this.#handshake } : {}),
@@ -356,7 +356,7 @@ export class Ports {
   ): Promise<number> {
     const { handler, clientMemory } = endpoints;
     const handshake = urls.some(({ secure }) => secure) ? this.#handshake : undefined;
-    const objection = clientMemory && heldConnections(clientMemory, handshake !== undefined);
+    const objection = clientMemory && heldConnections(clientMemory, handshake !== undefined).objection;
     const bounds = { ...this.#boundsOf(endpoints), objection, onRefused: this.#onRefused };
     const tls = handshake === undefined || check === undefined ? handshake : { ...handshake, check };
     const plain = urls.every(({ secure }) => secure) ? undefined : createHandlerPort(handler, undefined, bounds);

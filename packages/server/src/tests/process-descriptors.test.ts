@@ -73,6 +73,13 @@ describe("server/process-descriptors", { skip: skipWithoutLinux("/proc and ulimi
 
   after(() => cluster.stop());
 
+  it("lets status in, which names the address that has taken the connections", async (t) => {
+    await flood(t, { ...at(member.place.clientPort), localAddress: "127.0.0.2" }, REQUEST);
+    await LabClient.with(member.place.clientPort, (client) => client.ok(KVService.put, put("k", "v")));
+    const { problems } = await statusAt([member.clientUrl]);
+    assert.match(problems.find(({ code }) => code === "OpenFiles").largestUser.text, /address 127\.0\.0\.2, with/);
+  });
+
   it("warns when silent connections use up the open files", async (t) => {
     await flood(t, at(member.place.clientPort));
     assert.match((await statusAt([member.clientUrl])).warnings.join(), /m3: \d+ rejected .*limit of 256 open files/);

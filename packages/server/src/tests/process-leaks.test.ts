@@ -6,7 +6,9 @@ import { statusOf } from "@quorate/api";
 import {
   authenticate,
   enableAuth,
+  get,
   LabCluster,
+  LEAK_PREFIX,
   LabProxy,
   Leak,
   metricSum,
@@ -25,6 +27,7 @@ const REFUSALS = {
   ...{ streams: TOO_MUCH, renewals: TOO_MUCH, health: TOO_MUCH, locks: TOO_MUCH, observers: TOO_MUCH },
   watches: `rpc error: code = Unavailable desc = ${TOO_MUCH}`,
   "long-keys": `rpc error: code = Unavailable desc = ${TOO_MUCH}`,
+  "long-metadata": TOO_MUCH,
   connections: "closed",
 };
 
@@ -61,6 +64,17 @@ describe("server/process: a client that leaks", { skip: skipWithoutLinux("127.0.
     }
     assert.deepEqual((await statusAt([member.clientUrl])).codes, []);
     assert.match(member.log, /clients hold nearly all the memory.*"address":"127\.0\.0\.2"/);
+  });
+
+  it("is refused soon if it leaves large responses unread on many connections", async (t) => {
+    const flags = [`--memory-limit-bytes=${300 * 2 ** 20}`];
+    const member = await (await LabCluster.startFor(t, { mode: "spawned", size: 1, flags })).leader();
+    await member.client.ok(KVService.put, put(`${LEAK_PREFIX}large`, "v".repeat(1_000_000)));
+    const leak = new Leak(member.place.clientPort);
+    t.after(() => leak.close());
+    await leak.run("unread-reads", () => leak.refused > 0 || leak.opened > 400);
+    assert.equal(leak.refusal, "closed");
+    await member.client.ok(KVService.range, get(`${LEAK_PREFIX}large`));
   });
 
   it("is a user if there is one, whose name only root learns", async (t) => {
@@ -122,6 +136,9 @@ describe("server/process: a client that leaks", { skip: skipWithoutLinux("127.0.
     const large = await LabProxy.start(endpoints, join(member.place.dataDir, "../large.log"));
     t.after(() => large.stop());
     await leakUntilRefused(t, large.port, "watches");
-    await large.client().ok(KVService.put, put("a", "1"));
+    const { ID } = await large.client().ok(LeaseService.leaseGrant, { ID: 0n, TTL: 60 });
+    const renewals = large.client().stream(LeaseService.leaseKeepAlive);
+    renewals.call.write({ ID });
+    assert.equal((await renewals.until(1))[0]?.TTL, 60, "the proxy's other clients keep their leases");
   });
 });

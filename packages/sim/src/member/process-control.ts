@@ -118,7 +118,7 @@ function backendOf(process: Process, world: ControlWorld, random: Prng): Control
 
 /** The simulator's memory limits are some kilobytes. With these costs, its few clients sometimes reach their budget. */
 const CLIENT_COSTS: ClientCosts = {
-  heap: { connections: 0, streams: 600, locks: 900, observers: 600, watches: 400, events: 200 },
+  heap: { connections: 0, streams: 600, renewals: 400, locks: 900, observers: 600, watches: 400, events: 200 },
   httpCall: 0,
   socket: { plain: 0, tls: 0 },
   base: { heap: 0, process: 0 },

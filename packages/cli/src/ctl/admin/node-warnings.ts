@@ -2,7 +2,7 @@
 import { idToHex, messageOf } from "@quorate/base";
 import {
   briefWarnings,
-  describeSlowest,
+  describeHeaviest,
   describeUnseenWarnings,
   describeWarning,
   type ObservedMember,
@@ -80,8 +80,8 @@ export function printWarnings(
     return shown.length === 0 ? [] : ["", `Recent warnings of ${name}:`, ...shown.map(lineOf), ...more];
   });
   if (lists.some(({ shown }) => shown.some(({ kind }) => kind === SLOW_REQUEST))) lines.push("", SEE_TOP);
-  const slowest = hasSlowRequests(members) ? describeSlowest(loads) : undefined;
-  if (slowest !== undefined) lines.push(`${slowest}.`);
+  const heaviest = hasSlowRequests(members) ? describeHeaviest(loads) : undefined;
+  if (heaviest !== undefined) lines.push(`${heaviest}.`);
   const unseen = describeUnseenWarnings(members);
   for (const line of unseen === undefined ? lines : [...lines, "", unseen]) out.line(printable(line));
 }
