@@ -4,12 +4,17 @@
  */
 import type { WorkerDeps } from "./worker.ts";
 
-const NO_BACKUP = "there is none, and --restore-required forbids an empty cluster; check --restore-from";
+const REQUIRED = "--restore-required forbids an empty cluster; check --restore-from";
 
-/** Makes the listing of an empty location fail, so that this member and its peers wait instead of bootstrapping. */
-export function requireBackup(findLatest: WorkerDeps["findLatest"]): WorkerDeps["findLatest"] {
+/**
+ * Makes the listing of an empty location fail, so that this member and its peers wait instead of bootstrapping.
+ * @param reason why there must be no empty cluster, if that is not the flag.
+ */
+export function requireBackup(
+  findLatest: WorkerDeps["findLatest"],
+  reason: string = REQUIRED,
+): WorkerDeps["findLatest"] {
+  const error = `there is none, and ${reason}`;
   return (done) =>
-    findLatest((result) =>
-      done(result.error === undefined && result.value === undefined ? { error: NO_BACKUP } : result),
-    );
+    findLatest((result) => done(result.error === undefined && result.value === undefined ? { error } : result));
 }

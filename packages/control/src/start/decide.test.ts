@@ -107,7 +107,7 @@ function decide([holds, joining, clusterState, peers, discovery, join, restore, 
     force: { "-": "off", on: "on", any: "ignore-quorum" }[force],
   };
   const log = LOGS[holds] && { holds: "log", isNew: false, isJoining: joining === "yes", ...LOGS[holds] };
-  const traces = { paths: ["/old/member/wal"], meant: "/old" };
+  const traces = { paths: ["/old/member/wal"], meant: "/old", movable: [] };
   const directory: Directory = { root: "/data", wal: "/wal", holds, traces, ...log };
   const start = decideStart(flags, directory);
   if (start instanceof StartError) return `${start.code}: ${start.message}`;
@@ -117,11 +117,12 @@ function decide([holds, joining, clusterState, peers, discovery, join, restore, 
 }
 
 describe("control/start/decide", () => {
-  it("decides beside traces of data as for an empty directory, except that it never bootstraps", () => {
+  it("decides beside traces of data as for an empty directory, except that it never helps to found a cluster", () => {
     for (const [, ...values] of COMBINATIONS.filter((all) => all[0] === "nothing" && isPossible(all))) {
       const [empty, traces] = ["nothing", "traces"].map((holds) => decide([holds, ...values]));
-      if (/^bootstrap(?!-)/.test(empty)) assert.match(traces, /^BadData: .*meant --data-dir=\/old; to start empty/);
-      else assert.equal(traces, empty);
+      if (/^bootstrap(?!-)/.test(empty))
+        assert.match(traces, /^BadData: .*meant --data-dir=\/old; .*use another directory$/);
+      else assert.equal(traces, empty.replace("bootstrap-or-join", "join"));
     }
   });
 

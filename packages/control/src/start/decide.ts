@@ -35,7 +35,7 @@ export type Directory = { readonly root: string; readonly wal: string } & Conten
 
 export type Contents =
   | { readonly holds: "nothing" }
-  /** There is no data where a member keeps it, but there are clear traces of some. */
+  /** There is no data where a member keeps it, but there are traces of some. */
   | { readonly holds: "traces"; readonly traces: Traces }
   | LogContents
   /** There is a backend or a snapshot, but no log. */
@@ -48,6 +48,10 @@ export type Traces = {
   /** The folders of misplaced data, or with `isRemnant` the files that are left of lost data. */
   readonly paths: readonly string[];
   readonly isRemnant?: boolean;
+  /** Whether the data may be a backup or another member's. It then causes only a warning. */
+  readonly mayBeHonest?: boolean;
+  /** What to move away to start empty here. It is empty if the directory is itself a part of a member's data. */
+  readonly movable: readonly string[];
   /** The --data-dir with which the member would find the data, if there is one. */
   readonly meant?: string | undefined;
 };
@@ -70,8 +74,13 @@ export type OwnLog = Pick<StoredLog, "snapshot" | "entries"> & {
 
 export type Start = Way & {
   readonly force: Force;
-  /** The start fails with this error if its way continues as `bootstrap`. */
+  /**
+   * Why the member must not start a new, empty cluster. A `restore` that finds no backup waits with this reason, and so
+   * do its peers. The start fails with it if its way still continues as `bootstrap`.
+   */
   readonly ifBootstrap?: StartError;
+  /** A warning about the traces of data that this start does not use. */
+  readonly unusedData?: string;
 };
 
 /** The first two ways are for a directory with a log, and the others for an empty one. */
@@ -123,12 +132,8 @@ export function decideStart(flags: StartFlags, directory: Directory): Start | St
       return { ...wayWithLog(flags, directory), force: forceOf(flags, directory) };
     case "nothing":
       return startWithoutData(flags);
-    case "traces": {
-      // A member that joins or restores gets data, so only a bootstrap would serve an empty store.
-      const start = startWithoutData(flags);
-      const refusal = emptyByMistake(directory.root, directory.traces);
-      return start.kind === "bootstrap" ? refusal : { ...start, ifBootstrap: refusal };
-    }
+    case "traces":
+      return startBesideTraces(flags, directory.root, directory.traces);
     case "only-backend":
       return logIsMissing(directory, "backend");
     case "only-snapshot":
@@ -150,6 +155,17 @@ function wayWithLog({ clusterState, discovers, joinsAs }: StartFlags, { isJoinin
 
 function startWithoutData(flags: StartFlags): Start {
   return { ...wayWithoutData(flags), force: { kind: flags.force === "off" ? "off" : "ignored" } };
+}
+
+/** A member that joins or restores gets data, so only a bootstrap would serve an empty store. */
+function startBesideTraces(flags: StartFlags, root: string, traces: Traces): Start | StartError {
+  const start = { ...startWithoutData(flags), unusedData: describeTraces(root, traces) };
+  if (traces.mayBeHonest) return start;
+  const ifBootstrap = emptyByMistake(root, traces);
+  if (start.kind === "bootstrap") return ifBootstrap;
+  // The peers would bootstrap as soon as this member had told them that it is empty.
+  if (start.kind === "bootstrap-or-join") return { ...start, kind: "join", ignoresRestore: false };
+  return { ...start, ifBootstrap };
 }
 
 function wayWithoutData({ clusterState, hasInitialPeers, discovers, joinsAs, restores }: StartFlags): Way {
@@ -182,16 +198,19 @@ function logIsMissing({ root, wal }: Directory, what: string): StartError {
   return new StartError("BadData", `${root} holds a ${what}, but there is no log in ${wal}; ${advice}`);
 }
 
-function emptyByMistake(root: string, { paths, isRemnant, meant }: Traces): StartError {
+function describeTraces(root: string, { paths, isRemnant, mayBeHonest, meant }: Traces): string {
   const found = paths.join(" and ");
-  const advice = isRemnant
-    ? `a member has had data here, as ${found} shows; check --data-dir and its volume, restore a backup, or ${REPLACE_MEMBER}`
-    : `a member's data is in ${found}; ` +
-      (meant === undefined
-        ? `move it with its other files into ${root}/member`
-        : `you probably meant --data-dir=${meant}`);
-  const onPurpose = `to start empty on purpose, use another directory, or move away ${found}`;
-  return new StartError("BadData", `${root} would start empty, but ${advice}; ${onPurpose}`);
+  if (isRemnant)
+    return `a member has had data here, as ${found} shows; check --data-dir and its volume, restore a backup, or ${REPLACE_MEMBER}`;
+  const remedy =
+    meant === undefined ? `move it with its other files into ${root}/member` : `you probably meant --data-dir=${meant}`;
+  return `a member's data is in ${found}; ${mayBeHonest ? "if it is this member's, " : ""}${remedy}`;
+}
+
+function emptyByMistake(root: string, traces: Traces): StartError {
+  const orMove = traces.movable.length === 0 ? "" : `, or move away ${traces.movable.join(" and ")}`;
+  const onPurpose = `to start empty on purpose, use another directory${orMove}`;
+  return new StartError("BadData", `${root} would start empty, but ${describeTraces(root, traces)}; ${onPurpose}`);
 }
 
 function unfinished({ root }: Directory, what: string, command: string): StartError {

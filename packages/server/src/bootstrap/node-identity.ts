@@ -25,6 +25,7 @@ import { type ClusterPlan, planNewCluster } from "./plan.ts";
 /** A peer that does not accept a connection within this time counts as down. */
 const CONNECT_MS = 500;
 const RESTORE_IS_IGNORED = "--restore-from has no effect: with these flags the member only joins a running cluster";
+const UNUSED_DATA = "found traces of data that this start does not use";
 
 export type Identity = {
   /** Undefined if only the WAL can say who the member is. */
@@ -55,6 +56,7 @@ type Context = {
  */
 export async function findIdentity(start: Start, context: Context): Promise<Identity | "restored"> {
   if ("ignoresRestore" in start && start.ignoresRestore) context.deps.logger.warn(RESTORE_IS_IGNORED);
+  if (start.unusedData !== undefined) context.deps.logger.warn(UNUSED_DATA, { error: start.unusedData });
   switch (start.kind) {
     case "restart":
       return restart(context, start.mayBootstrap);
@@ -136,7 +138,8 @@ async function restore(context: Context): Promise<Identity | "restored"> {
   assert(config.restore !== undefined && backups !== undefined, "only a member with --restore-from restores");
   removeJoinRecord(dir);
   const founders = await planFounders(context);
-  const outcome = await runRestoreFrom({ ...config, restore: config.restore }, founders, dir, { ...deps, backups });
+  const restoring = { ...deps, backups, whyNotEmpty: context.ifBootstrap?.message };
+  const outcome = await runRestoreFrom({ ...config, restore: config.restore }, founders, dir, restoring);
   if (outcome === "restored") return outcome;
   return outcome === "bootstrap" ? bootstrap(context) : recordAdmission(outcome, dir);
 }

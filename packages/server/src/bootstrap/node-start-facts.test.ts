@@ -18,6 +18,7 @@ function inspect(root: string, file: string, content = ""): string {
   mkdirSync(dirname(join(top, file)), { recursive: true });
   writeFileSync(join(top, file), content);
   const { holds, traces } = inspectDataDir(dataDir(join(top, root)), "m1", { force: "off" }, false).directory;
+  if (traces?.mayBeHonest) return "may be honest";
   return traces?.meant === undefined ? holds : `meant ${relative(top, traces.meant)}`;
 }
 
@@ -26,7 +27,10 @@ describe("server/bootstrap/node-start-facts", () => {
     assert.equal(inspect("data/member", `data/member/${WAL}`), "meant data");
     assert.equal(inspect("data/member/", "data/member/snap/db"), "meant data");
     assert.equal(inspect("data", `data/${WAL}`), "traces");
-    for (const child of ["member", "data", "m1", "m1.etcd"])
+    assert.equal(inspect("data/member/wal", `data/member/${WAL}`), "meant data");
+    assert.equal(inspect("data/member/snap", "data/member/snap/db"), "meant data");
+    assert.equal(inspect("data", `data/member/data.old-1799/${WAL}`), "traces");
+    for (const child of ["member", "data", "m1", "m1.etcd", "data.old-1799"])
       assert.equal(inspect("data", `data/${child}/member/${WAL}`), `meant data/${child}`);
     assert.equal(
       inspect("data", "data/member/history.json", formatHistoryFile({ kind: "known", id: 1n, holders: [], ...BEGUN })),
@@ -34,16 +38,15 @@ describe("server/bootstrap/node-start-facts", () => {
     );
   });
 
-  it("finds no trace in siblings, backups, data that was moved aside, or a first start that was killed", () => {
-    const aside = ["member.removed", "member.before-restore-1", "member.old", "lost+found", "backup/member"];
-    const others = [
-      "m2/member",
-      "m2.etcd/member",
-      "restore-from.tmp/staged-1-2-3",
-      "../m2/member",
-      "../data.old/member",
-    ];
-    for (const folder of [...aside, ...others])
+  it("only notes data that may be a backup or another member's, or that an operator has moved aside", () => {
+    const whole = ["default.etcd", "backup", "m2", "m2.etcd"].map((name) => `${name}/member`);
+    for (const folder of [...whole, "member/member.bak", "data.old-1799"])
+      assert.equal(inspect("data", `data/${folder}/${WAL}`), "may be honest", folder);
+  });
+
+  it("finds no trace in siblings, data that was moved aside, or a first start that was killed", () => {
+    const aside = ["member.removed", "member.before-restore-1", "member.old", "restore-from.tmp/staged-1-2-3"];
+    for (const folder of [...aside, "../m2/member", "../data.old-1799/member", "../data.old-1799"])
       assert.equal(inspect("data", `data/${folder}/${WAL}`), "nothing", folder);
     for (const file of ["wal/other.wal", "snap/notes", "backend/main.ts", "member/wal/0.tmp", "snapshot.db"])
       assert.equal(inspect("data", `data/${file}`), "nothing", file);

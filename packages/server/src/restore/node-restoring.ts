@@ -23,7 +23,11 @@ import { type JoiningDeps, joinWith, servingPeers, withJoinRuntime } from "../jo
 import type { BackupCall, BackupPort } from "./backup-port.ts";
 import { Staging } from "./node-staging.ts";
 
-export type RestoringDeps = JoiningDeps & { readonly backups: BackupPort };
+export type RestoringDeps = JoiningDeps & {
+  readonly backups: BackupPort;
+  /** Set if the data directory forbids an empty cluster, as --restore-required does. */
+  readonly whyNotEmpty: string | undefined;
+};
 type Options = Config & { readonly restore: RestoreConfig };
 
 /**
@@ -109,7 +113,8 @@ class Restoring {
   }
 
   #depsOf({ id, clusterId, members }: ClusterPlan, runtime: JoinRuntime | undefined): RestoreDeps {
-    const { client, logger, onWaiting } = this.#deps;
+    const { client, logger, onWaiting, whyNotEmpty } = this.#deps;
+    const isRequired = this.#options.restore.isRequired === true || whyNotEmpty !== undefined;
     const findLatest: RestoreDeps["findLatest"] = (done) => this.#start(this.#findLatest(), done);
     return {
       ...{ id, clusterId, members, logger, onWaiting, get: client.get, call: runtime?.call },
@@ -118,7 +123,7 @@ class Restoring {
       timers: nodeTimers,
       random: { below: (bound) => randomInt(bound) },
       staged: this.#staging.staged,
-      findLatest: this.#options.restore.isRequired === true ? requireBackup(findLatest) : findLatest,
+      findLatest: isRequired ? requireBackup(findLatest, whyNotEmpty) : findLatest,
       stage: (plan, done) => this.#start(this.#stage(plan), done),
     };
   }

@@ -17,7 +17,17 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
-import { get, LabMember, pairs, put, SERVER_MAIN, spawnMember, suiteCluster, urlOf } from "@quorate/harness";
+import {
+  get,
+  LabCluster,
+  LabMember,
+  pairs,
+  put,
+  SERVER_MAIN,
+  spawnMember,
+  suiteCluster,
+  urlOf,
+} from "@quorate/harness";
 import { ClusterService, KVService } from "@quorate/proto";
 import { type Exit, etcdBinary, freePort, skipWithoutEtcd, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { UNFINISHED_RESTORE } from "../bootstrap/node-data-checks.ts";
@@ -194,18 +204,40 @@ describe("server/process-refusals", () => {
     const inner = join(copyOfUsed("inner"), "member");
     await refusesUnchanged(
       inner,
-      /inner\/member\/wal.*probably meant --data-dir=[^ ]*\/inner;.*start empty on purpose/,
+      /inner\/member\/wal.*probably meant --data-dir=[^ ]*\/inner;.*on purpose, use another directory"/,
     );
     const left = copyOfUsed("only-history");
     for (const name of ["wal", "snap", "backend"]) rmSync(join(left, "member", name), { recursive: true });
     await refusesUnchanged(left, /start empty on purpose.*member\/history\.json/);
-    // Without a backup, --restore-from would start a new cluster.
-    await refuses([...flagsFor(left), `--restore-from=${tempFolder()}`], /start empty on purpose/);
     rmSync(join(left, "member/history.json"));
     const member = new LabMember({ name: "m1", ...ports, dataDir: left }, "spawned");
     await member.start([`--initial-cluster=m1=${member.peerUrl}`]);
     await member.ready();
     await member.stop();
+  });
+
+  for (const [way, flags, waits] of [
+    ["--join", [], "waiting to join the cluster"],
+    ["--restore-from and no backup", [`--restore-from=${tempFolder()}`], "there is none, and"],
+  ]) {
+    it(`lets no peer found an empty cluster beside its misplaced data, with ${way}`, async (t) => {
+      const cluster = await LabCluster.placeFor(t, { mode: "spawned", size: 2, flags });
+      const [slipped, empty] = cluster.members;
+      const meant = join(slipped.place.dataDir, "m1");
+      cpSync(used, meant, { recursive: true });
+      for (const member of cluster.members) await cluster.boot(member, [`--join=${cluster.clientUrls}`, "--replace"]);
+      await slipped.logged(waits);
+      await empty.logged("waiting for the other members");
+      assert.match(slipped.log, new RegExp(`"warn".*does not use.*${meant}/member/wal`));
+      assert.ok(!existsSync(join(empty.place.dataDir, "member/wal")));
+    });
+  }
+
+  it("starts empty beside data that may be another member's, and warns with its path", async (t) => {
+    const other = copyOfUsed("shared/default.etcd");
+    const member = new LabMember({ name: "m1", ...ports, dataDir: join(root, "shared") }, "spawned");
+    await member.serveFor(t);
+    assert.match(member.log, new RegExp(`"warn".*does not use.*${other}/member/wal`));
   });
 
   it("refuses a backend that is cut short", async () => {
