@@ -2,6 +2,8 @@
  * Notices that two live processes use one peer's ID, as when a copy of its data directory was started. A member has one
  * stream to each peer, and a new dial replaces it. So two processes take the stream from each other, several times a
  * second. A restart or a move also brings a new caller, but the old one never returns. This file only observes.
+ *
+ * Source addresses never tell processes apart, because one process behind a NAT or a proxy can have several.
  */
 import { Header, one, READER_ID, type RequestHeaders, remoteOf } from "./headers.ts";
 
@@ -9,18 +11,12 @@ import { Header, one, READER_ID, type RequestHeaders, remoteOf } from "./headers
 export type Caller = {
   /** Equal for all dials of one process. Two processes of etcd or of a release before 0.7.0 may share it. */
   readonly process: string;
-  /** Describes the process for the operator. One process can have several places, as behind a NAT. */
+  /** Describes the process for the operator. */
   readonly place: string;
-  /** True if no other process can have the same `process`. */
-  readonly hasId: boolean;
 };
 
 /** A caller must take the stream this often to count as live. */
 const MIN_TAKEOVERS = 3;
-/** A process that has lost its stream dials again at once. One that only suffers from timeouts takes longer. */
-const MAX_PAUSE_MS = 1_500;
-/** If only their addresses tell the callers apart, they may be the old dials of one process, queued during a pause. */
-const MIN_UNCERTAIN_MS = 3_000;
 const MAX_CALLERS = 4;
 const MAX_TEXT = 100;
 
@@ -31,35 +27,38 @@ export function callerOf(headers: RequestHeaders, remoteAddress = ""): Caller {
   return {
     process: `${readerId ?? ""} ${one(headers, Header.PeerUrls)?.slice(0, MAX_TEXT)}`,
     place: url === undefined ? address : `${address} (peer URL ${url})`,
-    hasId: readerId !== undefined,
   };
 }
 
 export class DuplicateDetector {
   /** The callers of the current series of takeovers. */
   readonly #callers = new Map<string, Caller & { readonly takeovers: number }>();
+  readonly #maxPauseMs: () => number;
   #holder = "";
-  #firstMs = 0;
   #lastMs = Number.NEGATIVE_INFINITY;
+
+  /** @param maxPauseMs how long a process that has lost its stream may need to take it back. */
+  constructor(maxPauseMs: () => number) {
+    this.#maxPauseMs = maxPauseMs;
+  }
 
   /** Call it when a dial replaces a stream that is still open. */
   tookOver(caller: Caller, nowMs: number): void {
-    const key = caller.hasId ? caller.process : `${caller.process} ${caller.place}`;
-    if (nowMs - this.#lastMs > MAX_PAUSE_MS) {
-      this.#callers.clear();
-      this.#firstMs = nowMs;
-    } else if (key === this.#holder) return;
+    const key = caller.process;
+    if (nowMs - this.#lastMs > this.#maxPauseMs()) this.#callers.clear();
+    else if (key === this.#holder) return;
     this.#holder = key;
     this.#lastMs = nowMs;
-    const takeovers = (this.#callers.get(key)?.takeovers ?? 0) + 1;
-    if (takeovers > 1 || this.#callers.size < MAX_CALLERS) this.#callers.set(key, { ...caller, takeovers });
+    const known = this.#callers.get(key);
+    if (known !== undefined || this.#callers.size < MAX_CALLERS)
+      this.#callers.set(key, { ...(known ?? caller), takeovers: (known?.takeovers ?? 0) + 1 });
   }
 
   /** Returns the places of the processes that compete for the stream now, or none. */
   places(nowMs: number): string[] {
     const live = [...this.#callers.values()].filter(({ takeovers }) => takeovers >= MIN_TAKEOVERS);
-    if (live.length < 2 || nowMs - this.#lastMs > MAX_PAUSE_MS) return [];
-    const isCertain = live.some(({ process }) => process !== live[0]!.process);
-    return isCertain || this.#lastMs - this.#firstMs >= MIN_UNCERTAIN_MS ? live.map(({ place }) => place).sort() : [];
+    if (live.length < 2 || nowMs - this.#lastMs > this.#maxPauseMs()) return [];
+    const places = live.map(({ place }) => place).sort();
+    return places.map((place, i) => (place === places[i - 1] ? `another process at ${place}` : place));
   }
 }

@@ -29,6 +29,8 @@ export type StreamKind = "msgapp" | "message";
 
 export const STREAM_PATH = "/raft/stream";
 const MS = 1_000;
+/** The round trips from the end of a stream to the next request for it, with the handshakes of TCP and TLS. */
+const REDIAL_ROUND_TRIPS = 4;
 const MISMATCH_ADVICE =
   "; founders need the same --initial-cluster-token and --initial-cluster, and an added member an empty directory";
 
@@ -55,7 +57,7 @@ export class Peer {
   readonly #picker: UrlPicker;
   readonly #status: PeerStatus;
   readonly #refusals = new Refusals();
-  readonly #duplicates = new DuplicateDetector();
+  readonly #duplicates: DuplicateDetector;
   readonly #writers: Readonly<Record<StreamKind, StreamWriter>>;
   readonly #readers: readonly StreamReader[];
   readonly #pipeline: Pipeline;
@@ -73,6 +75,10 @@ export class Peer {
     this.#deps = deps;
     this.#longRequests = new LongRequests(deps.dialer, deps.limits.readTimeoutMs);
     this.#picker = new UrlPicker(urls);
+    // The dial timeout follows the election timeout, so it also covers a copy that is further away than the peer.
+    this.#duplicates = new DuplicateDetector(
+      () => deps.limits.dialTimeoutMs + REDIAL_ROUND_TRIPS * this.stats.roundTripMs,
+    );
     this.#status = new PeerStatus(() => performance.now());
     this.#recvc = new RingQueue(deps.limits.receiveQueue);
     this.#propc = new RingQueue(deps.limits.receiveQueue);
