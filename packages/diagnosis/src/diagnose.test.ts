@@ -396,6 +396,25 @@ it("diagnosis: blames a second process of a member, and not its network", () => 
   );
 });
 
+it("diagnosis: names a second process of the leader first, and gives no advice on the network beside it", () => {
+  const problems = [{ kind: "peer_duplicate", peers: [0xa3n], addresses: ["10.0.0.3", "10.0.0.9"] }];
+  for (const [stall, ofLeader] of [
+    ["write", ""],
+    ["append", ""],
+    ["", "commit"],
+  ]) {
+    const members = [
+      member(1, { ...health({ problems, stall }), isLeader: false }),
+      member(2, health({ stall: "apply" })),
+      member(3, { ...health({ stall: ofLeader }), isLeader: true }),
+    ];
+    const found = diagnose(cluster({ members }));
+    assert.equal(found[0].kind, "peer_duplicate");
+    assert.doesNotMatch(JSON.stringify(found), /network|MTU/);
+    assert.match(JSON.stringify(found), /check its disk and its log/);
+  }
+});
+
 it("diagnosis: describes each slow disk once", () => {
   const slow = (amount) => health({ problems: [{ kind: "slow_disk", peers: [], amount }] });
   const slowest = { ...slow(2_000), slowness: { cause: "disk" } };

@@ -16,7 +16,12 @@ const MAY_BE_FULL = {
   text: 'A member also closes new connections if a client has leaked too many. Look for "rejected connection" in its log',
 };
 
-/** Returns the problems, errors before warnings. Certificate errors come first, since they usually cause the others. */
+const BLAMES_NETWORK = /\b(?:network|MTU|firewalls?)\b/;
+
+/**
+ * Returns the problems, errors before warnings. A member that runs twice and certificate errors come first, since they
+ * usually cause the others.
+ */
 export function diagnose(cluster: Observations): Problem[] {
   const problems = [
     ...checkCertificates(cluster),
@@ -32,7 +37,18 @@ export function diagnose(cluster: Observations): Problem[] {
     ...cluster.members.flatMap((member) => checkMember(member, cluster)),
     ...checkStrayEndpoints(cluster),
   ];
-  return problems.sort((a, b) => Number(b.severity === "error") - Number(a.severity === "error"));
+  problems.sort((a, b) => Number(b.severity === "error") - Number(a.severity === "error"));
+  const duplicates = problems.filter(({ kind, severity }) => kind === "peer_duplicate" && severity === "error");
+  if (duplicates.length === 0) return problems;
+  return [...duplicates, ...problems.filter((problem) => !duplicates.includes(problem)).map(besideDuplicate)];
+}
+
+/** A voter that runs twice loses messages, which looks like a bad network at the other members too. */
+function besideDuplicate(problem: Problem): Problem {
+  const advice = problem.advice.filter(({ text }) => !BLAMES_NETWORK.test(text));
+  if (advice.length === problem.advice.length) return problem;
+  const text = "The member that runs twice may cause this. Fix that first, and run this check again";
+  return { ...problem, advice: [{ text }, ...advice] };
 }
 
 /** Checks one member. The problems of a read replica are only warnings, because the cluster does not depend on it. */
