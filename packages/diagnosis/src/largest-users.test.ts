@@ -20,7 +20,10 @@ describe("diagnosis/largest users", () => {
       describeHeaviest(loadsOf({ calls: 95 }, { calls: 5, bytesWritten: 500 })),
       "In the last minute, clients made 100 calls a second, 95% from the address 10.0.0.1",
     );
-    assert.match(describeHeaviest(loadsOf({ calls: 1, bytesWatched: 9e7 }, { calls: 30 })), /watch events.*10\.0\.0\.1$/);
+    assert.match(
+      describeHeaviest(loadsOf({ calls: 1, bytesWatched: 9e7 }, { calls: 30 })),
+      /watch events.*10\.0\.0\.1$/,
+    );
   });
 
   it("names nobody if the load is light", () => {

@@ -101,7 +101,12 @@ export class Leak {
       case "unread":
         return this.#open(WatchService.watch, WATCH, kind === "unread");
       case "long-metadata":
-        return this.#open(WatchService.watch, WATCH, false, Metadata.of([["baggage", `${performance.now()}`.padEnd(8_000, "b")]]));
+        return this.#open(
+          WatchService.watch,
+          WATCH,
+          false,
+          Metadata.of([["baggage", `${performance.now()}`.padEnd(8_000, "b")]]),
+        );
       case "unread-reads":
         return this.#connect({}, (client) => {
           const call = client.stream(KVService.range, {}, { onMessage: ignore, onStatus: ignore });

@@ -54,6 +54,8 @@ class Holder {
 export interface Holding {
   /** Whether the holder may have more of this kind. */
   admits(kind: HeldKind): boolean;
+  /** How many things of this kind the holder has, in all its connections and calls. */
+  countOf(kind: HeldKind): number;
   /** Adds things of a kind, or removes them if the numbers are negative. The bytes come on top of their usual cost. */
   add(kind: "watches" | "events", count: number, heapBytes: number, otherBytes: number): void;
   /** Sets how many bytes of responses wait in the transport, because the client does not read them. */
@@ -193,6 +195,10 @@ class OpenHolding implements Holding {
 
   admits(kind: HeldKind): boolean {
     return this.#holder === undefined || this.#ledger.admits(this.#holder, kind);
+  }
+
+  countOf(kind: HeldKind): number {
+    return this.#holder?.counts[kind] ?? 0;
   }
 
   add(kind: HeldKind, count: number, heapBytes: number, otherBytes: number): void {

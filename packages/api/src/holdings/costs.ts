@@ -26,7 +26,15 @@ export type ClientCosts = {
 const MIB = 1024 * 1024;
 
 export const MEMBER_COSTS: ClientCosts = {
-  heap: { connections: 11_000, streams: 2_800, renewals: 2_000, locks: 4_500, observers: 3_000, watches: 400, events: 200 },
+  heap: {
+    connections: 11_000,
+    streams: 2_800,
+    renewals: 2_000,
+    locks: 4_500,
+    observers: 3_000,
+    watches: 400,
+    events: 200,
+  },
   httpCall: 4_000,
   socket: { plain: 8_000, tls: 60_000 },
   base: { heap: 20 * MIB, process: 100 * MIB },

@@ -32,7 +32,12 @@ import { OlderKeysWait, type Place } from "./older-keys-wait.ts";
 import { openSession } from "./session.ts";
 
 /** The maximum number of waiters of all locks and elections together. Each waiter costs a few watches. */
-const MAX_WAITING = 10_000;
+const MAX_WAITING = 12_500;
+/**
+ * From this number of waiters on, a client may have only four for each place that is left. So one that leaks them stops
+ * here, and others can still wait.
+ */
+const MANY_WAITING = 10_000;
 /**
  * How many times, and at what interval, the member tries to delete the key of a waiter that gave up. Without retries
  * the key could remain for as long as its lease is kept alive.
@@ -82,6 +87,8 @@ export class LockQueue {
    * ended.
    */
   enter<Req, Res>({ name, lease, value }: Arrival, call: Call<Req, Res>, entered: (entry: Entry) => void): void {
+    const own = this.#waiting < MANY_WAITING ? 0 : (call.holding?.countOf("locks") ?? 0);
+    if (own > 4 * Math.max(1, MAX_WAITING - this.#waiting)) return failInner(call, "TooManyRequests");
     const { caller } = call.client;
     const prefix = prefixOf(name);
     // A proposal cannot be cancelled, so do nothing now. `wait` later sees that the call has ended, and deletes the

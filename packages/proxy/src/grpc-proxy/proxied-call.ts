@@ -20,7 +20,11 @@ import { NOT_SENT } from "./caller.ts";
 import type { Member, MemberNeeds, MemberPicker } from "./member-picker.ts";
 import { Stall } from "./stall.ts";
 
-export type ProxiedCallDeps = { readonly members: MemberPicker; readonly now: () => number; readonly client: { readonly host: Host } };
+export type ProxiedCallDeps = {
+  readonly members: MemberPicker;
+  readonly now: () => number;
+  readonly client: { readonly host: Host };
+};
 
 export type ForwardedMethod = {
   readonly upstream: MethodDescriptor<Uint8Array, Uint8Array>;

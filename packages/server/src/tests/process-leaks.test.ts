@@ -8,8 +8,8 @@ import {
   enableAuth,
   get,
   LabCluster,
-  LEAK_PREFIX,
   LabProxy,
+  LEAK_PREFIX,
   Leak,
   metricSum,
   put,
@@ -17,7 +17,7 @@ import {
   SERVER_MAIN,
   workBesideLeak,
 } from "@quorate/harness";
-import { KVService, LeaseService, LoadService } from "@quorate/proto";
+import { encodeUtf8, KVService, LeaseService, LoadService, LockService } from "@quorate/proto";
 import { skipWithoutLinux } from "@quorate/testkit";
 import { statusAt } from "../testing/node-status.ts";
 
@@ -75,6 +75,21 @@ describe("server/process: a client that leaks", { skip: skipWithoutLinux("127.0.
     await leak.run("unread-reads", () => leak.refused > 0 || leak.opened > 400);
     assert.equal(leak.refusal, "closed");
     await member.client.ok(KVService.range, get(`${LEAK_PREFIX}large`));
+  });
+
+  it("cannot take all places of waiting locks, however much memory there is", async (t) => {
+    const member = await (await LabCluster.startFor(t, { mode: "spawned", size: 1 })).leader();
+    const leak = new Leak(member.place.clientPort);
+    t.after(() => leak.close());
+    await leak.run("locks", () => leak.refused > 0 || leak.opened > 15_000);
+    assert.equal(leak.refusal, "etcdserver: too many requests");
+    const lock = () => member.client.ok(LockService.lock, { name: encodeUtf8("other"), lease: 0n });
+    const { key } = await lock();
+    const waiting = lock();
+    await member.client.ok(KVService.put, put("a", "1"));
+    await member.client.ok(KVService.put, put("a", "2"));
+    await member.client.ok(LockService.unlock, { key });
+    await waiting;
   });
 
   it("is a user if there is one, whose name only root learns", async (t) => {
