@@ -34,7 +34,7 @@ export async function createMemberDir<T>(
   fill: (dir: DataDir) => Promise<T>,
 ): Promise<T> {
   const removals = [root, ...(walDir === undefined ? [] : [walDir])].map(prepareUndo);
-  const lock = await lockMemberDir(root, "command");
+  const lock = await lockMemberDir(root, "command", walDir);
   const staging = dataDir(`${root}/${unfinished}`);
   const undo = (): void => {
     removeTree(staging.root);

@@ -1,6 +1,6 @@
 /** Explains an EACCES: who owns the file or folder that is in the way, who this process is, and what to do. */
-import { existsSync, statSync } from "node:fs";
-import { resolve, sep } from "node:path";
+import { existsSync, lstatSync, realpathSync, statSync } from "node:fs";
+import { dirname, resolve, sep } from "node:path";
 import { messageOf } from "@quorate/base";
 import { nearestExisting } from "./node-files.ts";
 
@@ -37,9 +37,15 @@ function remedyFor(obstacle: string, { uid, gid }: User, ownDirs: readonly strin
   const asRoot = (command: string): string =>
     `run \`${command}\` as root; for a bind mount, on the host and with its path`;
   const own = ownDirs.find((dir) => `${obstacle}${sep}`.startsWith(`${dir}${sep}`));
-  if (own !== undefined) return asRoot(`chown -R ${uid}:${gid} ${own}`);
+  if (own !== undefined) return asRoot(`chown -R ${uid}:${gid} ${topOf(obstacle, own)}`);
   // A parent such as /var/lib must keep its owner. A new directory in it helps only if this user may enter the parent.
   const missing = ownDirs.find((dir) => nearestExisting(dir) === obstacle && existsSync(`${obstacle}${sep}.`));
   if (missing !== undefined) return asRoot(`install -d -m 700 -o ${uid} -g ${gid} ${missing}`);
   return "run it as the owner, or allow the access with chown or chmod";
+}
+
+/** `chown -R` follows no link. So this returns the target of the last link from `dir` to `path`, or else `dir`. */
+function topOf(path: string, dir: string): string {
+  if (lstatSync(path).isSymbolicLink()) return realpathSync(path);
+  return path === dir ? dir : topOf(dirname(path), dir);
 }

@@ -11,6 +11,8 @@ import {
   linkSync,
   mkdirSync,
   readdirSync,
+  realpathSync,
+  renameSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -147,6 +149,24 @@ describe("cli/process-unreadable", { skip }, () => {
       await new LabMember(asRoot.place, "spawned", [...AS_NOBODY, SERVER_MAIN]).serveFor(t);
     });
 
+    it("a --wal-dir that root creates inside the data directory is the owner's", async (t) => {
+      const dataDir = ownedCopy();
+      rmSync(join(dataDir, "member"), { recursive: true });
+      const asRoot = new LabMember({ ...member.place, dataDir }, "spawned");
+      await (await asRoot.serveFor(t, [`--wal-dir=${dataDir}/logs/wal`])).stop();
+      assert.deepEqual(rootsIn(dataDir), []);
+    });
+
+    it("the remedy names the real path of files behind a link, which chown -R does not follow", async () => {
+      const [dir, volume] = [ownedCopy(), join(realpathSync(home), "linked")];
+      renameSync(join(dir, "member"), volume);
+      symlinkSync(volume, join(dir, "member"));
+      chownSync(join(volume, "wal"), 0, 0);
+      chmodSync(join(volume, "wal"), 0o700);
+      const { err } = await new Running([...AS_NOBODY, ...start()(dir)], {}).ended;
+      assert.ok(err.includes(`\`chown -R 65534:65534 ${volume}\``), err);
+    });
+
     it("root keeps its own files, and those behind links", async (t) => {
       const [dataDir, outside] = [ownedCopy(), tempFolder()];
       for (const dir of [dataDir, outside]) writeFileSync(join(dir, "secret"), "");
@@ -165,7 +185,12 @@ describe("cli/process-unreadable", { skip }, () => {
 
     it("a restore and an export into the owner's empty directory are the owner's", () => {
       const dir = ownedCopy();
-      for (const words of [restore(dir).slice(1), ["export", `--data-dir=${dir}`, `--to=${dir}.new`]]) {
+      const plain = restore(dir).slice(1);
+      for (const words of [
+        plain,
+        [...plain, `--wal-dir=${dir}.new/wal`],
+        ["export", `--data-dir=${dir}`, `--to=${dir}.new`],
+      ]) {
         mkdirSync(`${dir}.new`);
         chownSync(`${dir}.new`, 65534, 65534);
         const { status, stderr } = runQuorate(...words);

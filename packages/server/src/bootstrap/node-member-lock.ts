@@ -16,13 +16,14 @@ const held = new Set<Held>();
 
 /**
  * @param holder If a command dies with the lock, that is no unclean stop of the member.
+ * @param walDir the member's WAL directory, which root may be about to create inside `dir`.
  * @throws StorageError like `lockDataDir`.
  */
-export async function lockMemberDir(dir: string, holder: "member" | "command"): Promise<DataDirLock> {
+export async function lockMemberDir(dir: string, holder: "member" | "command", walDir?: string): Promise<DataDirLock> {
   const { release, markRequestedStop } = await lockDataDir(dir);
   if (holder === "command") markRequestedStop();
   const owner = otherOwnerOf(dir);
-  const giveFiles = (): void => owner && giveToOwner(dir, owner);
+  const giveFiles = (): void => owner && giveToOwner(dir, owner, walDir);
   const own = { markRequestedStop, giveFiles };
   const timer = owner && setInterval(giveFiles, GIVE_EVERY_MS).unref();
   if (owner !== undefined) process.on("exit", giveFiles);

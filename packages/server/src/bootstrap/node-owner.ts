@@ -6,13 +6,17 @@
  * are reached through its descriptor. Files are never opened, because closing one would drop our locks on it.
  */
 import { accessSync, closeSync, constants, lchownSync, lstatSync, openSync, readdirSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative, sep } from "node:path";
 import { platformOf } from "@quorate/base";
 import { OWN_CERTIFICATES } from "@quorate/flags";
 import { LOCK_NAME } from "@quorate/storage";
 
 export type Owner = { readonly uid: number; readonly gid: number };
 
+/** Says whether an entry of a folder is given, by returning the selection for what is inside that entry. */
+type Selection = (name: string) => Selection | undefined;
+
+const ALL: Selection = () => ALL;
 const ROOT = 0;
 const FOLDER = constants.O_RDONLY | constants.O_DIRECTORY;
 /** What we write into a data directory or a separate WAL directory, which may also hold files of other programs. */
@@ -31,10 +35,20 @@ export function otherOwnerOf(dir: string): Owner | undefined {
   return owner !== undefined && canGiveAway(join(dir, LOCK_NAME), owner) ? owner : undefined;
 }
 
-/** Never throws. A file that stays root's is reported by the start that cannot open it. */
-export function giveToOwner(dir: string, owner: Owner): void {
-  const isOwn = (name: string): boolean => OWN_NAMES.includes(name) || OWN_PATTERN.test(name);
-  attempt(() => giveEntries(dir, FOLDER, owner, isOwn));
+/**
+ * Never throws. A file that stays root's is reported by the start that cannot open it.
+ * @param walDir a separate WAL directory. If it is inside `dir`, it is given too, with the folders that lead to it.
+ */
+export function giveToOwner(dir: string, owner: Owner, walDir: string = dir): void {
+  // A path that leads outside begins with "..", which is the name of no entry.
+  attempt(() => giveEntries(dir, FOLDER, owner, ownEntries(relative(dir, walDir).split(sep))));
+}
+
+function ownEntries([next, ...rest]: readonly string[]): Selection {
+  return (name) => {
+    if (OWN_NAMES.includes(name) || OWN_PATTERN.test(name)) return ALL;
+    return name === next ? ownEntries(rest) : undefined;
+  };
 }
 
 /**
@@ -52,22 +66,25 @@ function canGiveAway(lockFile: string, { uid, gid }: Owner): boolean {
   }
 }
 
-function giveEntries(folder: string, flags: number, owner: Owner, isOwn: (name: string) => boolean): void {
+function giveEntries(folder: string, flags: number, owner: Owner, select: Selection): void {
   const fd = openSync(folder, flags);
   try {
     const opened = platformOf(process.platform).isLinux ? `/proc/self/fd/${fd}` : folder;
-    for (const name of readdirSync(opened).filter(isOwn)) attempt(() => give(join(opened, name), owner));
+    for (const name of readdirSync(opened)) {
+      const inside = select(name);
+      if (inside !== undefined) attempt(() => give(join(opened, name), owner, inside));
+    }
   } finally {
     closeSync(fd);
   }
 }
 
-function give(path: string, owner: Owner): void {
+function give(path: string, owner: Owner, inside: Selection): void {
   const stats = lstatSync(path);
   const isFolder = stats.isDirectory();
   // A file with a second name may be a hard link to any file of root.
   if (stats.uid === ROOT && (isFolder || stats.nlink === 1)) lchownSync(path, owner.uid, owner.gid);
-  if (isFolder) giveEntries(path, FOLDER | constants.O_NOFOLLOW, owner, () => true);
+  if (isFolder) giveEntries(path, FOLDER | constants.O_NOFOLLOW, owner, inside);
 }
 
 /** Returns undefined if the operation fails, as it does when the running member has just removed the file. */

@@ -44,7 +44,7 @@ export async function planStart(
   dir: DataDir,
   deps: StartDeps,
 ): Promise<StartPlan & { readonly lock: DataDirLock }> {
-  const locks = new DirectoryLocks();
+  const locks = new DirectoryLocks(dir.wal);
   const paths = dir.wal === dataDir(dir.root).wal ? [dir.root] : [dir.root, dir.wal];
   const hadLog = hasLogIn(dir);
   // A join changes the cluster and a restore writes files, so they need a usable directory first.
@@ -111,9 +111,14 @@ async function prepareDirectory(dir: DataDir, { identity, force }: Decided, { lo
 class DirectoryLocks implements DataDirLock {
   claim: ForceClaim | undefined;
   readonly #locks = new Map<string, DataDirLock>();
+  readonly #walDir: string;
+
+  constructor(walDir: string) {
+    this.#walDir = walDir;
+  }
 
   async take(path: string): Promise<void> {
-    if (!this.#locks.has(path)) this.#locks.set(path, await lockMemberDir(path, "member"));
+    if (!this.#locks.has(path)) this.#locks.set(path, await lockMemberDir(path, "member", this.#walDir));
   }
 
   readonly release = async (): Promise<void> => {
