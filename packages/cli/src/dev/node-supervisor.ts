@@ -3,13 +3,14 @@
  * gracefully. A `Recipe` says which program to run and how.
  */
 import type { ChildProcess } from "node:child_process";
-import { closeSync, openSync } from "node:fs";
+import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { counted } from "../ctl/text.ts";
 import { type Layout, memberName, type Ports, portsFor, voterCount } from "./node-ports.ts";
 
 const SLOW_START_MS = 30_000;
 const POLL_MS = 50;
+const LOG_TAIL_BYTES = 16_384;
 /** A member that does not stop within this time is killed. */
 const STOP_WITHIN_MS = 10_000;
 /** These signals stop the cluster. Closing the terminal sends SIGHUP. */
@@ -74,19 +75,33 @@ function startMember(recipe: Recipe, dataDir: string, ports: Ports, i: number): 
   const name = memberName(ports, i);
   const label = name.replace("-", " ");
   const memberDir = join(dataDir, name);
-  const log = openSync(`${memberDir}.log`, "a");
+  const log = openSync(`${memberDir}.log`, "a+");
+  const earlierBytes = fstatSync(log).size;
   const [program = "", ...args] = recipe.command(i, ports, memberDir);
   const { spawn } = process.getBuiltinModule("node:child_process");
   // Each member gets its own process group, so that Ctrl-C reaches only the supervisor.
   const child = spawn(program, [STOP_ON_DISCONNECT, ...args], { stdio: ["ignore", log, log, "ipc"], detached: true });
-  closeSync(log);
   const ended = new Promise<string>((done) => {
     child.on("error", (error) => done(`${label} did not start: ${error.message}`));
-    child.once("exit", (code, signal) =>
-      done(`${label} ended (${signal ?? `exit code ${code}`}); see ${memberDir}.log`),
-    );
-  });
+    child.once("exit", (code, signal) => {
+      const reason = fatalErrorIn(log, earlierBytes);
+      done(`${label} ended (${signal ?? `exit code ${code}`})${reason ? `: ${reason}` : ""}; see ${memberDir}.log`);
+    });
+  }).finally(() => closeSync(log));
   return { child, port: ports.client[i]!, ended };
+}
+
+/** Returns the error with which a member has exited, if its log has one after the lines of earlier runs. */
+function fatalErrorIn(log: number, earlierBytes: number): string | undefined {
+  try {
+    const tail = Buffer.alloc(LOG_TAIL_BYTES);
+    const length = readSync(log, tail, 0, tail.length, Math.max(earlierBytes, fstatSync(log).size - tail.length));
+    const line = /^\{"level":"fatal".*/m.exec(tail.toString("utf8", 0, length))?.[0];
+    return line && (JSON.parse(line) as { error?: string }).error;
+  } catch {
+    // The message still names the log.
+    return undefined;
+  }
 }
 
 /** Waits until every member is ready or has exited. Returns false if `signal` fires first. */

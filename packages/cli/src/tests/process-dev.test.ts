@@ -1,7 +1,7 @@
 /** `quorate dev` as a user runs it. The raft example's test covers the choice of default ports. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
@@ -59,6 +59,13 @@ describe("cli/process-dev", () => {
     await refuses(second, /member 2 ended .*member-2\.log/);
     assert.match(readFileSync(join(dir, "member-1.log"), "utf8"), /received signal/);
     assert.ok(await canListen(port));
+  });
+
+  it("shows why a member has refused to start", async (t) => {
+    const dir = tempFolder();
+    mkdirSync(join(dir, "member-1/proxy"), { recursive: true });
+    const spawned = dev(t, dir, "--members=1", `--port=${await freePortRange(2)}`);
+    await refuses(spawned, /member 1 ended .*holds the data of an old etcd proxy.*member-1\.log/);
   });
 
   it("starts read replicas, and starts them again beside an added one", async (t) => {
