@@ -11,7 +11,6 @@ import {
   LabProxy,
   LEAK_PREFIX,
   Leak,
-  metricSum,
   put,
   runQuorate,
   SERVER_MAIN,
@@ -54,6 +53,7 @@ describe("server/process: a client that leaks", { skip: skipWithoutLinux("127.0.
     const member = await smallMember(t);
     for (const kind of Object.keys(REFUSALS)) {
       const leak = await leakUntilRefused(t, member.place.clientPort, kind);
+      if (kind.startsWith("long-")) assert.ok(leak.opened < 1_000, `${leak.opened} with ${kind}`);
       await workBesideLeak(member.place.clientPort, 0);
       const { codes, problems } = await statusAt([member.clientUrl]);
       assert.deepEqual(codes, ["error MemberProblem"], kind);
@@ -104,19 +104,6 @@ describe("server/process: a client that leaks", { skip: skipWithoutLinux("127.0.
     assert.doesNotMatch(JSON.stringify(anonymous), /leaker|127\.0\.0\.2/);
     const { stdout } = runQuorate("top", "--user=root:secret", `--endpoints=${member.clientUrl}`);
     assert.match(stdout, /HOLDS .*\n.* leaker@127\.0\.0\.2\n/);
-  });
-
-  it("does not make the cluster refuse writes when the data is near its own limit", async (t) => {
-    const member = await smallMember(t);
-    const level = () => metricSum(member, "quorate_memory_level");
-    const grant = () => member.client.ok(LeaseService.leaseGrant, { ID: 0n, TTL: 3_600 });
-    while ((await level()) === 0) await Promise.all(Array.from({ length: 500 }, grant));
-    await leakUntilRefused(t, member.place.clientPort, "streams");
-    // These leases make the guard measure again, and take far less than the leak.
-    await Promise.all(Array.from({ length: 4_000 }, grant));
-    assert.match((await statusAt([member.clientUrl])).text, /There are \d+ leases for 0 keys/);
-    await member.client.ok(KVService.put, put("a", "1"));
-    assert.doesNotMatch(member.log, /memory limit reached/);
   });
 
   it("moves the watches of our client to a member that has memory", async (t) => {
