@@ -1,7 +1,7 @@
 /**
- * Bounds the memory of a call whose client reads too slowly, or not at all. The proxy then pauses its own calls to members, but
- * each of those goes on receiving until its window is full. So once the client has lagged for a while, these
- * windows count in its budget. If it then holds too much, its call ends, and it can resume when it reads again.
+ * Bounds the memory of a call whose client reads too slowly, or not at all. The proxy then pauses its own calls to
+ * members, but each of those goes on receiving until its window is full. So once the client has lagged for a while,
+ * these windows count in its budget. If it then holds too much, its call ends, and it can resume when it reads again.
  */
 import type { Holding } from "@quorate/api";
 import type { Cancel } from "@quorate/base";
