@@ -40,19 +40,10 @@ export { type MemberSet, nextShrinkStep, type ShrinkView, shrinkViewOf, surplusO
 export { DEFAULT_LEADER_TUNING, type LeaderTuning } from "./leadership/options.ts";
 export { LeaderPolicy } from "./leadership/policy.ts";
 export { SLOW_CAUSES, type SlowCause, type Slowness } from "./leadership/slowness.ts";
-export { rankSuccessors } from "./leadership/successor.ts";
 export { TRANSFER_REASONS, type TransferReason } from "./leadership/transfer-history.ts";
 export type { BlankLogGate } from "./lost-disk/blank-log-gate.ts";
 export { blankLogGateOf, checkFirstStart, checkRestart, isBlankLog, type LostDiskDeps } from "./lost-disk/guard.ts";
-export {
-  checkLogRegression,
-  formatProgressReport,
-  type LogPosition,
-  PeerAckTracker,
-  type PeerProgressReport,
-  PROGRESS_REPORT_PATH,
-  parseProgressReport,
-} from "./lost-disk/peer-acks.ts";
+export { PROGRESS_REPORT_PATH } from "./lost-disk/report-path.ts";
 export { ControlledMember } from "./member/controlled-member.ts";
 export type { ControlOptions, ControlPorts, HandOverObserver } from "./member/ports.ts";
 export { ResourcePolicies } from "./member/resource-policies.ts";

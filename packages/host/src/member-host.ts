@@ -11,7 +11,6 @@ import type { Machine } from "@quorate/machine";
 import {
   type Effects,
   isDamage,
-  type LogRange,
   Member,
   type MemberEvent,
   type MemberOptions,
@@ -23,6 +22,7 @@ import {
 import { WatchableStore } from "@quorate/mvcc";
 import type { Message, Snapshot, SnapshotMetadata } from "@quorate/proto";
 import { AppendLine } from "@quorate/raft";
+import type { LogRange } from "@quorate/raftkit";
 import { EventLine } from "./event-line.ts";
 import { Installs } from "./installs.ts";
 import { LeaderPosition } from "./leader-position.ts";

@@ -3,10 +3,12 @@
  * caller that awaits a response. The member never looks inside a waiter. The server uses callbacks as waiters, and the
  * simulator uses records.
  */
+
 import type { HostBackend } from "@quorate/base";
 import type { ClusterMember, Machine, Outcome } from "@quorate/machine";
 import type { ConfChange, EntryBatch, Message, Snapshot, SnapshotMetadata } from "@quorate/proto";
 import type { Append } from "@quorate/raft";
+import type { LogRange } from "@quorate/raftkit";
 import type { FailureCode } from "./errors.ts";
 
 export type { Append } from "@quorate/raft";
@@ -83,9 +85,6 @@ export type MembershipChange = {
   readonly change: "add" | "promote" | "update" | "remove";
   readonly member: ClusterMember;
 };
-
-/** The log entries from index `lo` (inclusive) to `hi` (exclusive). */
-export type LogRange = { readonly lo: number; readonly hi: number };
 
 /** The I/O that the caller of `Member.step` must perform, in any order unless a comment says otherwise. */
 export type Effects<W> = {

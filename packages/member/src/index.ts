@@ -1,10 +1,8 @@
 /** Public surface of member: one member of the cluster as a pure function of events. Start at member.ts. */
-export { AppendPacer, PACE_MS } from "./append-pacer.ts";
 export type { AutoCompactionOptions } from "./auto-compaction.ts";
-export { DeferredCommits } from "./deferred-commits.ts";
 export type { OwnProposal } from "./duties.ts";
 export { type FailureCode, isDamage, MEMBER_ERROR_TEXTS, type MemberErrorCode } from "./errors.ts";
-export type { Append, DiskSpace, Effects, LogRange, MemberEvent, MembershipChange, Settled } from "./events.ts";
+export type { Append, DiskSpace, Effects, MemberEvent, MembershipChange, Settled } from "./events.ts";
 export { Member } from "./member.ts";
 export {
   type MemberFigures,
@@ -14,10 +12,7 @@ export {
   minLeaseTtl,
   requestTimeoutMs,
 } from "./member-options.ts";
-export { commitInLog, confStateOf, type FoundLog, hardStateOf, lastIndexOf, memberStart } from "./member-start.ts";
-export { PackedLog } from "./packed-log.ts";
+export { confStateOf, type FoundLog, hardStateOf, lastIndexOf, memberStart } from "./member-start.ts";
 export { RETRY_READ_INDEX_MS } from "./reads.ts";
-export { RepeatedAcks } from "./repeated-acks.ts";
 export { RequestIds } from "./request-ids.ts";
-export { Succession } from "./succession.ts";
 export { v2Document } from "./v2-document.ts";

@@ -3,7 +3,7 @@
  * member keeps a few entries before the snapshot, limited by count and by size. A leader keeps more entries for a
  * lagging follower that is making progress. Otherwise the leader would have to send that follower the whole backend.
  */
-import type { PackedLog } from "./packed-log.ts";
+import type { PackedLog } from "@quorate/raftkit";
 
 /**
  * A follower that has received a snapshot needs the log entries after it. The leader keeps those entries until the

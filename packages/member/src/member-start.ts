@@ -6,7 +6,6 @@ import { assert } from "@quorate/base";
 import {
   type ConfState,
   type Entry,
-  EntryType,
   type HardState,
   newConfState,
   newSnapshot,
@@ -14,9 +13,9 @@ import {
   type SnapshotMetadata,
 } from "@quorate/proto";
 import type { Peer } from "@quorate/raft";
+import { commitInLog, PackedLog } from "@quorate/raftkit";
 import type { ReplicatedState } from "./applier.ts";
 import type { MemberStart } from "./member-options.ts";
-import { PackedLog } from "./packed-log.ts";
 import { pastChanges } from "./past-changes.ts";
 
 /** What the log on disk holds. */
@@ -41,21 +40,6 @@ export function confStateOf({ snapshot }: FoundLog, { backend, machine }: Replic
   const isAhead = backend.committed.index > (snapshot?.index ?? 0);
   const stored = isAhead ? machine.parts.cluster.loadConfState() : undefined;
   return stored ?? snapshot?.confState ?? newConfState();
-}
-
-/**
- * Returns the commit index according to the WAL, with a correction for a cluster that was just bootstrapped.
- *
- * A bootstrap appends and commits the entries that add the founding members, all in one write. But the WAL caps the
- * commit index at its last synced entry, so it stores those entries as uncommitted. If all members then crashed before
- * the first election, none would apply the entries. No member would know the voters, so none would ever campaign.
- *
- * The stored term identifies this case. Only the bootstrap uses term 1, and the WAL writes the term after the entries.
- * So a stored term of 1 proves that the bootstrap entries are complete, and this function counts them as committed.
- */
-export function commitInLog({ hardState, entries }: Pick<FoundLog, "hardState" | "entries">): number {
-  const isBootstrap = hardState.term === 1 && entries.every(({ type }) => type === EntryType.EntryConfChange);
-  return (isBootstrap ? entries.at(-1)?.index : undefined) ?? hardState.commit;
 }
 
 /** Returns the HardState to start with. Applied entries count as committed, even if the WAL's commit index is lower. */

@@ -1,4 +1,6 @@
 /** Assembles the parts of a member. Each owns its state; `Member` and `ReadyLoop` drive them. */
+
+import { Succession } from "@quorate/raftkit";
 import { Answers } from "./answers.ts";
 import { Applier } from "./applier.ts";
 import { Backlog } from "./backlog.ts";
@@ -13,7 +15,6 @@ import { Proposer } from "./proposer.ts";
 import { RaftDriver } from "./raft-driver.ts";
 import { Reads } from "./reads.ts";
 import { RequestIds } from "./request-ids.ts";
-import { Succession } from "./succession.ts";
 
 /**
  * Before it revokes leases, the leader confirms its leadership with a linearizable read. This symbol takes the place of

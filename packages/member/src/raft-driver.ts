@@ -29,19 +29,19 @@ import {
   type Status,
   splitReady,
 } from "@quorate/raft";
+import type { LogRange } from "@quorate/raftkit";
+import { PackedLog, RepeatedAcks } from "@quorate/raftkit";
 import { AppendPacer, PACE_MS } from "./append-pacer.ts";
 import type { CommittedBatch } from "./applier.ts";
 import { CommitSync } from "./commit-sync.ts";
 import { DeferredCommits } from "./deferred-commits.ts";
 import { ElectionClock } from "./election-clock.ts";
-import type { Append, DiskSpace, Effects, LogRange, MemberEvent } from "./events.ts";
+import type { Append, DiskSpace, Effects, MemberEvent } from "./events.ts";
 import { HeldProposals } from "./held-proposals.ts";
 import { type LeaderView, mayAppendWait, mayMessageWait, mayReplicaWait } from "./lazy-events.ts";
 import { type FollowerProgress, LogRetention } from "./log-retention.ts";
 import { logLimits, type MemberOptions, type MemberStart, raftConfig } from "./member-options.ts";
-import { PackedLog } from "./packed-log.ts";
 import { readContextOf, readStateOf } from "./read-context.ts";
-import { RepeatedAcks } from "./repeated-acks.ts";
 import { ReplicaFeed } from "./replica-feed.ts";
 import { SnapshotQueue } from "./snapshot-queue.ts";
 

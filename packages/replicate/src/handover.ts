@@ -6,8 +6,8 @@
  * own backlog too. So the leader first compares how long each of the two would take.
  */
 import { RingQueue } from "@quorate/base";
-import { rankSuccessors } from "@quorate/control";
 import type { Status } from "@quorate/raft";
+import { rankSuccessors } from "@quorate/raftkit";
 import type { PeerView } from "./peers/peer-view.ts";
 import { ELECTION_TICKS } from "./start-raft.ts";
 

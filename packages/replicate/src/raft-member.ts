@@ -4,9 +4,9 @@
  * parts down in the right order. The application decides what committed entries mean.
  */
 import { type Cancel, EMPTY_BYTES, messageOf } from "@quorate/base";
-import { Succession } from "@quorate/member";
 import { type Message, MessageType } from "@quorate/proto";
 import { NONE, type Node, RaftError, type Ready, type Status } from "@quorate/raft";
+import { Succession } from "@quorate/raftkit";
 import { ChangeGate } from "./change-gate.ts";
 import { Changes } from "./changes.ts";
 import { ReplicaError } from "./errors.ts";

@@ -5,7 +5,6 @@
  * It overlaps the steps that raftexample/src/raft-node.ts does one after another.
  */
 import { type Logger, messageOf, type TracePoints } from "@quorate/base";
-import { RepeatedAcks } from "@quorate/member";
 import {
   type ConfState,
   type Entry,
@@ -26,6 +25,7 @@ import {
   type Status,
   splitReady,
 } from "@quorate/raft";
+import { RepeatedAcks } from "@quorate/raftkit";
 import { withCallbacks } from "@quorate/storage";
 import { ApplyQueue } from "./apply-queue.ts";
 import { splitForwarded } from "./forwarding.ts";

@@ -1,6 +1,7 @@
 /** The log in memory. It also knows the size of each range of entries, and where the members change. */
-import { PackedLog } from "@quorate/member";
+
 import { type Entry, EntryType, type Snapshot } from "@quorate/proto";
+import { PackedLog } from "@quorate/raftkit";
 
 export class SizedLog extends PackedLog {
   /** The cumulative payload size in bytes at each log index. Element 0 belongs to the last compacted entry. */

@@ -1,9 +1,9 @@
 /** Starts or restarts a member's raft node from its storage, and holds raft's settings. */
 
 import { assert, type Logger, Prng, type TracePoints } from "@quorate/base";
-import { commitInLog } from "@quorate/member";
 import { type HardState, newHardState, type Snapshot } from "@quorate/proto";
 import { type Config, type MemoryStorage, type Node, type NodeDeps, restartNode, startNode } from "@quorate/raft";
+import { commitInLog } from "@quorate/raftkit";
 import type { Limits } from "./limits.ts";
 import type { Restored } from "./ports.ts";
 import { SizedLog } from "./sized-log.ts";

@@ -6,7 +6,8 @@
 import { isReplica } from "@quorate/api";
 import { idToHex, latin1FromBytes } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";
-import { PROGRESS_REPORT_PATH, parseProgressReport } from "../lost-disk/peer-acks.ts";
+import { parseProgressReport } from "@quorate/raftkit";
+import { PROGRESS_REPORT_PATH } from "../lost-disk/report-path.ts";
 import { gather } from "../peers/gather.ts";
 import { requestPeer } from "../peers/peer-request.ts";
 import { type CheckerDeps, comparedMembers } from "./comparison.ts";

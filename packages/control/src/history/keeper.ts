@@ -23,8 +23,8 @@
 import type { EtcdServer, HistoryView } from "@quorate/api";
 import { assert, type Cancel, idToHex, type StartError, type Timers } from "@quorate/base";
 import { type ClusterMember, isStarted } from "@quorate/machine";
+import { type LogBounds, startsInTermOne } from "@quorate/raftkit";
 import { isBlankLog } from "../lost-disk/guard.ts";
-import { type LogBounds, startsInTermOne } from "../lost-disk/peer-acks.ts";
 import type { Log, PeerGet } from "../ports.ts";
 import type { RepairHttpRequest, RepairHttpResponse } from "../repair/protocol.ts";
 import { conflicts, type HistoryLabel, parseLabel } from "./label.ts";

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { silentLogger } from "@quorate/base";
 import { encodeUtf8, newMemberListResponse, newMember as wireMember } from "@quorate/proto";
-import { formatProgressReport, type PeerProgressReport, PROGRESS_REPORT_PATH } from "../lost-disk/peer-acks.ts";
+import { formatProgressReport, type PeerProgressReport } from "@quorate/raftkit";
+import { PROGRESS_REPORT_PATH } from "../lost-disk/report-path.ts";
 import { Founding, type FoundingVerdict } from "./founding.ts";
 import type { CallResult } from "./ports.ts";
 

@@ -12,8 +12,9 @@
  */
 import { idToHex, runTask, type Task, wait } from "@quorate/base";
 import { ClusterService, decodeUtf8 } from "@quorate/proto";
+import { parseProgressReport } from "@quorate/raftkit";
 import type { LostDiskDeps } from "../lost-disk/guard.ts";
-import { PROGRESS_REPORT_PATH, parseProgressReport } from "../lost-disk/peer-acks.ts";
+import { PROGRESS_REPORT_PATH } from "../lost-disk/report-path.ts";
 import { waitForAll } from "../peers/gather.ts";
 import { type PeerAddress, requestPeer } from "../peers/peer-request.ts";
 import type { PeerResponse } from "../ports.ts";

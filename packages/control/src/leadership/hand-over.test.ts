@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { silentLogger } from "@quorate/base";
+import { rankSuccessors } from "@quorate/raftkit";
 import { type HandOverDeps, handOver, type StoppingMember } from "./hand-over.ts";
-import { rankSuccessors } from "./successor.ts";
 
 /** Member 1 leads, 5 is a learner, and 6 is not connected. */
 const STATUS = {

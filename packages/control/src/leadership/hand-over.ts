@@ -6,8 +6,8 @@
  * would lose those proposals. So the member keeps running until no proposal has arrived for a heartbeat interval.
  */
 import { idToHex, type Timers } from "@quorate/base";
+import { type LeaderProgress, rankSuccessors } from "@quorate/raftkit";
 import type { Runtime } from "../ports.ts";
-import { type LeaderProgress, rankSuccessors } from "./successor.ts";
 
 /** After a leadership transfer, the member waits at most this many heartbeat intervals before it stops. */
 const MAX_LINGER_HEARTBEATS = 10;

@@ -16,8 +16,8 @@ import {
   newSnapshotMetadata,
 } from "@quorate/proto";
 import { encodeConfChange } from "@quorate/raft";
+import { formatProgressReport, PeerAckTracker } from "@quorate/raftkit";
 import { checkRestart, type LostDiskDeps } from "./guard.ts";
-import { formatProgressReport, PeerAckTracker } from "./peer-acks.ts";
 
 const [SELF, A, B] = [1n, 2n, 3n];
 const TERM = 2;

@@ -12,18 +12,18 @@ import { type ClusterMember, parseMembers } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
 import { decodeUtf8 } from "@quorate/proto";
 import type { Storage as RaftStorage } from "@quorate/raft";
-import { type PeerAddress, requestPeer, responderOf } from "../peers/peer-request.ts";
-import type { PeerGet } from "../ports.ts";
-import { membershipAfter } from "../start/log-membership.ts";
-import { BlankLogGate } from "./blank-log-gate.ts";
 import {
   checkLogRegression,
   type LogBounds,
   type LogPosition,
   type PeerProgressReport,
-  PROGRESS_REPORT_PATH,
   parseProgressReport,
-} from "./peer-acks.ts";
+} from "@quorate/raftkit";
+import { type PeerAddress, requestPeer, responderOf } from "../peers/peer-request.ts";
+import type { PeerGet } from "../ports.ts";
+import { membershipAfter } from "../start/log-membership.ts";
+import { BlankLogGate } from "./blank-log-gate.ts";
+import { PROGRESS_REPORT_PATH } from "./report-path.ts";
 
 export type LostDiskDeps = {
   /** Identifies the member that is starting. */

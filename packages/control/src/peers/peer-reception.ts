@@ -1,7 +1,7 @@
 /** Decides how a peer port treats a request that may be meant for another member. peer-request.ts explains why. */
 import { idToHex } from "@quorate/base";
 import { HISTORY_PATH } from "../history/survey.ts";
-import { PROGRESS_REPORT_PATH } from "../lost-disk/peer-acks.ts";
+import { PROGRESS_REPORT_PATH } from "../lost-disk/report-path.ts";
 import { ADDRESSEE_HEADER, RESPONDER_HEADER } from "./peer-request.ts";
 
 /** HTTP's status "Misdirected Request". */

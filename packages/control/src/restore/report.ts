@@ -11,7 +11,7 @@ import { idToHex } from "@quorate/base";
 import { type ClusterMember, parseMembers } from "@quorate/machine";
 import { decodeUtf8 } from "@quorate/proto";
 import { showsBlankLog } from "../join/founding.ts";
-import { PROGRESS_REPORT_PATH } from "../lost-disk/peer-acks.ts";
+import { PROGRESS_REPORT_PATH } from "../lost-disk/report-path.ts";
 import { isFrom, type PeerAddress, requestPeer, responderOf } from "../peers/peer-request.ts";
 import type { PeerGet, PeerResponse } from "../ports.ts";
 import { fieldsOf, wholeOf } from "../repair/json-fields.ts";

@@ -3,18 +3,12 @@
  * messages. Every operation has a deadline, so its callback is always called, and exactly once. The callback may run
  * synchronously.
  */
-import type {
-  DigestReport,
-  MemberStatus,
-  PeerProgressReport,
-  RepairHttpRequest,
-  RepairHttpResponse,
-  SpaceReport,
-} from "@quorate/control";
+import type { DigestReport, MemberStatus, RepairHttpRequest, RepairHttpResponse, SpaceReport } from "@quorate/control";
 import type { Handler } from "@quorate/http";
 import { type ClusterMember, MACHINE_ERROR_TEXTS } from "@quorate/machine";
 import { type FailureCode, MEMBER_ERROR_TEXTS } from "@quorate/member";
 import type { LeaseBatchRequest, ReportedMember } from "@quorate/proto";
+import type { PeerProgressReport } from "@quorate/raftkit";
 
 export type Alarm = { readonly memberId: bigint; readonly alarm: string };
 

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { type Logger, silentLogger } from "@quorate/base";
-import { PeerAckTracker } from "@quorate/control";
 import { type LiveEtcd, startEtcd } from "@quorate/harness";
 import {
   createHandlerServer,
@@ -18,6 +17,7 @@ import {
   encodeLeaseInternalRequest,
   encodeLeaseKeepAliveRequest,
 } from "@quorate/proto";
+import { PeerAckTracker } from "@quorate/raftkit";
 import { Metrics } from "@quorate/telemetry";
 import { listenOnLoopback, type Reply, request, skipWithoutEtcd } from "@quorate/testkit";
 import { type AccessRules, clientHandlers, metricsHandlers, route } from "./client-handlers.ts";

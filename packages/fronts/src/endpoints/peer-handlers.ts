@@ -6,7 +6,6 @@ import { batchTtlOf, LEASE_BATCH_PATH, type LeaseKeeper, type LeaseResult, MAX_L
 import { idFromHex, idToHex, UINT64_MAX } from "@quorate/base";
 import {
   DIGESTS_PATH,
-  formatProgressReport,
   HISTORY_PATH,
   PROGRESS_REPORT_PATH,
   REPAIR_PATH,
@@ -35,6 +34,7 @@ import {
   type LeaseTimeToLiveResponse,
   newResponseHeader,
 } from "@quorate/proto";
+import { formatProgressReport } from "@quorate/raftkit";
 import { route, versionHandler } from "./client-handlers.ts";
 import {
   failureText,

@@ -9,7 +9,8 @@ import {
   newPutRequest,
   type SnapshotMetadata,
 } from "@quorate/proto";
-import type { LogRange, MemberEvent } from "../events.ts";
+import type { LogRange } from "@quorate/raftkit";
+import type { MemberEvent } from "../events.ts";
 import type { MemberOptions } from "../member-options.ts";
 import { type Answers, LoneMember, stateAt, TICK_MS } from "./lone-member.ts";
 

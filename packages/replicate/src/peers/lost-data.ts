@@ -2,7 +2,7 @@
  * Detects that a replica has started on a wiped storage, or on an old copy of its storage. Such a replica must not
  * vote. Every storage has a random id, which the peers save and share with each other, so a wipe shows as a new id.
  */
-import { checkLogRegression, parseProgressReport } from "@quorate/control";
+import { checkLogRegression, parseProgressReport } from "@quorate/raftkit";
 import { ReplicaError } from "../errors.ts";
 import { type Members, votersOf } from "../members.ts";
 import type { SizedLog } from "../sized-log.ts";

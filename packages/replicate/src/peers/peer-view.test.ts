@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { silentLogger, toHex } from "@quorate/base";
-import { formatProgressReport, PeerAckTracker } from "@quorate/control";
 import { EntryType, newEntry, newHardState } from "@quorate/proto";
+import { formatProgressReport, PeerAckTracker } from "@quorate/raftkit";
 import { newMembers } from "../members.ts";
 import { memoryStorage } from "../memory.ts";
 import { replayLog } from "../start-raft.ts";

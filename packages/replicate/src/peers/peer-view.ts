@@ -7,8 +7,8 @@
  */
 
 import { type Logger, toHex } from "@quorate/base";
-import { formatProgressReport, PeerAckTracker } from "@quorate/control";
 import { type Message, MessageType } from "@quorate/proto";
+import { formatProgressReport, PeerAckTracker } from "@quorate/raftkit";
 import { ReplicaError } from "../errors.ts";
 import { Receipts } from "../forwarding.ts";
 import { type Members, votersOf } from "../members.ts";

@@ -1,10 +1,11 @@
 /** Implements the host's `Peers`: sends through rafthttp's transport, and passes received messages to the member. */
 import type { FileHandle } from "node:fs/promises";
 import { freeBytes, hasCode, idToHex, messageOf, type Timers } from "@quorate/base";
-import { type BlankLogGate, PeerAckTracker } from "@quorate/control";
+import type { BlankLogGate } from "@quorate/control";
 import { GUARD_POLL_MS, type MemberHost, type Peers, type TransferGuard } from "@quorate/host";
 import { type Message, MessageType } from "@quorate/proto";
 import { type Limits, type SnapshotStore, type TlsOptions, Transport } from "@quorate/rafthttp";
+import { PeerAckTracker } from "@quorate/raftkit";
 import {
   type DataDir,
   encodeIndexedImage,

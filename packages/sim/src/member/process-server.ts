@@ -14,15 +14,10 @@ import {
 } from "@quorate/api";
 import { fail } from "@quorate/base";
 import type { CallHeaders } from "@quorate/client";
-import {
-  ControlledMember,
-  digestReportOf,
-  type HandOverObserver,
-  type PeerGet,
-  type PeerProgressReport,
-} from "@quorate/control";
+import { ControlledMember, digestReportOf, type HandOverObserver, type PeerGet } from "@quorate/control";
 import { leaseHandlersOf, peerHandlers } from "@quorate/fronts";
 import type { Caller } from "@quorate/host";
+import type { PeerProgressReport } from "@quorate/raftkit";
 import { newSha256, sha1 } from "@quorate/storage";
 import type { PeerRequest } from "./peer-request.ts";
 import type { Process } from "./process.ts";

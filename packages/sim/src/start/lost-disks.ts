@@ -13,13 +13,13 @@ import {
   checkFirstStart,
   checkRestart,
   type LostDiskDeps,
-  PeerAckTracker,
   type PeerResponse,
   QUICK_REQUEST,
 } from "@quorate/control";
 import { parseMembers } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
 import { decodeUtf8, type Message, MessageType } from "@quorate/proto";
+import { PeerAckTracker } from "@quorate/raftkit";
 import { getRequest } from "../member/peer-request.ts";
 import type { DiskCopy, Running, SimMember } from "../member/sim-member.ts";
 import type { ClusterOps } from "../run/cluster-ops.ts";

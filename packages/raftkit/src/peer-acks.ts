@@ -8,12 +8,6 @@ import { idFromHex, idToHex } from "@quorate/base";
 import { type Message, MessageType } from "@quorate/proto";
 import type { Storage as RaftStorage } from "@quorate/raft";
 
-/**
- * The peer endpoint that reports the votes and acknowledgements received from a member. That member's hexadecimal ID is
- * appended to the path. etcd lacks this endpoint.
- */
-export const PROGRESS_REPORT_PATH = "/quorate/promises/";
-
 /** Senders beyond this number are not tracked. */
 const MAX_PEERS = 1_000;
 

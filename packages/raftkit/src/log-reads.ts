@@ -4,7 +4,9 @@
  */
 import { type Entry, type EntryBatch, readEntryBatch } from "@quorate/proto";
 import { RaftError } from "@quorate/raft";
-import type { LogRange } from "./events.ts";
+
+/** The log entries from index `lo` (inclusive) to `hi` (exclusive). */
+export type LogRange = { readonly lo: number; readonly hi: number };
 
 /** The number of cached reads. This many followers can catch up at once without evicting each other's entries. */
 const MAX_RESULTS = 8;

@@ -6,7 +6,7 @@
  * after the next heartbeat. That MsgApp does not advance the commit index again, so the follower responds to it.
  */
 import { type Message, MessageType } from "@quorate/proto";
-import type { Append } from "./events.ts";
+import type { Append } from "@quorate/raft";
 
 export class RepeatedAcks {
   #last: Message | undefined;
