@@ -41,7 +41,7 @@ export const NOT_SAMPLED: readonly string[] = [
   "packages/mvcc/src/checkpoint.test.ts",
   "packages/mvcc/src/pages/page-tree.test.ts",
   "packages/proto/src/messages.test.ts",
-  "packages/replicate/src/random-schedules.test.ts",
+  "packages/replicate/src/tests/random-schedules.test.ts",
   "packages/sim/src/client/recipes.test.ts",
   "packages/sim/src/client/workload.test.ts",
   "packages/sim/src/live/explain.test.ts",

@@ -1,10 +1,10 @@
 /** The cost of states and backups follows the bytes, however they are split. */
 import { describe, it } from "node:test";
 import { checkChunking } from "@quorate/testkit";
-import { BackupReader, encodeBackup } from "./backup-format.ts";
-import { collect, oneChunk, saveIfLarge } from "./state-stream.ts";
+import { BackupReader, encodeBackup } from "../backup-format.ts";
+import { collect, oneChunk, saveIfLarge } from "../state-stream.ts";
 
-const FILE = "replicate/dist/node-chunking";
+const FILE = "replicate/dist/tests/node-chunking";
 
 describe("replicate/node-chunking", () => {
   it("a state that is collected", () => checkChunking(FILE, (splitter, payload) => collect(splitter.stream(payload))));

@@ -10,8 +10,8 @@ import { pathToFileURL } from "node:url";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { createCertificateAuthority, findInstalled, freePort, notInstalled, tempFolder, until } from "@quorate/testkit";
-import * as current from "./library.ts";
-import { loggerInto } from "./testing/cluster.ts";
+import * as current from "../library.ts";
+import { loggerInto } from "../testing/cluster.ts";
 
 const MIB = 1024 * 1024;
 const ONE = new Uint8Array(1);

@@ -17,7 +17,7 @@ import {
   tempFolder,
   unpackReleased,
 } from "@quorate/testkit";
-import { fileStorage, httpTransport, type ReplicaOptions, startReplica } from "./library.ts";
+import { fileStorage, httpTransport, type ReplicaOptions, startReplica } from "../library.ts";
 
 describe("replicate/node-start-replica", () => {
   const root = tempFolder();
@@ -167,7 +167,7 @@ describe("replicate/node-start-replica", () => {
     for (const version of releasedVersions("replica")) {
       const folder = join(root, `program-${version}`);
       mkdirSync(join(folder, "node_modules"), { recursive: true });
-      symlinkSync(join(import.meta.dirname, "../../.."), join(folder, "node_modules/quorate"), "junction");
+      symlinkSync(join(import.meta.dirname, "../../../.."), join(folder, "node_modules/quorate"), "junction");
       copyFileSync(releasedProgram(version), join(folder, "program.mjs"));
       const args = ["program.mjs", unpackReleased("replica", version, folder)];
       const { stdout, stderr } = spawnSync(process.execPath, args, { cwd: folder, encoding: "utf8" });

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { describe, it } from "node:test";
-import { jsonCodec, memoryNetwork, memoryStorage, startReplica } from "./library.ts";
+import { jsonCodec, memoryNetwork, memoryStorage, startReplica } from "../library.ts";
 
 /** Takes the type that the DOM's `new Response(bytes)` requires. */
 function sizeOfBody(body: ArrayBufferView<ArrayBuffer>): number {

@@ -16,10 +16,10 @@ import { afterEach, describe, it } from "node:test";
 import { pathToFileURL } from "node:url";
 import { newConfState, newEntry, newHardState, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
 import { findInstalled, notInstalled, skipWithoutLinux, tempFolder } from "@quorate/testkit";
-import { identityOf } from "./identity.ts";
-import * as current from "./library.ts";
-import { collect } from "./state-stream.ts";
-import { loggerInto, Sentence, text, url } from "./testing/cluster.ts";
+import { identityOf } from "../identity.ts";
+import * as current from "../library.ts";
+import { collect } from "../state-stream.ts";
+import { loggerInto, Sentence, text, url } from "../testing/cluster.ts";
 
 const RELEASE = findInstalled("quorate-3f41d84/dist/replicate.js");
 const ALONE = { id: 1, members: { 1: url(1) } };

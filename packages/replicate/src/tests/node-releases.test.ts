@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { pathToFileURL } from "node:url";
 import { findInstalled, freePort, notInstalled, tempFolder } from "@quorate/testkit";
-import * as current from "./library.ts";
-import { Sentence, text } from "./testing/cluster.ts";
+import * as current from "../library.ts";
+import { Sentence, text } from "../testing/cluster.ts";
 
 /** Its state gets a file of its own, and its rejections are too long to be kept. */
 class Large extends Sentence {

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { drawSeed, rerun, rounds } from "@quorate/testkit";
-import { CALLS, FAULTS } from "./testing/schedules/plan.ts";
-import { runSchedule } from "./testing/schedules/schedule.ts";
+import { CALLS, FAULTS } from "../testing/schedules/plan.ts";
+import { runSchedule } from "../testing/schedules/schedule.ts";
 
 const MIN_SCHEDULES = 70;
 const SCHEDULES = Number(process.env["FUZZ_CASES"] ?? rounds(MIN_SCHEDULES, 300));

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { Disk } from "./simulation/world.ts";
-import { collect } from "./state-stream.ts";
-import { Cluster, Sentence, text, url } from "./testing/cluster.ts";
-import { entriesReadBy } from "./testing/schedules/node-meters.ts";
+import { Disk } from "../simulation/world.ts";
+import { collect } from "../state-stream.ts";
+import { Cluster, Sentence, text, url } from "../testing/cluster.ts";
+import { entriesReadBy } from "../testing/schedules/node-meters.ts";
 
 describe("replicate/restarts", () => {
   async function* generator() {}

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { MessageType } from "@quorate/proto";
-import { Cluster, text } from "./testing/cluster.ts";
+import { Cluster, text } from "../testing/cluster.ts";
 
 describe("replicate/slow-links", () => {
   for (const caller of [1, 2])

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { setMaxListeners } from "node:events";
 import { describe, it } from "node:test";
 import { MessageType } from "@quorate/proto";
-import { LIMITS } from "./limits.ts";
-import { Cluster, Sentence, text, url } from "./testing/cluster.ts";
+import { LIMITS } from "../limits.ts";
+import { Cluster, Sentence, text, url } from "../testing/cluster.ts";
 
 /** Returns a cluster that replica 1 leads, and in which all replicas are current. */
 async function ledByOne(overrides = {}): Promise<Cluster> {

@@ -4,11 +4,11 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { freePort, tempFolder, waitUntil } from "@quorate/testkit";
-import { openFolder } from "./folder.ts";
-import { httpTransport, memoryNetwork, startReplica } from "./library.ts";
-import { nodeFileSystem } from "./node-file-system.ts";
-import { collect } from "./state-stream.ts";
-import { url } from "./testing/cluster.ts";
+import { openFolder } from "../folder.ts";
+import { httpTransport, memoryNetwork, startReplica } from "../library.ts";
+import { nodeFileSystem } from "../node-file-system.ts";
+import { collect } from "../state-stream.ts";
+import { url } from "../testing/cluster.ts";
 
 const MB = 1_000_000;
 

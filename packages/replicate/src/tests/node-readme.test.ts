@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { freePort, type Reply, request, type Spawned, spawnNode, tempFolder, until, waitUntil } from "@quorate/testkit";
 
-const PACKAGE = join(import.meta.dirname, "..");
+const PACKAGE = join(import.meta.dirname, "../..");
 const ROOT = join(PACKAGE, "../..");
 const page = readFileSync(join(PACKAGE, "README.md"), "utf8");
 /** Generous: only a failing test waits this long. */

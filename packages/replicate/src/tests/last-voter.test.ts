@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { Disk } from "./simulation/world.ts";
-import { Cluster, url } from "./testing/cluster.ts";
+import { Disk } from "../simulation/world.ts";
+import { Cluster, url } from "../testing/cluster.ts";
 
 /** Forgets every commit index that was not synced, as a power loss may. */
 function forgetfulDisk() {

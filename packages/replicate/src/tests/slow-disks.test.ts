@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Prng } from "@quorate/base";
-import type { Replica } from "./replica.ts";
-import { World } from "./simulation/world.ts";
+import type { Replica } from "../replica.ts";
+import { World } from "../simulation/world.ts";
 
 const MEMBERS = { 1: "http://10.0.0.1:7000", 2: "http://10.0.0.2:7000", 3: "http://10.0.0.3:7000" };
 
