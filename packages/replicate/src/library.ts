@@ -7,7 +7,6 @@ export { type MemoryNetwork, memoryNetwork, memoryStorage } from "./memory.ts";
 export { fileStorage } from "./node-file-storage.ts";
 export { type HttpTransportOptions, httpTransport, type TransportTls } from "./node-http-transport.ts";
 export { recoverReplica, restoreReplica } from "./node-offline.ts";
-export { startReplica } from "./node-start-replica.ts";
 export type { LogEnd, NewReplica, RecoverOptions, RecoveryReport, RestoreOptions, StoredReplica } from "./offline.ts";
 export type {
   Identity,
@@ -36,5 +35,6 @@ export type {
   State,
   StateMachine,
 } from "./replica.ts";
+export { startReplica } from "./running/node-start-replica.ts";
 export type { SimulationOptions, SimulationReport } from "./simulation/options.ts";
 export { simulate } from "./simulation/simulate.ts";

@@ -8,11 +8,11 @@ import type { Message } from "@quorate/proto";
 import { LIMITS, type Limits } from "../limits.ts";
 import { type MemoryNetwork, memoryNetwork, memoryStorage } from "../memory.ts";
 import type { RecoverOptions, RecoveryReport, RestoreOptions } from "../offline.ts";
-import { openReplica } from "../open-replica.ts";
 import type { Host, OpenStorage, OpenTransport, Receiver, StateStore } from "../ports.ts";
 import { recover } from "../recover.ts";
 import type { Replica, ReplicaOptions, SnapshotPoint } from "../replica.ts";
 import { restore } from "../restore.ts";
+import { openReplica } from "../running/open-replica.ts";
 
 const WAIT_MS = 20;
 const MAX_WAITS = 600_000 / WAIT_MS;

@@ -8,12 +8,12 @@ export const REPLICATE_MUTANTS: readonly Mutant[] = [
     expects: "reads",
     arena: "replicate",
     firstSeed: 14739,
-    module: "replicate/dist/raft-member.js",
+    module: "replicate/dist/running/raft-member.js",
     find: "this.reads.holdUntil(ready.snapshot.metadata.index);",
     replace: ";",
     also: [
       {
-        module: "replicate/dist/raft-member.js",
+        module: "replicate/dist/running/raft-member.js",
         find: "#recover(data, index) {",
         replace: "#recover(data, index) { this.reads.applied(0);",
       },
@@ -25,7 +25,7 @@ export const REPLICATE_MUTANTS: readonly Mutant[] = [
     expects: "states",
     arena: "replicate",
     firstSeed: 45504,
-    module: "replicate/dist/open-replica.js",
+    module: "replicate/dist/running/open-replica.js",
     find: "claims?.extend(receiver) ?? receiver",
     replace: "{ ...receiver, createState: storage.states?.create }",
   },

@@ -1,8 +1,8 @@
 /** `startReplica`: runs a replica on Node's clock and event loop. */
 
-import { nodeHost } from "./node-host.ts";
+import { nodeHost } from "../node-host.ts";
+import type { Replica, ReplicaOptions } from "../replica.ts";
 import { openReplica } from "./open-replica.ts";
-import type { Replica, ReplicaOptions } from "./replica.ts";
 
 /**
  * Starts a replica; resolves once its peers can reach it. Commands and reads wait until a majority is running.

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { Cluster, loggerInto, Sentence } from "./testing/cluster.ts";
+import { Cluster, loggerInto, Sentence } from "../testing/cluster.ts";
 
 class Digested extends Sentence {
   digest(): string {

@@ -2,26 +2,23 @@
 import { EMPTY_BYTES, hasCode, messageOf, silentLogger, silentTrace, toHex } from "@quorate/base";
 import type { Snapshot } from "@quorate/proto";
 import { NONE } from "@quorate/raft";
-import { unlessAborted } from "./abort.ts";
-import { encodeBackup } from "./backup-format.ts";
-import type { ChangeError } from "./changes.ts";
-import { checkCommand, checkedUrl, conditionsOf, idOf, membersOf, signalOf } from "./check-options.ts";
-import { decodeCommand } from "./command-codec.ts";
-import { DiskPressure } from "./disk-pressure.ts";
-import { withSpace } from "./disk-space.ts";
-import { ReplicaError } from "./errors.ts";
-import { DEFAULT_CLUSTER } from "./identity.ts";
-import { Leadership } from "./leadership.ts";
-import type { ReadError } from "./linearizable-reads.ts";
-import { type LogStretch, longLogFor } from "./long-log.ts";
-import { checkedDigest, MachineRunner } from "./machine-runner.ts";
-import { memberStatus } from "./member-status.ts";
-import { type Members, newMembers } from "./members.ts";
-import type { Host, ReplicaStorage, ReplicaTransport, StateStore } from "./ports.ts";
-import { type Outcome, Proposals } from "./proposals.ts";
-import type { CommittedEntry } from "./publisher.ts";
-import { type Application, RaftMember } from "./raft-member.ts";
-import { ReadyLoop, type ReadyLoopDeps, type StartPoint } from "./ready-loop.ts";
+import { unlessAborted } from "../abort.ts";
+import { encodeBackup } from "../backup-format.ts";
+import type { ChangeError } from "../changes.ts";
+import { checkCommand, checkedUrl, conditionsOf, idOf, membersOf, signalOf } from "../check-options.ts";
+import { decodeCommand } from "../command-codec.ts";
+import { DiskPressure } from "../disk-pressure.ts";
+import { withSpace } from "../disk-space.ts";
+import { ReplicaError } from "../errors.ts";
+import { DEFAULT_CLUSTER } from "../identity.ts";
+import type { ReadError } from "../linearizable-reads.ts";
+import { type LogStretch, longLogFor } from "../long-log.ts";
+import { checkedDigest, MachineRunner } from "../machine-runner.ts";
+import { type Members, newMembers } from "../members.ts";
+import type { Host, ReplicaStorage, ReplicaTransport, StateStore } from "../ports.ts";
+import { type Outcome, Proposals } from "../proposals.ts";
+import type { CommittedEntry } from "../publisher.ts";
+import { ReadyLoop, type ReadyLoopDeps, type StartPoint } from "../ready-loop.ts";
 import type {
   CallOptions,
   ProposeOptions,
@@ -30,12 +27,15 @@ import type {
   ReplicaOptions,
   ReplicaStatus,
   SnapshotPoint,
-} from "./replica.ts";
-import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "./replica-snapshot.ts";
-import { readSavedState, type SavedStates, sendSnapshot } from "./snapshot-sender.ts";
-import { ELECTION_TICKS } from "./start-raft.ts";
-import { continued, forAnySize, oneChunk } from "./state-stream.ts";
-import { checkConditions } from "./version-gate.ts";
+} from "../replica.ts";
+import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "../replica-snapshot.ts";
+import { readSavedState, type SavedStates, sendSnapshot } from "../snapshot-sender.ts";
+import { ELECTION_TICKS } from "../start-raft.ts";
+import { continued, forAnySize, oneChunk } from "../state-stream.ts";
+import { checkConditions } from "../version-gate.ts";
+import { Leadership } from "./leadership.ts";
+import { memberStatus } from "./member-status.ts";
+import { type Application, RaftMember } from "./raft-member.ts";
 
 const DEFAULTS = {
   snapshotEveryBytes: 64 * 1024 * 1024,

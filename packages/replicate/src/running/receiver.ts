@@ -1,6 +1,6 @@
 /** Connects the transport to the member, which may not exist yet when the first message arrives. */
-import { ReplicaError } from "./errors.ts";
-import type { Receiver } from "./ports.ts";
+import { ReplicaError } from "../errors.ts";
+import type { Receiver } from "../ports.ts";
 import type { RaftMember } from "./raft-member.ts";
 
 /** Messages that arrive before the member exists are dropped. */

@@ -1,7 +1,7 @@
 /** Builds the part of a replica's status that comes from raft and from its peers. */
 import { NONE, StateType } from "@quorate/raft";
+import type { PeerProgress, ReplicaStatus } from "../replica.ts";
 import type { RaftMember } from "./raft-member.ts";
-import type { PeerProgress, ReplicaStatus } from "./replica.ts";
 
 const ROLES = {
   [StateType.Follower]: "follower",

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { MessageType } from "@quorate/proto";
 import { promiseState } from "@quorate/testkit";
-import type { LeaderTerm } from "./replica.ts";
-import { Cluster, MEMBERS, Sentence, text } from "./testing/cluster.ts";
+import type { LeaderTerm } from "../replica.ts";
+import { Cluster, MEMBERS, Sentence, text } from "../testing/cluster.ts";
 
 /** Returns a cluster that replica 1 leads, and the runs of its task. */
 async function withTask(work: (run: number) => unknown = () => {}): Promise<[Cluster, LeaderTerm<string>[]]> {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { warningOf } from "@quorate/testkit";
-import { Cluster, MEMBERS, type Sentence, text, url } from "./testing/cluster.ts";
+import { Cluster, MEMBERS, type Sentence, text, url } from "../testing/cluster.ts";
 
 describe("replicate/open-replica", () => {
   it("returns the result of apply on any replica", async () => {

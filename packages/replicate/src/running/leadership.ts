@@ -4,8 +4,8 @@
  */
 import { type Logger, messageOf } from "@quorate/base";
 import { NONE } from "@quorate/raft";
-import type { Host } from "./ports.ts";
-import type { LeaderChange } from "./replica.ts";
+import type { Host } from "../ports.ts";
+import type { LeaderChange } from "../replica.ts";
 
 /** A task that has failed is started again after this long. */
 const RESTART_MS = 1_000;

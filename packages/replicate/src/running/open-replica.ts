@@ -1,16 +1,16 @@
 /** Opens a replica's storage and transport, and starts the replica on them. */
-import { bad, checkOptions } from "./check-options.ts";
-import { withSpace } from "./disk-space.ts";
-import { identityOf } from "./identity.ts";
-import { checkState, isUnreadable, openIntact } from "./intact-storage.ts";
-import { restoreMarkOf } from "./peers/peer-store.ts";
-import type { Host, ReplicaStorage, ReplicaTransport } from "./ports.ts";
+import { bad, checkOptions } from "../check-options.ts";
+import { withSpace } from "../disk-space.ts";
+import { identityOf } from "../identity.ts";
+import { checkState, isUnreadable, openIntact } from "../intact-storage.ts";
+import { restoreMarkOf } from "../peers/peer-store.ts";
+import type { Host, ReplicaStorage, ReplicaTransport } from "../ports.ts";
+import type { Replica, ReplicaOptions } from "../replica.ts";
+import { isEmpty } from "../start-raft.ts";
+import { StateClaims } from "../state-claims.ts";
+import { checkingTransfers } from "../transfer-checks.ts";
 import { receiverFor } from "./receiver.ts";
-import type { Replica, ReplicaOptions } from "./replica.ts";
 import { RunningReplica } from "./running-replica.ts";
-import { isEmpty } from "./start-raft.ts";
-import { StateClaims } from "./state-claims.ts";
-import { checkingTransfers } from "./transfer-checks.ts";
 
 /**
  * Resolves once the state is restored and others can reach the replica. If it throws, nothing is left running.
