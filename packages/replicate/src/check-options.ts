@@ -1,6 +1,6 @@
 /** Validates the options of a replica and of its calls. Each function throws ReplicaError `BadOption`. */
 import { isBytes, parseMemberUrl, warnOfUnknownOptions } from "@quorate/base";
-import type { Conditions } from "./command-codec.ts";
+import type { Conditions } from "./commands/command-codec.ts";
 import { ReplicaError } from "./errors.ts";
 import type { CallOptions, ProposeOptions, ReplicaOptions } from "./replica.ts";
 

@@ -28,7 +28,7 @@ import {
 import { RepeatedAcks } from "@quorate/raftkit";
 import { withCallbacks } from "@quorate/storage";
 import { ApplyQueue } from "./apply-queue.ts";
-import { splitForwarded } from "./forwarding.ts";
+import { splitForwarded } from "./commands/forwarding.ts";
 import type { Host } from "./ports.ts";
 import { Publisher, type PublisherDeps } from "./publisher.ts";
 import { Snapshots, type SnapshotsDeps } from "./snapshots.ts";

@@ -11,15 +11,15 @@ import { EMPTY_BYTES, type Logger, messageOf, silentLogger, toHex } from "@quora
 import { type Entry, EntryType } from "@quorate/proto";
 import { SLICE_MS } from "./apply-queue.ts";
 import { bad, checkMachine, checkNames, checkStorage } from "./check-options.ts";
-import { decodeCommand } from "./command-codec.ts";
+import { decodeCommand } from "./commands/command-codec.ts";
+import { MachineRunner } from "./commands/machine-runner.ts";
+import type { Outcome } from "./commands/proposals.ts";
 import { DEFAULT_CLUSTER, identityOf } from "./identity.ts";
 import { openIntact } from "./intact-storage.ts";
-import { MachineRunner } from "./machine-runner.ts";
 import { newMembers } from "./members.ts";
 import type { LogEnd, RecoverOptions, RecoveryReport, StoredReplica } from "./offline.ts";
 import { lastRunOf } from "./peers/peer-store.ts";
 import type { Host, ReplicaStorage, Restored } from "./ports.ts";
-import type { Outcome } from "./proposals.ts";
 import { decodeReplicaSnapshot } from "./replica-snapshot.ts";
 import { checkNewReplica, createReplica, NEW_REPLICA_OPTIONS, withStorage } from "./restore.ts";
 

@@ -9,8 +9,8 @@
 import { type Logger, toHex } from "@quorate/base";
 import { type Message, MessageType } from "@quorate/proto";
 import { formatProgressReport, PeerAckTracker } from "@quorate/raftkit";
+import { Receipts } from "../commands/forwarding.ts";
 import { ReplicaError } from "../errors.ts";
-import { Receipts } from "../forwarding.ts";
 import { type Members, votersOf } from "../members.ts";
 import type { Host, ReplicaStorage } from "../ports.ts";
 import type { SizedLog } from "../sized-log.ts";

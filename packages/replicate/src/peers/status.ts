@@ -4,7 +4,7 @@
  * ignores the message.
  */
 import { type Message, MessageType, newMessage } from "@quorate/proto";
-import type { Receipt } from "../forwarding.ts";
+import type { Receipt } from "../commands/forwarding.ts";
 import { fromJson, toJson } from "../json.ts";
 import type { Digest } from "./digests.ts";
 import type { DistanceReport } from "./distances.ts";

@@ -4,9 +4,9 @@
  */
 import { concatBytes, isBytes, latin1FromBytes, messageOf, toHex } from "@quorate/base";
 import type { OwnBytes } from "../codec.ts";
+import { checkedDigest } from "../commands/machine-runner.ts";
 import { Rejection } from "../errors.ts";
 import { fromJson, toJson } from "../json.ts";
-import { checkedDigest } from "../machine-runner.ts";
 import type { StateMachine } from "../replica.ts";
 import { splitLength, withLength } from "../snapshot-data.ts";
 import { chunksOf, restoreMachine } from "../state-stream.ts";

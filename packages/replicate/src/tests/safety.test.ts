@@ -5,7 +5,7 @@ import { describe, it } from "node:test";
 import { Prng, silentLogger } from "@quorate/base";
 import { MessageType, newHardState } from "@quorate/proto";
 import { jsonCodec } from "../codec.ts";
-import { CommandIds } from "../command-ids.ts";
+import { CommandIds } from "../commands/command-ids.ts";
 import { Rejection } from "../errors.ts";
 import { LIMITS } from "../limits.ts";
 import { statusIn } from "../peers/status.ts";

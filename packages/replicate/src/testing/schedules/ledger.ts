@@ -5,7 +5,7 @@
 import { EMPTY_BYTES, equalBytes } from "@quorate/base";
 import type { ConfChange, Entry } from "@quorate/proto";
 import { confChangeOfEntry } from "@quorate/raft";
-import { decodeCommand } from "../../command-codec.ts";
+import { decodeCommand } from "../../commands/command-codec.ts";
 import { applyChange, changeProblem, type Members, newMembers, votersOf } from "../../members.ts";
 import type { ReplicaStorage } from "../../ports.ts";
 import type { Context } from "./context.ts";

@@ -3,7 +3,7 @@
  * twice, and the callers must get most of what the slowest resource allows.
  */
 import { type Message, MessageType } from "@quorate/proto";
-import { decodeCommand } from "../../command-codec.ts";
+import { decodeCommand } from "../../commands/command-codec.ts";
 import type { Commands } from "./commands.ts";
 import type { Fleet, Serving } from "./fleet.ts";
 import type { Command } from "./journal.ts";

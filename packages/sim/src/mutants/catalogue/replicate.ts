@@ -81,7 +81,7 @@ export const REPLICATE_MUTANTS: readonly Mutant[] = [
     bug: "Quorate 0.6.0: every command entered the log at once, and under overload all were applied too late.",
     expects: "load",
     arena: "replicate",
-    module: "replicate/dist/send-window.js",
+    module: "replicate/dist/commands/send-window.js",
     find: "if (commands === 0) return true;",
     replace: "return true;",
   },

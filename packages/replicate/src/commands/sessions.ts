@@ -3,7 +3,7 @@
  * changes, so the log may hold the command twice. Only the first copy is applied. The sessions depend only on the log,
  * so all replicas have the same sessions. They are saved in each snapshot.
  */
-import { LIMITS } from "./limits.ts";
+import { LIMITS } from "../limits.ts";
 
 /** Identifies a command across retries. */
 export type CommandId = {

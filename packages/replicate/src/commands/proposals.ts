@@ -10,11 +10,11 @@
  */
 import { SerialMap, Slab } from "@quorate/base";
 import type { Proposal, ProposalDone, RaftError } from "@quorate/raft";
+import { ReplicaError } from "../errors.ts";
+import type { Host } from "../ports.ts";
 import { type Conditions, encodeCommand } from "./command-codec.ts";
-import { ReplicaError } from "./errors.ts";
 import { Flights } from "./flights.ts";
 import type { Receipt } from "./forwarding.ts";
-import type { Host } from "./ports.ts";
 import { SendWindow } from "./send-window.ts";
 import type { CommandId } from "./sessions.ts";
 import { Shedding } from "./shedding.ts";

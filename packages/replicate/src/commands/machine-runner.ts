@@ -4,19 +4,19 @@
  * commands and snapshots, so it cannot modify the log.
  */
 import { isBytes, type Logger, messageOf } from "@quorate/base";
-import { nameOf } from "./check-options.ts";
-import type { Codec, OwnBytes } from "./codec.ts";
+import { nameOf } from "../check-options.ts";
+import type { Codec, OwnBytes } from "../codec.ts";
+import { Rejection, ReplicaError } from "../errors.ts";
+import { fromJson, toJson } from "../json.ts";
+import { decodeMembers, encodeMembers, type Members, replaceMembers } from "../members.ts";
+import type { Host, StateStore } from "../ports.ts";
+import type { Applied, StateMachine } from "../replica.ts";
+import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "../replica-snapshot.ts";
+import { chunksOf, oneChunk, restoreMachine, saveIfLarge, storedState } from "../state-stream.ts";
 import type { LoggedCommand } from "./command-codec.ts";
 import { CommandIds, type StoredId } from "./command-ids.ts";
-import { Rejection, ReplicaError } from "./errors.ts";
-import { fromJson, toJson } from "./json.ts";
-import { decodeMembers, encodeMembers, type Members, replaceMembers } from "./members.ts";
-import type { Host, StateStore } from "./ports.ts";
 import type { Outcome } from "./proposals.ts";
-import type { Applied, StateMachine } from "./replica.ts";
-import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "./replica-snapshot.ts";
 import { Sessions } from "./sessions.ts";
-import { chunksOf, oneChunk, restoreMachine, saveIfLarge, storedState } from "./state-stream.ts";
 
 export type MachineRunnerDeps<Result, Command> = {
   readonly machine: StateMachine<Result, Applied<Command>, OwnBytes>;

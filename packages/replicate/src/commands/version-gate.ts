@@ -2,10 +2,11 @@
  * Decides whether a command with an idempotency id or a required version may be proposed. It must not end a member that
  * would otherwise keep running. If it could, the command waits briefly and is then refused.
  */
+
+import { ReplicaError } from "../errors.ts";
+import type { Members } from "../members.ts";
+import type { Records } from "../peers/records.ts";
 import type { Conditions } from "./command-codec.ts";
-import { ReplicaError } from "./errors.ts";
-import type { Members } from "./members.ts";
-import type { Records } from "./peers/records.ts";
 
 /** With "confirming", the members are being confirmed, which takes a round trip. With "wait", a member may be old. */
 export type Verdict = "propose" | "confirming" | "wait" | ReplicaError;

@@ -5,9 +5,9 @@
  */
 
 import { base64Decode, base64Encode, isBytes, messageOf } from "@quorate/base";
-import { type Codec, isJsonData } from "./codec.ts";
-import { Rejection, ReplicaError } from "./errors.ts";
-import { LIMITS, type Limits } from "./limits.ts";
+import { type Codec, isJsonData } from "../codec.ts";
+import { Rejection, ReplicaError } from "../errors.ts";
+import { LIMITS, type Limits } from "../limits.ts";
 import type { Outcome } from "./proposals.ts";
 
 type StoredOutcome =
