@@ -57,7 +57,7 @@ const MARKERS: readonly Markers[] = [
   [NODE, "  readIndex(requestCtx: Uint8Array)", "this.#raw.readIndex(", "}"],
   [READ_INDEX, "r.readOnly.add(", "bcastHeartbeat(r)"],
   [READ_INDEX, "function handleReadIndexAck(", "maybeAdvance(", "}"],
-  ["replicate/src/linearizable-reads.ts", "  #finishRound(): void", "this.#applied < round.index", "}"],
+  ["replicate/src/loop/linearizable-reads.ts", "  #finishRound(): void", "this.#applied < round.index", "}"],
 ];
 
 /** A statement that only reports to a trace. */

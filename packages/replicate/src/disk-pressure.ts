@@ -6,7 +6,7 @@
  * snapshot is saved, the replica takes no more entries meanwhile, which slows the cluster down.
  */
 import type { DiskSpace } from "./disk-space.ts";
-import type { SizedLog } from "./sized-log.ts";
+import type { SizedLog } from "./loop/sized-log.ts";
 
 /** What the replica is doing with its log. */
 export type LogUse = {

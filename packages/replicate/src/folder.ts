@@ -8,9 +8,9 @@ import { type FileSystem, readWhole } from "./file-system.ts";
 import { checkLogEnd, hasLog } from "./folder-losses.ts";
 import { openWriters } from "./folder-writers.ts";
 import { checkLog, REPLACE_REPLICA } from "./intact-storage.ts";
+import { isEmpty } from "./loop/start-raft.ts";
 import { restoreMarkOf } from "./peers/peer-store.ts";
 import type { Identity, ReplicaStorage } from "./ports.ts";
-import { isEmpty } from "./start-raft.ts";
 import { stateFiles } from "./state-files.ts";
 
 /**

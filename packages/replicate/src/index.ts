@@ -12,14 +12,14 @@ export {
   type ReplicaTransport,
   startReplica,
 } from "./library.ts";
+export { type CommittedEntry, Publisher } from "./loop/publisher.ts";
+export { ReadyLoop, type ReadyLoopDeps, type StartPoint } from "./loop/ready-loop.ts";
+export { SizedLog } from "./loop/sized-log.ts";
 export { type Members, newMembers, replaceMembers } from "./members.ts";
 export { nodeHost } from "./node-host.ts";
 export { openHttpTransport } from "./node-http-transport.ts";
 export { openFiles } from "./node-open-files.ts";
-export { type CommittedEntry, Publisher } from "./publisher.ts";
-export { ReadyLoop, type ReadyLoopDeps, type StartPoint } from "./ready-loop.ts";
 export { RaftMember } from "./running/raft-member.ts";
 export { receiverFor } from "./running/receiver.ts";
-export { SizedLog } from "./sized-log.ts";
 export { snapshotHead, splitSnapshot } from "./snapshot-data.ts";
 export { SNAPSHOT_CATCH_UP_ENTRIES, Snapshots } from "./snapshots.ts";

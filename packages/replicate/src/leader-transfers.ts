@@ -6,10 +6,10 @@
  */
 import { NONE, type NodeId } from "@quorate/raft";
 import { ReplicaError, type ReplicaErrorCode } from "./errors.ts";
+import { ELECTION_TICKS } from "./loop/start-raft.ts";
 import type { Members } from "./members.ts";
 import type { MembershipBarrier } from "./membership-barrier.ts";
 import type { PeerView } from "./peers/peer-view.ts";
-import { ELECTION_TICKS } from "./start-raft.ts";
 
 type Transfer = {
   readonly to: NodeId;

@@ -9,13 +9,13 @@
  */
 import { EMPTY_BYTES, type Logger, messageOf, silentLogger, toHex } from "@quorate/base";
 import { type Entry, EntryType } from "@quorate/proto";
-import { SLICE_MS } from "./apply-queue.ts";
 import { bad, checkMachine, checkNames, checkStorage } from "./check-options.ts";
 import { decodeCommand } from "./commands/command-codec.ts";
 import { MachineRunner } from "./commands/machine-runner.ts";
 import type { Outcome } from "./commands/proposals.ts";
 import { DEFAULT_CLUSTER, identityOf } from "./identity.ts";
 import { openIntact } from "./intact-storage.ts";
+import { SLICE_MS } from "./loop/apply-queue.ts";
 import { newMembers } from "./members.ts";
 import type { LogEnd, RecoverOptions, RecoveryReport, StoredReplica } from "./offline.ts";
 import { lastRunOf } from "./peers/peer-store.ts";

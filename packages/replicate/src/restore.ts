@@ -11,6 +11,7 @@ import { newConfState, newHardState, newSnapshot, newSnapshotMetadata } from "@q
 import { type BackupHeader, BackupReader } from "./backup-format.ts";
 import { bad, checkNames, checkPlace, membersOf } from "./check-options.ts";
 import { clusterIdOf, identityOf } from "./identity.ts";
+import { isEmpty } from "./loop/start-raft.ts";
 import { encodeMembers, newMembers } from "./members.ts";
 import type { NewReplica, RestoreOptions } from "./offline.ts";
 import { BOOTSTRAP_TERM } from "./peers/first-members.ts";
@@ -18,7 +19,6 @@ import { markRestore, restoreMarkOf } from "./peers/peer-store.ts";
 import type { Host, ReplicaStorage, StateStore } from "./ports.ts";
 import type { SnapshotPoint } from "./replica.ts";
 import { decodeReplicaSnapshot, encodeReplicaSnapshot, type ReplicaSnapshot } from "./replica-snapshot.ts";
-import { isEmpty } from "./start-raft.ts";
 import { saveIfLarge } from "./state-stream.ts";
 
 export const NEW_REPLICA_OPTIONS: readonly (keyof NewReplica)[] = ["id", "members", "cluster", "storage", "logger"];

@@ -13,7 +13,7 @@ import type { DiskPressure } from "./disk-pressure.ts";
 import { ReplicaError } from "./errors.ts";
 import { LIMITS } from "./limits.ts";
 import type { LogStretch } from "./long-log.ts";
-import type { SizedLog } from "./sized-log.ts";
+import type { SizedLog } from "./loop/sized-log.ts";
 
 /** Compaction keeps this many entries before the snapshot, so that a slightly lagging follower needs no snapshot. */
 export const SNAPSHOT_CATCH_UP_ENTRIES = 5_000;

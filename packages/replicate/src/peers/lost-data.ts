@@ -4,8 +4,8 @@
  */
 import { checkLogRegression, parseProgressReport } from "@quorate/raftkit";
 import { ReplicaError } from "../errors.ts";
+import type { SizedLog } from "../loop/sized-log.ts";
 import { type Members, votersOf } from "../members.ts";
-import type { SizedLog } from "../sized-log.ts";
 import type { PeerRecord, PeerStatus } from "./status.ts";
 
 export const REPLACE_IT = "remove it from the cluster, and add it again under a new id";

@@ -1,7 +1,7 @@
 /** What a replica keeps beside its log: the id of its storage, and what it knows about its peers. */
 import { fromJson, toJson } from "../json.ts";
+import { isEmpty } from "../loop/start-raft.ts";
 import type { ReplicaStorage, Restored } from "../ports.ts";
-import { isEmpty } from "../start-raft.ts";
 import type { Difference } from "./outcomes.ts";
 import type { PeerRecord } from "./status.ts";
 

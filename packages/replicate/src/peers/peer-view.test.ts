@@ -3,9 +3,9 @@ import { describe, it } from "node:test";
 import { silentLogger, toHex } from "@quorate/base";
 import { EntryType, newEntry, newHardState } from "@quorate/proto";
 import { formatProgressReport, PeerAckTracker } from "@quorate/raftkit";
+import { replayLog } from "../loop/start-raft.ts";
 import { newMembers } from "../members.ts";
 import { memoryStorage } from "../memory.ts";
-import { replayLog } from "../start-raft.ts";
 import { PeerView } from "./peer-view.ts";
 import { statusMessage } from "./status.ts";
 

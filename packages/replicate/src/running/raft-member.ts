@@ -11,9 +11,13 @@ import { ChangeGate } from "../change-gate.ts";
 import { Changes } from "../changes.ts";
 import { ReplicaError } from "../errors.ts";
 import { Handover } from "../handover.ts";
-import { Intake } from "../intake.ts";
 import { LeaderTransfers } from "../leader-transfers.ts";
-import { LinearizableReads } from "../linearizable-reads.ts";
+import { Intake } from "../loop/intake.ts";
+import { LinearizableReads } from "../loop/linearizable-reads.ts";
+import { encodeReadContext, readNumberOf } from "../loop/read-context.ts";
+import type { ReadyLoop, ReadyLoopDeps, StartPoint } from "../loop/ready-loop.ts";
+import type { SizedLog } from "../loop/sized-log.ts";
+import { ELECTION_TICKS, isEmpty, type RaftOptions, replayLog, startRaft } from "../loop/start-raft.ts";
 import { type Members, newMembers, votersOf } from "../members.ts";
 import { MembershipBarrier } from "../membership-barrier.ts";
 import { MembershipPolicy } from "../membership-policy.ts";
@@ -23,11 +27,7 @@ import { savedFirstMembersOf } from "../peers/peer-store.ts";
 import { PeerView } from "../peers/peer-view.ts";
 import { mark } from "../peers/status.ts";
 import type { Host, ReplicaStorage, ReplicaTransport } from "../ports.ts";
-import { encodeReadContext, readNumberOf } from "../read-context.ts";
-import type { ReadyLoop, ReadyLoopDeps, StartPoint } from "../ready-loop.ts";
 import type { ReplicaEnd } from "../replica.ts";
-import type { SizedLog } from "../sized-log.ts";
-import { ELECTION_TICKS, isEmpty, type RaftOptions, replayLog, startRaft } from "../start-raft.ts";
 
 /** A removed member keeps running for this many ticks, so that the others learn that its removal is committed. */
 const LINGER_TICKS = 5;

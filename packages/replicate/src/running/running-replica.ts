@@ -14,12 +14,13 @@ import { DiskPressure } from "../disk-pressure.ts";
 import { withSpace } from "../disk-space.ts";
 import { ReplicaError } from "../errors.ts";
 import { DEFAULT_CLUSTER } from "../identity.ts";
-import type { ReadError } from "../linearizable-reads.ts";
 import { type LogStretch, longLogFor } from "../long-log.ts";
+import type { ReadError } from "../loop/linearizable-reads.ts";
+import type { CommittedEntry } from "../loop/publisher.ts";
+import { ReadyLoop, type ReadyLoopDeps, type StartPoint } from "../loop/ready-loop.ts";
+import { ELECTION_TICKS } from "../loop/start-raft.ts";
 import { type Members, newMembers } from "../members.ts";
 import type { Host, ReplicaStorage, ReplicaTransport, StateStore } from "../ports.ts";
-import type { CommittedEntry } from "../publisher.ts";
-import { ReadyLoop, type ReadyLoopDeps, type StartPoint } from "../ready-loop.ts";
 import type {
   CallOptions,
   ProposeOptions,
@@ -31,7 +32,6 @@ import type {
 } from "../replica.ts";
 import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "../replica-snapshot.ts";
 import { readSavedState, type SavedStates, sendSnapshot } from "../snapshot-sender.ts";
-import { ELECTION_TICKS } from "../start-raft.ts";
 import { continued, forAnySize, oneChunk } from "../state-stream.ts";
 import { Leadership } from "./leadership.ts";
 import { memberStatus } from "./member-status.ts";

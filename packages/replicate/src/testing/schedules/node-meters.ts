@@ -6,7 +6,7 @@ import { setImmediate } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { Slab } from "@quorate/base";
-import { SizedLog } from "../../sized-log.ts";
+import { SizedLog } from "../../loop/sized-log.ts";
 
 let entriesRead = 0;
 let allocated: Uint8Array | undefined;

@@ -6,7 +6,7 @@
 import { assert, EMPTY_BYTES, type Logger, type TracePoints } from "@quorate/base";
 import { ConfChangeType, type ConfState, type Entry, EntryType, type Snapshot } from "@quorate/proto";
 import { type ConfChangeAny, confChangeAsV2, confChangeOfEntry, NONE, type Node } from "@quorate/raft";
-import { applyChange, changeProblem, type Members, neutralized, urlOf } from "./members.ts";
+import { applyChange, changeProblem, type Members, neutralized, urlOf } from "../members.ts";
 
 export type CommittedEntry = { readonly term: number; readonly index: number; readonly data: Uint8Array };
 

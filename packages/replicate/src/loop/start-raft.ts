@@ -4,8 +4,8 @@ import { assert, type Logger, Prng, type TracePoints } from "@quorate/base";
 import { type HardState, newHardState, type Snapshot } from "@quorate/proto";
 import { type Config, type MemoryStorage, type Node, type NodeDeps, restartNode, startNode } from "@quorate/raft";
 import { commitInLog } from "@quorate/raftkit";
-import type { Limits } from "./limits.ts";
-import type { Restored } from "./ports.ts";
+import type { Limits } from "../limits.ts";
+import type { Restored } from "../ports.ts";
 import { SizedLog } from "./sized-log.ts";
 
 export const ELECTION_TICKS = 10;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { EntryType, newEntry } from "@quorate/proto";
+import { Cluster, Sentence } from "../testing/cluster.ts";
 import { ApplyQueue, SLICE_MS } from "./apply-queue.ts";
-import { Cluster, Sentence } from "./testing/cluster.ts";
 
 function calling(onApply: (index: number) => void): Sentence {
   const apply = (_command: Uint8Array, index = 0): string => {

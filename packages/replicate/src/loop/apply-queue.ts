@@ -8,7 +8,7 @@
  */
 import { EntryType, type Message, type Snapshot } from "@quorate/proto";
 import type { ReadyParts } from "@quorate/raft";
-import type { Host } from "./ports.ts";
+import type { Host } from "../ports.ts";
 import type { Publisher } from "./publisher.ts";
 
 /** After applying commands for this long, the queue yields to the event loop. */

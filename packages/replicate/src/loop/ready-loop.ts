@@ -27,13 +27,13 @@ import {
 } from "@quorate/raft";
 import { RepeatedAcks } from "@quorate/raftkit";
 import { withCallbacks } from "@quorate/storage";
+import { splitForwarded } from "../commands/forwarding.ts";
+import type { Host } from "../ports.ts";
+import { Snapshots, type SnapshotsDeps } from "../snapshots.ts";
+import { TransferPauses } from "../transfer-pauses.ts";
 import { ApplyQueue } from "./apply-queue.ts";
-import { splitForwarded } from "./commands/forwarding.ts";
-import type { Host } from "./ports.ts";
 import { Publisher, type PublisherDeps } from "./publisher.ts";
-import { Snapshots, type SnapshotsDeps } from "./snapshots.ts";
 import { ELECTION_TICKS } from "./start-raft.ts";
-import { TransferPauses } from "./transfer-pauses.ts";
 
 /** Durable storage: the WAL and the snapshot files. Calls take effect in order; a rejection is fatal. */
 export type DurableLog = SnapshotsDeps["log"] & {
