@@ -4,7 +4,6 @@ import type { Snapshot } from "@quorate/proto";
 import { NONE } from "@quorate/raft";
 import { unlessAborted } from "../abort.ts";
 import { encodeBackup } from "../backup-format.ts";
-import type { ChangeError } from "../changes.ts";
 import { checkCommand, checkedUrl, conditionsOf, idOf, membersOf, signalOf } from "../check-options.ts";
 import { decodeCommand } from "../commands/command-codec.ts";
 import { checkedDigest, MachineRunner } from "../commands/machine-runner.ts";
@@ -20,6 +19,7 @@ import type { CommittedEntry } from "../loop/publisher.ts";
 import { ReadyLoop, type ReadyLoopDeps, type StartPoint } from "../loop/ready-loop.ts";
 import { ELECTION_TICKS } from "../loop/start-raft.ts";
 import { type Members, newMembers } from "../members.ts";
+import type { ChangeError } from "../membership/changes.ts";
 import type { Host, ReplicaStorage, ReplicaTransport, StateStore } from "../ports.ts";
 import type {
   CallOptions,

@@ -35,12 +35,12 @@ export const REPLICATE_MUTANTS: readonly Mutant[] = [
     expects: "members",
     arena: "replicate",
     firstSeed: 34631,
-    module: "replicate/dist/change-gate.js",
+    module: "replicate/dist/membership/change-gate.js",
     find: "propose(change) {",
     replace: 'propose(change) { return void this.#deps.node.proposeConfChange({ kind: "v1", change });',
     also: [
       {
-        module: "replicate/dist/change-gate.js",
+        module: "replicate/dist/membership/change-gate.js",
         find: "filter(message) {",
         replace: "filter(message) { return message;",
       },
@@ -72,7 +72,7 @@ export const REPLICATE_MUTANTS: readonly Mutant[] = [
     expects: "progress",
     arena: "replicate",
     firstSeed: 23083,
-    module: "replicate/dist/handover.js",
+    module: "replicate/dist/membership/handover.js",
     find: "return this.#deps.peers.statusOf(id)?.applied ?? 0;",
     replace: "return 0;",
   },

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { MessageType } from "@quorate/proto";
-import { Cluster, Sentence, text, url } from "./testing/cluster.ts";
+import { Cluster, Sentence, text, url } from "../testing/cluster.ts";
 
 const versioned = (version: number) => () => Object.assign(new Sentence(), { version });
 

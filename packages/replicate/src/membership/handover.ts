@@ -8,8 +8,8 @@
 import { RingQueue } from "@quorate/base";
 import type { Status } from "@quorate/raft";
 import { rankSuccessors } from "@quorate/raftkit";
-import { ELECTION_TICKS } from "./loop/start-raft.ts";
-import type { PeerView } from "./peers/peer-view.ts";
+import { ELECTION_TICKS } from "../loop/start-raft.ts";
+import type { PeerView } from "../peers/peer-view.ts";
 
 /** A new leader measures its speed over this many ticks. A transfer is assumed to take as long. */
 const CATCH_UP_TICKS = 3;

@@ -5,11 +5,11 @@
  */
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
 import { NONE, type Status } from "@quorate/raft";
+import { ELECTION_TICKS } from "../loop/start-raft.ts";
+import { changeProblem, hasQuorum, type Members, urlOf, votersOf } from "../members.ts";
+import type { PeerView } from "../peers/peer-view.ts";
 import type { Admission } from "./changes.ts";
-import { ELECTION_TICKS } from "./loop/start-raft.ts";
-import { changeProblem, hasQuorum, type Members, urlOf, votersOf } from "./members.ts";
 import type { MembershipBarrier } from "./membership-barrier.ts";
-import type { PeerView } from "./peers/peer-view.ts";
 
 export type MembershipPolicyDeps = {
   readonly members: Members;

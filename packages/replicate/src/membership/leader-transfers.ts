@@ -5,11 +5,11 @@
  * an attempt is made only once the target has shown that it is alive and keeps up.
  */
 import { NONE, type NodeId } from "@quorate/raft";
-import { ReplicaError, type ReplicaErrorCode } from "./errors.ts";
-import { ELECTION_TICKS } from "./loop/start-raft.ts";
-import type { Members } from "./members.ts";
+import { ReplicaError, type ReplicaErrorCode } from "../errors.ts";
+import { ELECTION_TICKS } from "../loop/start-raft.ts";
+import type { Members } from "../members.ts";
+import type { PeerView } from "../peers/peer-view.ts";
 import type { MembershipBarrier } from "./membership-barrier.ts";
-import type { PeerView } from "./peers/peer-view.ts";
 
 type Transfer = {
   readonly to: NodeId;

@@ -19,8 +19,8 @@ import {
   newMessage,
 } from "@quorate/proto";
 import { confChangeOfEntry, encodeConfChange, NONE, type Node, type Ready, type Status } from "@quorate/raft";
-import { changeProblem, hasQuorum, type Members, votersOf } from "./members.ts";
-import type { Host } from "./ports.ts";
+import { changeProblem, hasQuorum, type Members, votersOf } from "../members.ts";
+import type { Host } from "../ports.ts";
 
 const MAX_HELD = 256;
 /** The caller's replica repeats a change while it still wants it. Otherwise it is dropped after this long. */
