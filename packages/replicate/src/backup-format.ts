@@ -13,7 +13,7 @@ import { ReplicaError } from "./errors.ts";
 import { fromJson, toJson } from "./json.ts";
 import { LIMITS } from "./limits.ts";
 import type { State } from "./replica.ts";
-import { collect, oneChunk } from "./state-stream.ts";
+import { collect, oneChunk } from "./snapshots/state-stream.ts";
 
 const FORMAT = 1;
 const MAGIC = new TextEncoder().encode("quorate/replicate backup\n");

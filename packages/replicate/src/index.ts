@@ -21,5 +21,5 @@ export { openHttpTransport } from "./node-http-transport.ts";
 export { openFiles } from "./node-open-files.ts";
 export { RaftMember } from "./running/raft-member.ts";
 export { receiverFor } from "./running/receiver.ts";
-export { snapshotHead, splitSnapshot } from "./snapshot-data.ts";
-export { SNAPSHOT_CATCH_UP_ENTRIES, Snapshots } from "./snapshots.ts";
+export { snapshotHead, splitSnapshot } from "./snapshots/snapshot-data.ts";
+export { SNAPSHOT_CATCH_UP_ENTRIES, Snapshots } from "./snapshots/snapshots.ts";

@@ -20,8 +20,8 @@ import { newMembers } from "./members.ts";
 import type { LogEnd, RecoverOptions, RecoveryReport, StoredReplica } from "./offline.ts";
 import { lastRunOf } from "./peers/peer-store.ts";
 import type { Host, ReplicaStorage, Restored } from "./ports.ts";
-import { decodeReplicaSnapshot } from "./replica-snapshot.ts";
 import { checkNewReplica, createReplica, NEW_REPLICA_OPTIONS, withStorage } from "./restore.ts";
+import { decodeReplicaSnapshot } from "./snapshots/replica-snapshot.ts";
 
 /** Returns where the log of a stopped replica ends, so that you can choose the survivor with the newest log. */
 export async function inspectReplica(replica: StoredReplica): Promise<LogEnd> {

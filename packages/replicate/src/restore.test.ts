@@ -4,7 +4,7 @@ import { concatBytes } from "@quorate/base";
 import { MessageType, newEntry } from "@quorate/proto";
 import { inspectReplica, jsonCodec, memoryStorage, type OpenStorage, restoreReplica } from "./library.ts";
 import { Disk } from "./simulation/world.ts";
-import { collect } from "./state-stream.ts";
+import { collect } from "./snapshots/state-stream.ts";
 import { Cluster, loggerInto, MEMBERS, Sentence, url } from "./testing/cluster.ts";
 
 const NEW = { members: MEMBERS, cluster: "new" };

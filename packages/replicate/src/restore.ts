@@ -18,8 +18,8 @@ import { BOOTSTRAP_TERM } from "./peers/first-members.ts";
 import { markRestore, restoreMarkOf } from "./peers/peer-store.ts";
 import type { Host, ReplicaStorage, StateStore } from "./ports.ts";
 import type { SnapshotPoint } from "./replica.ts";
-import { decodeReplicaSnapshot, encodeReplicaSnapshot, type ReplicaSnapshot } from "./replica-snapshot.ts";
-import { saveIfLarge } from "./state-stream.ts";
+import { decodeReplicaSnapshot, encodeReplicaSnapshot, type ReplicaSnapshot } from "./snapshots/replica-snapshot.ts";
+import { saveIfLarge } from "./snapshots/state-stream.ts";
 
 export const NEW_REPLICA_OPTIONS: readonly (keyof NewReplica)[] = ["id", "members", "cluster", "storage", "logger"];
 

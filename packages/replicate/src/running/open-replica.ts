@@ -7,8 +7,8 @@ import { isEmpty } from "../loop/start-raft.ts";
 import { restoreMarkOf } from "../peers/peer-store.ts";
 import type { Host, ReplicaStorage, ReplicaTransport } from "../ports.ts";
 import type { Replica, ReplicaOptions } from "../replica.ts";
-import { StateClaims } from "../state-claims.ts";
-import { checkingTransfers } from "../transfer-checks.ts";
+import { StateClaims } from "../snapshots/state-claims.ts";
+import { checkingTransfers } from "../snapshots/transfer-checks.ts";
 import { receiverFor } from "./receiver.ts";
 import { RunningReplica } from "./running-replica.ts";
 

@@ -13,7 +13,6 @@ import { DiskPressure } from "../disk-pressure.ts";
 import { withSpace } from "../disk-space.ts";
 import { ReplicaError } from "../errors.ts";
 import { DEFAULT_CLUSTER } from "../identity.ts";
-import { type LogStretch, longLogFor } from "../long-log.ts";
 import type { ReadError } from "../loop/linearizable-reads.ts";
 import type { CommittedEntry } from "../loop/publisher.ts";
 import { ReadyLoop, type ReadyLoopDeps, type StartPoint } from "../loop/ready-loop.ts";
@@ -30,9 +29,10 @@ import type {
   ReplicaStatus,
   SnapshotPoint,
 } from "../replica.ts";
-import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "../replica-snapshot.ts";
-import { readSavedState, type SavedStates, sendSnapshot } from "../snapshot-sender.ts";
-import { continued, forAnySize, oneChunk } from "../state-stream.ts";
+import { type LogStretch, longLogFor } from "../snapshots/long-log.ts";
+import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "../snapshots/replica-snapshot.ts";
+import { readSavedState, type SavedStates, sendSnapshot } from "../snapshots/snapshot-sender.ts";
+import { continued, forAnySize, oneChunk } from "../snapshots/state-stream.ts";
 import { Leadership } from "./leadership.ts";
 import { memberStatus } from "./member-status.ts";
 import { type Application, RaftMember } from "./raft-member.ts";

@@ -8,8 +8,8 @@ import { checkedDigest } from "../commands/machine-runner.ts";
 import { Rejection } from "../errors.ts";
 import { fromJson, toJson } from "../json.ts";
 import type { StateMachine } from "../replica.ts";
-import { splitLength, withLength } from "../snapshot-data.ts";
-import { chunksOf, restoreMachine } from "../state-stream.ts";
+import { splitLength, withLength } from "../snapshots/snapshot-data.ts";
+import { chunksOf, restoreMachine } from "../snapshots/state-stream.ts";
 import type { Generation, Observations } from "./observations.ts";
 import { realTurn } from "./world.ts";
 

@@ -12,7 +12,7 @@ import {
 import type { OwnBytes } from "../codec.ts";
 import { ReplicaError } from "../errors.ts";
 import type { Applied, Replica, StateMachine } from "../replica.ts";
-import { collect } from "../state-stream.ts";
+import { collect } from "../snapshots/state-stream.ts";
 import { type Generation, Observations } from "./observations.ts";
 import { ObservedMachine, type Subject } from "./observed-machine.ts";
 import type { AnyCommand, SimulationOptions, SimulationReport } from "./options.ts";

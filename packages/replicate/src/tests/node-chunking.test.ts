@@ -2,7 +2,7 @@
 import { describe, it } from "node:test";
 import { checkChunking } from "@quorate/testkit";
 import { BackupReader, encodeBackup } from "../backup-format.ts";
-import { collect, oneChunk, saveIfLarge } from "../state-stream.ts";
+import { collect, oneChunk, saveIfLarge } from "../snapshots/state-stream.ts";
 
 const FILE = "replicate/dist/tests/node-chunking";
 

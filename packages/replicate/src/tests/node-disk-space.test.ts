@@ -7,7 +7,7 @@ import { freePort, tempFolder, waitUntil } from "@quorate/testkit";
 import { openFolder } from "../folder.ts";
 import { httpTransport, memoryNetwork, startReplica } from "../library.ts";
 import { nodeFileSystem } from "../node-file-system.ts";
-import { collect } from "../state-stream.ts";
+import { collect } from "../snapshots/state-stream.ts";
 import { url } from "../testing/cluster.ts";
 
 const MB = 1_000_000;

@@ -18,7 +18,7 @@ import { newConfState, newEntry, newHardState, newSnapshot, newSnapshotMetadata 
 import { findInstalled, notInstalled, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { identityOf } from "../identity.ts";
 import * as current from "../library.ts";
-import { collect } from "../state-stream.ts";
+import { collect } from "../snapshots/state-stream.ts";
 import { loggerInto, Sentence, text, url } from "../testing/cluster.ts";
 
 const RELEASE = findInstalled("quorate-3f41d84/dist/replicate.js");

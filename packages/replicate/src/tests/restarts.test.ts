@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Disk } from "../simulation/world.ts";
-import { collect } from "../state-stream.ts";
+import { collect } from "../snapshots/state-stream.ts";
 import { Cluster, Sentence, text, url } from "../testing/cluster.ts";
 import { entriesReadBy } from "../testing/schedules/node-meters.ts";
 

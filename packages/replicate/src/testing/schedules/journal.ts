@@ -6,7 +6,7 @@
 import { Rejection } from "../../errors.ts";
 import { fromJson, toJson } from "../../json.ts";
 import type { State, StateMachine } from "../../replica.ts";
-import { collect, oneChunk } from "../../state-stream.ts";
+import { collect, oneChunk } from "../../snapshots/state-stream.ts";
 import type { EventLoop } from "./clock.ts";
 import type { Context } from "./context.ts";
 import { INJECTED } from "./simulated-files.ts";

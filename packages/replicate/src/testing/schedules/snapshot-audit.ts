@@ -9,7 +9,7 @@ import type { MemoryDisk } from "@quorate/testkit";
 import { decodeMembers, votersOf } from "../../members.ts";
 import { BOOTSTRAP_TERM, listOf } from "../../peers/first-members.ts";
 import type { ReplicaStorage, StateSink } from "../../ports.ts";
-import { decodeReplicaSnapshot } from "../../replica-snapshot.ts";
+import { decodeReplicaSnapshot } from "../../snapshots/replica-snapshot.ts";
 import type { Context } from "./context.ts";
 import { filesOn, snapshotIndexOf } from "./damage.ts";
 import { parseState } from "./journal.ts";

@@ -3,7 +3,7 @@
  *
  *   | length u32, big endian | members, JSON | state |
  */
-import { decodeMembers, encodeMembers, type Members } from "./members.ts";
+import { decodeMembers, encodeMembers, type Members } from "../members.ts";
 
 const LENGTH_BYTES = 4;
 

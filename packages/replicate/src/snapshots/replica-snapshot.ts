@@ -15,7 +15,7 @@
  * `writerVersion` beside the members. The latter is not in the header, because format 2 has no place for it there.
  */
 import { concatBytes } from "@quorate/base";
-import { fromJson, toJson } from "./json.ts";
+import { fromJson, toJson } from "../json.ts";
 import { splitLength, withLength } from "./snapshot-data.ts";
 
 export type ReplicaSnapshot = {

@@ -9,11 +9,11 @@
 import { EMPTY_BYTES, hasCode, type Logger, messageOf } from "@quorate/base";
 import type { ConfState, Message, Snapshot } from "@quorate/proto";
 import type { Status } from "@quorate/raft";
-import type { DiskPressure } from "./disk-pressure.ts";
-import { ReplicaError } from "./errors.ts";
-import { LIMITS } from "./limits.ts";
+import type { DiskPressure } from "../disk-pressure.ts";
+import { ReplicaError } from "../errors.ts";
+import { LIMITS } from "../limits.ts";
+import type { SizedLog } from "../loop/sized-log.ts";
 import type { LogStretch } from "./long-log.ts";
-import type { SizedLog } from "./loop/sized-log.ts";
 
 /** Compaction keeps this many entries before the snapshot, so that a slightly lagging follower needs no snapshot. */
 export const SNAPSHOT_CATCH_UP_ENTRIES = 5_000;

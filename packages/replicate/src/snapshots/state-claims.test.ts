@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { MessageType, newMessage, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
+import { text, textOf } from "../testing/cluster.ts";
 import { encodeReplicaSnapshot } from "./replica-snapshot.ts";
 import { StateClaims } from "./state-claims.ts";
-import { text, textOf } from "./testing/cluster.ts";
 
 const INDEX = 9;
 const data = encodeReplicaSnapshot({ members: text("{}"), sessions: [], version: 0, commandVersion: 0, idLists: [] });

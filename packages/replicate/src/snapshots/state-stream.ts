@@ -1,11 +1,11 @@
 /** Streams a machine's state as chunks: from the result of `snapshot()` into a storage, and back into one array. */
 
 import { assert, ChunkQueue, concatBytes, isBytes } from "@quorate/base";
-import { nameOf } from "./check-options.ts";
-import type { OwnBytes } from "./codec.ts";
-import { ReplicaError } from "./errors.ts";
-import type { StateSink, StateStore } from "./ports.ts";
-import type { StateMachine } from "./replica.ts";
+import { nameOf } from "../check-options.ts";
+import type { OwnBytes } from "../codec.ts";
+import { ReplicaError } from "../errors.ts";
+import type { StateSink, StateStore } from "../ports.ts";
+import type { StateMachine } from "../replica.ts";
 
 /**
  * Converts the result of the state machine's `snapshot()` to chunks. Call this before applying any further command. If

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { LIMITS } from "./limits.ts";
+import { LIMITS } from "../limits.ts";
+import { Cluster, Sentence, text, url } from "../testing/cluster.ts";
 import { collect } from "./state-stream.ts";
-import { Cluster, Sentence, text, url } from "./testing/cluster.ts";
 
 const ALONE = { members: { 1: url(1) } };
 

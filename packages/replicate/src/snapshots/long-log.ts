@@ -3,7 +3,7 @@
  * state, so at a fixed count of commands a large state would be written all the time. But the log is in memory, and a
  * restart applies it again, so both its size and its length have a limit.
  */
-import type { Limits } from "./limits.ts";
+import type { Limits } from "../limits.ts";
 
 /** A stretch of the log, which ends at whichever limit comes first. */
 export type LogStretch = { readonly entries: number; readonly bytes: number };

@@ -9,8 +9,8 @@
  */
 import { EMPTY_BYTES } from "@quorate/base";
 import { type Message, MessageType } from "@quorate/proto";
-import { ReplicaError } from "./errors.ts";
-import type { Host, Receiver, StateSink, StateStore } from "./ports.ts";
+import { ReplicaError } from "../errors.ts";
+import type { Host, Receiver, StateSink, StateStore } from "../ports.ts";
 import { decodeReplicaSnapshot } from "./replica-snapshot.ts";
 
 /** A transport may lose the message after it has delivered the state. The claim then ends after this long. */

@@ -1,7 +1,7 @@
 /** Sends the saved snapshot to a follower, and notices when its state cannot be read from the storage. */
 import { EMPTY_BYTES } from "@quorate/base";
 import type { Message } from "@quorate/proto";
-import type { ReplicaTransport, StateStore } from "./ports.ts";
+import type { ReplicaTransport, StateStore } from "../ports.ts";
 import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "./replica-snapshot.ts";
 import type { Snapshots } from "./snapshots.ts";
 import { collect, storedState } from "./state-stream.ts";
