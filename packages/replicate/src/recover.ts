@@ -14,7 +14,6 @@ import { decodeCommand } from "./commands/command-codec.ts";
 import { MachineRunner } from "./commands/machine-runner.ts";
 import type { Outcome } from "./commands/proposals.ts";
 import { DEFAULT_CLUSTER, identityOf } from "./identity.ts";
-import { openIntact } from "./intact-storage.ts";
 import { SLICE_MS } from "./loop/apply-queue.ts";
 import { newMembers } from "./members.ts";
 import type { LogEnd, RecoverOptions, RecoveryReport, StoredReplica } from "./offline.ts";
@@ -22,6 +21,7 @@ import { lastRunOf } from "./peers/peer-store.ts";
 import type { Host, ReplicaStorage, Restored } from "./ports.ts";
 import { checkNewReplica, createReplica, NEW_REPLICA_OPTIONS, withStorage } from "./restore.ts";
 import { decodeReplicaSnapshot } from "./snapshots/replica-snapshot.ts";
+import { openIntact } from "./storage/intact-storage.ts";
 
 /** Returns where the log of a stopped replica ends, so that you can choose the survivor with the newest log. */
 export async function inspectReplica(replica: StoredReplica): Promise<LogEnd> {

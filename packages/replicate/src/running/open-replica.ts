@@ -1,14 +1,14 @@
 /** Opens a replica's storage and transport, and starts the replica on them. */
 import { bad, checkOptions } from "../check-options.ts";
-import { withSpace } from "../disk-space.ts";
 import { identityOf } from "../identity.ts";
-import { checkState, isUnreadable, openIntact } from "../intact-storage.ts";
 import { isEmpty } from "../loop/start-raft.ts";
 import { restoreMarkOf } from "../peers/peer-store.ts";
 import type { Host, ReplicaStorage, ReplicaTransport } from "../ports.ts";
 import type { Replica, ReplicaOptions } from "../replica.ts";
 import { StateClaims } from "../snapshots/state-claims.ts";
 import { checkingTransfers } from "../snapshots/transfer-checks.ts";
+import { withSpace } from "../storage/disk-space.ts";
+import { checkState, isUnreadable, openIntact } from "../storage/intact-storage.ts";
 import { receiverFor } from "./receiver.ts";
 import { RunningReplica } from "./running-replica.ts";
 

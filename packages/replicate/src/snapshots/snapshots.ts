@@ -9,10 +9,10 @@
 import { EMPTY_BYTES, hasCode, type Logger, messageOf } from "@quorate/base";
 import type { ConfState, Message, Snapshot } from "@quorate/proto";
 import type { Status } from "@quorate/raft";
-import type { DiskPressure } from "../disk-pressure.ts";
 import { ReplicaError } from "../errors.ts";
 import { LIMITS } from "../limits.ts";
 import type { SizedLog } from "../loop/sized-log.ts";
+import type { DiskPressure } from "../storage/disk-pressure.ts";
 import type { LogStretch } from "./long-log.ts";
 
 /** Compaction keeps this many entries before the snapshot, so that a slightly lagging follower needs no snapshot. */

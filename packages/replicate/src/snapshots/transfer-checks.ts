@@ -3,8 +3,8 @@
  * save it would end the replica. So one that does not fit is refused before.
  */
 import { hasCode } from "@quorate/base";
-import type { DiskSpace } from "../disk-space.ts";
 import type { Receiver } from "../ports.ts";
+import type { DiskSpace } from "../storage/disk-space.ts";
 
 export function checkingTransfers(
   receiver: Receiver,

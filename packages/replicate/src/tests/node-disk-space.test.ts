@@ -4,10 +4,10 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { freePort, tempFolder, waitUntil } from "@quorate/testkit";
-import { openFolder } from "../folder.ts";
 import { httpTransport, memoryNetwork, startReplica } from "../library.ts";
-import { nodeFileSystem } from "../node-file-system.ts";
 import { collect } from "../snapshots/state-stream.ts";
+import { openFolder } from "../storage/folder.ts";
+import { nodeFileSystem } from "../storage/node-file-system.ts";
 import { url } from "../testing/cluster.ts";
 
 const MB = 1_000_000;

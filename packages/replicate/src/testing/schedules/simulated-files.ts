@@ -14,7 +14,7 @@ import {
   type StorageRequest,
 } from "@quorate/storage";
 import type { MemoryDisk } from "@quorate/testkit";
-import type { FileSystem } from "../../file-system.ts";
+import type { FileSystem } from "../../storage/file-system.ts";
 import type { EventLoop } from "./clock.ts";
 import type { Context } from "./context.ts";
 

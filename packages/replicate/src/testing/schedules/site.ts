@@ -3,10 +3,10 @@
 import { hasCode, type Logger, messageOf, silentLogger } from "@quorate/base";
 import { MemoryDisk } from "@quorate/testkit";
 import { jsonCodec } from "../../codec.ts";
-import { openFolder, readFolder } from "../../folder.ts";
 import type { Host, OpenStorage } from "../../ports.ts";
 import type { LeaderTerm, Replica, ReplicaEnd, ReplicaOptions } from "../../replica.ts";
 import { openReplica } from "../../running/open-replica.ts";
+import { openFolder, readFolder } from "../../storage/folder.ts";
 import { EventLoop } from "./clock.ts";
 import type { Context } from "./context.ts";
 import {

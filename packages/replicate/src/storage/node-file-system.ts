@@ -11,8 +11,8 @@ import {
   StorageError,
   startStorageThread,
 } from "@quorate/storage";
+import { nodeHost } from "../node-host.ts";
 import type { FileSystem } from "./file-system.ts";
-import { nodeHost } from "./node-host.ts";
 
 /** Space is freed a segment at a time, so they are smaller than etcd's. Together, the kept ones hold as much. */
 const SEGMENTS = { segmentSizeBytes: 8_000_000, keepSegments: 40 };

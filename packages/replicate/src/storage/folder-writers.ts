@@ -2,10 +2,10 @@
 import type { Entry } from "@quorate/proto";
 import { payloadsSize } from "@quorate/raft";
 import { type DurableStorage, parseSnapFileName } from "@quorate/storage";
+import type { ReplicaStorage } from "../ports.ts";
 import { DiskSpace, type WithSpace } from "./disk-space.ts";
 import type { FileSystem } from "./file-system.ts";
 import { OpenStates } from "./open-states.ts";
-import type { ReplicaStorage } from "./ports.ts";
 import { removeOldStates, removeState, stateFiles, statesIn } from "./state-files.ts";
 
 /** What the WAL adds to an entry, and needs for a HardState, at most. */

@@ -3,7 +3,7 @@
  * unchanged on a simulated disk. node-file-system.ts has the real ones.
  */
 import type { DataDirLock, DurableStorage, Restored, StorageThreadOptions } from "@quorate/storage";
-import type { Host, StateSink } from "./ports.ts";
+import type { Host, StateSink } from "../ports.ts";
 
 export type FileSystem = Pick<Host, "limits" | "nextTurn"> & {
   readonly lock: (folder: string) => Promise<DataDirLock>;

@@ -7,9 +7,9 @@
 
 import { hasCode, messageOf } from "@quorate/base";
 import { crc32, StorageError } from "@quorate/storage";
+import type { StateSink, StateStore } from "../ports.ts";
 import type { DiskSpace } from "./disk-space.ts";
 import type { FileSystem } from "./file-system.ts";
-import type { StateSink, StateStore } from "./ports.ts";
 
 const HEAD_BYTES = 8;
 const NAME = /^[0-9a-f]{16}\.state$/;

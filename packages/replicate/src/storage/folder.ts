@@ -3,14 +3,14 @@
 import { concatBytes, equalBytes, hasCode, messageOf } from "@quorate/base";
 import { decodeWalMetadata, encodeWalMetadata, newWalMetadata } from "@quorate/proto";
 import { crc32, type DurableStorage, dataDir, StorageError, withRemedy } from "@quorate/storage";
-import { ReplicaError } from "./errors.ts";
+import { ReplicaError } from "../errors.ts";
+import { isEmpty } from "../loop/start-raft.ts";
+import { restoreMarkOf } from "../peers/peer-store.ts";
+import type { Identity, ReplicaStorage } from "../ports.ts";
 import { type FileSystem, readWhole } from "./file-system.ts";
 import { checkLogEnd, hasLog } from "./folder-losses.ts";
 import { openWriters } from "./folder-writers.ts";
 import { checkLog, REPLACE_REPLICA } from "./intact-storage.ts";
-import { isEmpty } from "./loop/start-raft.ts";
-import { restoreMarkOf } from "./peers/peer-store.ts";
-import type { Identity, ReplicaStorage } from "./ports.ts";
 import { stateFiles } from "./state-files.ts";
 
 /**

@@ -9,10 +9,10 @@ import {
   snapFileName,
   snapshotsBeyond,
 } from "@quorate/storage";
+import { applyChange, changeProblem, newMembers, votersOf } from "../members.ts";
+import type { Identity } from "../ports.ts";
 import { type FileSystem, readWhole } from "./file-system.ts";
 import { REPLACE_REPLICA } from "./intact-storage.ts";
-import { applyChange, changeProblem, newMembers, votersOf } from "./members.ts";
-import type { Identity } from "./ports.ts";
 
 /** Returns false for a new folder. The log is created first, so a folder that has only other files is not new. */
 export async function hasLog(files: FileSystem, { root, wal, snap }: DataDir): Promise<boolean> {

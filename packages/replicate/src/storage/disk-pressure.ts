@@ -5,8 +5,9 @@
  * So a snapshot is due when the log has used half of the space that it can spare. If the rest is used up before that
  * snapshot is saved, the replica takes no more entries meanwhile, which slows the cluster down.
  */
+
+import type { SizedLog } from "../loop/sized-log.ts";
 import type { DiskSpace } from "./disk-space.ts";
-import type { SizedLog } from "./loop/sized-log.ts";
 
 /** What the replica is doing with its log. */
 export type LogUse = {

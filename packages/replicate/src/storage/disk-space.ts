@@ -9,7 +9,7 @@
  * every write would be slow, so it subtracts the writes from the last measurement.
  */
 import { StorageError } from "@quorate/storage";
-import type { ReplicaStorage, StateSink } from "./ports.ts";
+import type { ReplicaStorage, StateSink } from "../ports.ts";
 
 /** A sink can hold this much in memory after its `write` has resolved. */
 const BUFFERED_BYTES = 2.5 * 1024 * 1024;

@@ -1,9 +1,9 @@
 /** Storage in files: etcd's write-ahead log and snapshot files, written and synced on a thread of its own. */
 import { resolve } from "node:path";
-import { bad } from "./check-options.ts";
+import { bad } from "../check-options.ts";
+import type { OpenStorage } from "../ports.ts";
 import { openFolder, readFolder } from "./folder.ts";
 import { nodeFileSystem } from "./node-file-system.ts";
-import type { OpenStorage } from "./ports.ts";
 
 /**
  * Stores a replica in its own folder, which is created if it is missing. Opening fails with the code `Locked` while

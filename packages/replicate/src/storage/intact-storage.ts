@@ -6,9 +6,9 @@
  */
 import { EMPTY_BYTES, hasCode } from "@quorate/base";
 import { StorageError } from "@quorate/storage";
-import type { Identity, OpenStorage, ReplicaStorage, Restored } from "./ports.ts";
-import { decodeReplicaSnapshot } from "./snapshots/replica-snapshot.ts";
-import { storedState } from "./snapshots/state-stream.ts";
+import type { Identity, OpenStorage, ReplicaStorage, Restored } from "../ports.ts";
+import { decodeReplicaSnapshot } from "../snapshots/replica-snapshot.ts";
+import { storedState } from "../snapshots/state-stream.ts";
 
 export const REPLACE_REPLICA: string =
   "remove this member from the cluster, move its folder aside, and add it again under a new id; " +
