@@ -17,9 +17,9 @@ export { ReadyLoop, type ReadyLoopDeps, type StartPoint } from "./loop/ready-loo
 export { SizedLog } from "./loop/sized-log.ts";
 export { type Members, newMembers, replaceMembers } from "./members.ts";
 export { nodeHost } from "./node-host.ts";
-export { openHttpTransport } from "./node-http-transport.ts";
 export { RaftMember } from "./running/raft-member.ts";
 export { receiverFor } from "./running/receiver.ts";
 export { snapshotHead, splitSnapshot } from "./snapshots/snapshot-data.ts";
 export { SNAPSHOT_CATCH_UP_ENTRIES, Snapshots } from "./snapshots/snapshots.ts";
 export { openFiles } from "./storage/node-open-files.ts";
+export { openHttpTransport } from "./transport/node-http-transport.ts";

@@ -4,7 +4,6 @@ export { StorageError, type StorageErrorCode } from "@quorate/storage";
 export { type Codec, jsonCodec } from "./codec.ts";
 export { Rejection, ReplicaError, type ReplicaErrorCode } from "./errors.ts";
 export { type MemoryNetwork, memoryNetwork, memoryStorage } from "./memory.ts";
-export { type HttpTransportOptions, httpTransport, type TransportTls } from "./node-http-transport.ts";
 export { recoverReplica, restoreReplica } from "./node-offline.ts";
 export type { LogEnd, NewReplica, RecoverOptions, RecoveryReport, RestoreOptions, StoredReplica } from "./offline.ts";
 export type {
@@ -38,3 +37,4 @@ export { startReplica } from "./running/node-start-replica.ts";
 export type { SimulationOptions, SimulationReport } from "./simulation/options.ts";
 export { simulate } from "./simulation/simulate.ts";
 export { fileStorage } from "./storage/node-file-storage.ts";
+export { type HttpTransportOptions, httpTransport, type TransportTls } from "./transport/node-http-transport.ts";

@@ -3,10 +3,10 @@ import type { Server } from "node:http";
 import { silentTrace, type TracePoints } from "@quorate/base";
 import { MessageType } from "@quorate/proto";
 import { bindAddress, createPeerServer, Transport } from "@quorate/rafthttp";
-import { addressOf, bad, checkNames, checkType } from "./check-options.ts";
-import { ReplicaError } from "./errors.ts";
+import { addressOf, bad, checkNames, checkType } from "../check-options.ts";
+import { ReplicaError } from "../errors.ts";
+import type { Identity, OpenTransport, Receiver, ReplicaTransport } from "../ports.ts";
 import { type Certificates, certificateFiles, fixedCertificates } from "./node-certificates.ts";
-import type { Identity, OpenTransport, Receiver, ReplicaTransport } from "./ports.ts";
 
 /** The etcd version that is advertised to peers. */
 const PROTOCOL_VERSION = "3.5.30";

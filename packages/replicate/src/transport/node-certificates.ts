@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { type Logger, messageOf } from "@quorate/base";
 import { certificatesFault, parseCertificates, RenewedFiles, readKeyPair, validityOf } from "@quorate/tls";
-import { bad } from "./check-options.ts";
+import { bad } from "../check-options.ts";
 
 type Pem = { readonly cert: string; readonly key: string; readonly ca: string };
 
