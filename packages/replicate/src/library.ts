@@ -1,10 +1,11 @@
 /** The API of `quorate/replicate`. Start reading at replica.ts; ports.ts has the storage and transport interfaces. */
 export type { Logger } from "@quorate/base";
 export { StorageError, type StorageErrorCode } from "@quorate/storage";
+export { recoverReplica, restoreReplica } from "./backup/node-offline.ts";
+export { inspectReplica } from "./backup/recover.ts";
 export { type Codec, jsonCodec } from "./codec.ts";
 export { Rejection, ReplicaError, type ReplicaErrorCode } from "./errors.ts";
 export { type MemoryNetwork, memoryNetwork, memoryStorage } from "./memory.ts";
-export { recoverReplica, restoreReplica } from "./node-offline.ts";
 export type { LogEnd, NewReplica, RecoverOptions, RecoveryReport, RestoreOptions, StoredReplica } from "./offline.ts";
 export type {
   Identity,
@@ -17,7 +18,6 @@ export type {
   StateSink,
   StateStore,
 } from "./ports.ts";
-export { inspectReplica } from "./recover.ts";
 export type {
   CallOptions,
   Divergence,

@@ -3,7 +3,7 @@ import { EMPTY_BYTES, hasCode, messageOf, silentLogger, silentTrace, toHex } fro
 import type { Snapshot } from "@quorate/proto";
 import { NONE } from "@quorate/raft";
 import { unlessAborted } from "../abort.ts";
-import { encodeBackup } from "../backup-format.ts";
+import { encodeBackup } from "../backup/backup-format.ts";
 import { checkCommand, checkedUrl, conditionsOf, idOf, membersOf, signalOf } from "../check-options.ts";
 import { decodeCommand } from "../commands/command-codec.ts";
 import { checkedDigest, MachineRunner } from "../commands/machine-runner.ts";

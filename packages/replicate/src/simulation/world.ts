@@ -5,13 +5,13 @@
 
 import type { Cancel, Prng } from "@quorate/base";
 import type { Message } from "@quorate/proto";
+import { recover } from "../backup/recover.ts";
+import { restore } from "../backup/restore.ts";
 import { LIMITS, type Limits } from "../limits.ts";
 import { type MemoryNetwork, memoryNetwork, memoryStorage } from "../memory.ts";
 import type { RecoverOptions, RecoveryReport, RestoreOptions } from "../offline.ts";
 import type { Host, OpenStorage, OpenTransport, Receiver, StateStore } from "../ports.ts";
-import { recover } from "../recover.ts";
 import type { Replica, ReplicaOptions, SnapshotPoint } from "../replica.ts";
-import { restore } from "../restore.ts";
 import { openReplica } from "../running/open-replica.ts";
 
 const WAIT_MS = 20;

@@ -1,7 +1,7 @@
 /** The cost of states and backups follows the bytes, however they are split. */
 import { describe, it } from "node:test";
 import { checkChunking } from "@quorate/testkit";
-import { BackupReader, encodeBackup } from "../backup-format.ts";
+import { BackupReader, encodeBackup } from "../backup/backup-format.ts";
 import { collect, oneChunk, saveIfLarge } from "../snapshots/state-stream.ts";
 
 const FILE = "replicate/dist/tests/node-chunking";

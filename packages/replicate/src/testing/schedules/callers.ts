@@ -1,6 +1,6 @@
 /** The programs on the replicas, which make every public call, and check what it gives them. */
 import { hasCode, messageOf } from "@quorate/base";
-import { BackupReader } from "../../backup-format.ts";
+import { BackupReader } from "../../backup/backup-format.ts";
 import { ReplicaError } from "../../errors.ts";
 import type { CallOptions } from "../../replica.ts";
 import { decodeReplicaSnapshot } from "../../snapshots/replica-snapshot.ts";

@@ -1,10 +1,10 @@
 /** Loses a whole cluster, and begins a new one from a backup or from one survivor, whose files may be damaged. */
 import { hasCode, messageOf } from "@quorate/base";
+import { inspectReplica, recover } from "../../backup/recover.ts";
+import { restore } from "../../backup/restore.ts";
 import { jsonCodec } from "../../codec.ts";
 import type { LogEnd, NewReplica, StoredReplica } from "../../offline.ts";
 import type { Host } from "../../ports.ts";
-import { inspectReplica, recover } from "../../recover.ts";
-import { restore } from "../../restore.ts";
 import type { Callers } from "./callers.ts";
 import { EventLoop } from "./clock.ts";
 import { damage, promisedOn } from "./damage.ts";

@@ -8,12 +8,12 @@
  */
 
 import { crc32c, EMPTY_BYTES, isBytes } from "@quorate/base";
-import { bad, nameOf } from "./check-options.ts";
-import { ReplicaError } from "./errors.ts";
-import { fromJson, toJson } from "./json.ts";
-import { LIMITS } from "./limits.ts";
-import type { State } from "./replica.ts";
-import { collect, oneChunk } from "./snapshots/state-stream.ts";
+import { bad, nameOf } from "../check-options.ts";
+import { ReplicaError } from "../errors.ts";
+import { fromJson, toJson } from "../json.ts";
+import { LIMITS } from "../limits.ts";
+import type { State } from "../replica.ts";
+import { collect, oneChunk } from "../snapshots/state-stream.ts";
 
 const FORMAT = 1;
 const MAGIC = new TextEncoder().encode("quorate/replicate backup\n");

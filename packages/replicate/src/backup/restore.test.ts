@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { concatBytes } from "@quorate/base";
 import { MessageType, newEntry } from "@quorate/proto";
-import { inspectReplica, jsonCodec, memoryStorage, type OpenStorage, restoreReplica } from "./library.ts";
-import { Disk } from "./simulation/world.ts";
-import { collect } from "./snapshots/state-stream.ts";
-import { Cluster, loggerInto, MEMBERS, Sentence, url } from "./testing/cluster.ts";
+import { inspectReplica, jsonCodec, memoryStorage, type OpenStorage, restoreReplica } from "../library.ts";
+import { Disk } from "../simulation/world.ts";
+import { collect } from "../snapshots/state-stream.ts";
+import { Cluster, loggerInto, MEMBERS, Sentence, url } from "../testing/cluster.ts";
 
 const NEW = { members: MEMBERS, cluster: "new" };
 const ALONE = { id: 1, members: { 1: url(1) }, cluster: "new" };

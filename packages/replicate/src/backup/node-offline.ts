@@ -1,8 +1,8 @@
 /** `restoreReplica` and `recoverReplica`, on Node's clock and event loop. */
-import { nodeHost } from "./node-host.ts";
-import type { RecoverOptions, RecoveryReport, RestoreOptions } from "./offline.ts";
+import { nodeHost } from "../node-host.ts";
+import type { RecoverOptions, RecoveryReport, RestoreOptions } from "../offline.ts";
+import type { SnapshotPoint } from "../replica.ts";
 import { recover } from "./recover.ts";
-import type { SnapshotPoint } from "./replica.ts";
 import { restore } from "./restore.ts";
 
 /**

@@ -9,19 +9,19 @@
  */
 import { EMPTY_BYTES, type Logger, messageOf, silentLogger, toHex } from "@quorate/base";
 import { type Entry, EntryType } from "@quorate/proto";
-import { bad, checkMachine, checkNames, checkStorage } from "./check-options.ts";
-import { decodeCommand } from "./commands/command-codec.ts";
-import { MachineRunner } from "./commands/machine-runner.ts";
-import type { Outcome } from "./commands/proposals.ts";
-import { DEFAULT_CLUSTER, identityOf } from "./identity.ts";
-import { SLICE_MS } from "./loop/apply-queue.ts";
-import { newMembers } from "./members.ts";
-import type { LogEnd, RecoverOptions, RecoveryReport, StoredReplica } from "./offline.ts";
-import { lastRunOf } from "./peers/peer-store.ts";
-import type { Host, ReplicaStorage, Restored } from "./ports.ts";
+import { bad, checkMachine, checkNames, checkStorage } from "../check-options.ts";
+import { decodeCommand } from "../commands/command-codec.ts";
+import { MachineRunner } from "../commands/machine-runner.ts";
+import type { Outcome } from "../commands/proposals.ts";
+import { DEFAULT_CLUSTER, identityOf } from "../identity.ts";
+import { SLICE_MS } from "../loop/apply-queue.ts";
+import { newMembers } from "../members.ts";
+import type { LogEnd, RecoverOptions, RecoveryReport, StoredReplica } from "../offline.ts";
+import { lastRunOf } from "../peers/peer-store.ts";
+import type { Host, ReplicaStorage, Restored } from "../ports.ts";
+import { decodeReplicaSnapshot } from "../snapshots/replica-snapshot.ts";
+import { openIntact } from "../storage/intact-storage.ts";
 import { checkNewReplica, createReplica, NEW_REPLICA_OPTIONS, withStorage } from "./restore.ts";
-import { decodeReplicaSnapshot } from "./snapshots/replica-snapshot.ts";
-import { openIntact } from "./storage/intact-storage.ts";
 
 /** Returns where the log of a stopped replica ends, so that you can choose the survivor with the newest log. */
 export async function inspectReplica(replica: StoredReplica): Promise<LogEnd> {

@@ -8,18 +8,18 @@
  */
 import { toHex } from "@quorate/base";
 import { newConfState, newHardState, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
+import { bad, checkNames, checkPlace, membersOf } from "../check-options.ts";
+import { clusterIdOf, identityOf } from "../identity.ts";
+import { isEmpty } from "../loop/start-raft.ts";
+import { encodeMembers, newMembers } from "../members.ts";
+import type { NewReplica, RestoreOptions } from "../offline.ts";
+import { BOOTSTRAP_TERM } from "../peers/first-members.ts";
+import { markRestore, restoreMarkOf } from "../peers/peer-store.ts";
+import type { Host, ReplicaStorage, StateStore } from "../ports.ts";
+import type { SnapshotPoint } from "../replica.ts";
+import { decodeReplicaSnapshot, encodeReplicaSnapshot, type ReplicaSnapshot } from "../snapshots/replica-snapshot.ts";
+import { saveIfLarge } from "../snapshots/state-stream.ts";
 import { type BackupHeader, BackupReader } from "./backup-format.ts";
-import { bad, checkNames, checkPlace, membersOf } from "./check-options.ts";
-import { clusterIdOf, identityOf } from "./identity.ts";
-import { isEmpty } from "./loop/start-raft.ts";
-import { encodeMembers, newMembers } from "./members.ts";
-import type { NewReplica, RestoreOptions } from "./offline.ts";
-import { BOOTSTRAP_TERM } from "./peers/first-members.ts";
-import { markRestore, restoreMarkOf } from "./peers/peer-store.ts";
-import type { Host, ReplicaStorage, StateStore } from "./ports.ts";
-import type { SnapshotPoint } from "./replica.ts";
-import { decodeReplicaSnapshot, encodeReplicaSnapshot, type ReplicaSnapshot } from "./snapshots/replica-snapshot.ts";
-import { saveIfLarge } from "./snapshots/state-stream.ts";
 
 export const NEW_REPLICA_OPTIONS: readonly (keyof NewReplica)[] = ["id", "members", "cluster", "storage", "logger"];
 
