@@ -13,7 +13,7 @@ import { clusterIdOf, identityOf } from "../identity.ts";
 import { isEmpty } from "../loop/start-raft.ts";
 import { encodeMembers, newMembers } from "../members.ts";
 import type { NewReplica, RestoreOptions } from "../offline.ts";
-import { BOOTSTRAP_TERM } from "../peers/first-members.ts";
+import { BOOTSTRAP_TERM } from "../peers/admission/first-members.ts";
 import { markRestore, restoreMarkOf } from "../peers/peer-store.ts";
 import type { Host, ReplicaStorage, StateStore } from "../ports.ts";
 import type { SnapshotPoint } from "../replica.ts";

@@ -6,9 +6,9 @@
 import { type Message, MessageType, newMessage } from "@quorate/proto";
 import type { Receipt } from "../commands/forwarding.ts";
 import { fromJson, toJson } from "../json.ts";
+import type { LineageStatus } from "./admission/lineage.ts";
 import type { Digest } from "./digests.ts";
 import type { DistanceReport } from "./distances.ts";
-import type { LineageStatus } from "./lineage.ts";
 import type { OutcomeReport } from "./outcomes.ts";
 
 const STATUS_TYPE = 100 as MessageType;

@@ -22,7 +22,7 @@ import { Handover } from "../membership/handover.ts";
 import { LeaderTransfers } from "../membership/leader-transfers.ts";
 import { MembershipBarrier } from "../membership/membership-barrier.ts";
 import { MembershipPolicy } from "../membership/membership-policy.ts";
-import { firstMembersIn, listOf } from "../peers/first-members.ts";
+import { firstMembersIn, listOf } from "../peers/admission/first-members.ts";
 import { savedFirstMembersOf } from "../peers/peer-store.ts";
 import { PeerView } from "../peers/peer-view.ts";
 import { mark } from "../peers/status.ts";

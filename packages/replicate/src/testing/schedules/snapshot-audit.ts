@@ -7,7 +7,7 @@ import type { Snapshot } from "@quorate/proto";
 import { decodeSnapshotFile } from "@quorate/storage";
 import type { MemoryDisk } from "@quorate/testkit";
 import { decodeMembers, votersOf } from "../../members.ts";
-import { BOOTSTRAP_TERM, listOf } from "../../peers/first-members.ts";
+import { BOOTSTRAP_TERM, listOf } from "../../peers/admission/first-members.ts";
 import type { ReplicaStorage, StateSink } from "../../ports.ts";
 import { decodeReplicaSnapshot } from "../../snapshots/replica-snapshot.ts";
 import type { Context } from "./context.ts";

@@ -7,14 +7,14 @@
  */
 import type { Logger } from "@quorate/base";
 import { type Message, MessageType } from "@quorate/proto";
-import { bad } from "../check-options.ts";
-import type { ReplicaError } from "../errors.ts";
-import type { SizedLog } from "../loop/sized-log.ts";
-import { type Members, votersOf } from "../members.ts";
+import { bad } from "../../check-options.ts";
+import type { ReplicaError } from "../../errors.ts";
+import type { SizedLog } from "../../loop/sized-log.ts";
+import { type Members, votersOf } from "../../members.ts";
+import type { PeerStatus, StartCheck } from "../status.ts";
 import { BOOTSTRAP_TERM, contradictsFirstMembers, isBootstrapEntry } from "./first-members.ts";
 import type { Lineage } from "./lineage.ts";
 import { mayHaveOtherVoters, REPLACE_IT } from "./lost-data.ts";
-import type { PeerStatus, StartCheck } from "./status.ts";
 
 const FROM_LEADER: readonly MessageType[] = [MessageType.MsgApp, MessageType.MsgHeartbeat, MessageType.MsgSnap];
 

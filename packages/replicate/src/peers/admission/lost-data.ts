@@ -3,10 +3,10 @@
  * vote. Every storage has a random id, which the peers save and share with each other, so a wipe shows as a new id.
  */
 import { checkLogRegression, parseProgressReport } from "@quorate/raftkit";
-import { ReplicaError } from "../errors.ts";
-import type { SizedLog } from "../loop/sized-log.ts";
-import { type Members, votersOf } from "../members.ts";
-import type { PeerRecord, PeerStatus } from "./status.ts";
+import { ReplicaError } from "../../errors.ts";
+import type { SizedLog } from "../../loop/sized-log.ts";
+import { type Members, votersOf } from "../../members.ts";
+import type { PeerRecord, PeerStatus } from "../status.ts";
 
 export const REPLACE_IT = "remove it from the cluster, and add it again under a new id";
 const WITHOUT_QUORUM = "If the others have no quorum, continue from one of them with recoverReplica";
