@@ -2,7 +2,7 @@
 import { fromJson, toJson } from "../json.ts";
 import { isEmpty } from "../loop/start-raft.ts";
 import type { ReplicaStorage, Restored } from "../ports.ts";
-import type { Difference } from "./outcomes.ts";
+import type { Difference } from "./divergence/outcomes.ts";
 import type { PeerRecord } from "./status.ts";
 
 type Stored = {

@@ -19,7 +19,7 @@ import { firstMembersIn, isBootstrapEntry } from "./admission/first-members.ts";
 import { Lineage, type LineageStatus } from "./admission/lineage.ts";
 import { isWiped, REPLACE_IT, regressionError, wipedError } from "./admission/lost-data.ts";
 import { Distances } from "./distances.ts";
-import { Divergences } from "./divergences.ts";
+import { Divergences } from "./divergence/divergences.ts";
 import { Liveness } from "./liveness.ts";
 import { PeerStore, withStringKeys } from "./peer-store.ts";
 import { MAX_PEERS, Records } from "./records.ts";

@@ -7,9 +7,9 @@ import { type Message, MessageType, newMessage } from "@quorate/proto";
 import type { Receipt } from "../commands/forwarding.ts";
 import { fromJson, toJson } from "../json.ts";
 import type { LineageStatus } from "./admission/lineage.ts";
-import type { Digest } from "./digests.ts";
 import type { DistanceReport } from "./distances.ts";
-import type { OutcomeReport } from "./outcomes.ts";
+import type { Digest } from "./divergence/digests.ts";
+import type { OutcomeReport } from "./divergence/outcomes.ts";
 
 const STATUS_TYPE = 100 as MessageType;
 

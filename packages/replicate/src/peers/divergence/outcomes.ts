@@ -2,7 +2,7 @@
  * Records the commands for which `apply` threw, and compares that record with a peer's. If a command throws on one
  * replica but succeeds on another, their states have diverged. The typical cause is that only one replica was upgraded.
  */
-import { LIMITS, type Limits } from "../limits.ts";
+import { LIMITS, type Limits } from "../../limits.ts";
 
 /** The indexes in (after, upTo] at which `apply` threw. */
 export type OutcomeReport = { readonly after: number; readonly upTo: number; readonly thrown: readonly number[] };

@@ -5,8 +5,8 @@
  */
 
 import { crc32c } from "@quorate/base";
-import { toJson } from "../json.ts";
-import { LIMITS, type Limits } from "../limits.ts";
+import { toJson } from "../../json.ts";
+import { LIMITS, type Limits } from "../../limits.ts";
 
 /** The checksum of what the machine's `digest` returned after the entry at `index`. */
 export type Digest = { readonly index: number; readonly checksum: number };

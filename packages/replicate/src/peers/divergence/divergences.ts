@@ -4,12 +4,12 @@
  */
 
 import type { Logger } from "@quorate/base";
-import type { Host } from "../ports.ts";
-import type { Divergence } from "../replica.ts";
+import type { Host } from "../../ports.ts";
+import type { Divergence } from "../../replica.ts";
+import type { PeerStore } from "../peer-store.ts";
+import type { PeerStatus } from "../status.ts";
 import { Digests } from "./digests.ts";
 import { Outcomes } from "./outcomes.ts";
-import type { PeerStore } from "./peer-store.ts";
-import type { PeerStatus } from "./status.ts";
 
 type DivergencesDeps = {
   readonly id: bigint;
