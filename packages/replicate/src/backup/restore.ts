@@ -1,6 +1,6 @@
 /**
  * Writes the first snapshot of a new cluster into an empty storage. The index, the state and the command ids come from
- * a backup or a surviving replica. The members and the restore id (peers/lineage.ts) are new.
+ * a backup or a surviving replica. The members and the restore id (peers/admission/lineage.ts) are new.
  *
  * A failed restore must not leave a storage that looks empty, because a replica would start a cluster without data on
  * it. So the first write marks the restore as in progress, even if the backup cannot be read at all. A replica refuses

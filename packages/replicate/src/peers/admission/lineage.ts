@@ -1,8 +1,7 @@
 /**
- * Keeps replicas from working together if their logs began with different data. Raft assumes that two entries with the
- * same index and term have the same content. That is false if the replicas were restored from different backups, or if
- * only some were restored. So each restore has an id, which is stored in every later snapshot and is sent to the peers.
- * A cluster that began empty has no restore id. Its log begins with its first members, so those are compared instead.
+ * Holds what identifies this replica's cluster, and changes it when the replica founds or joins one. decide.ts compares
+ * it with the peers'. Each restore has an id, which is stored in every later snapshot. A cluster that began empty has
+ * no restore id. Its log begins with its first members, so those identify it instead.
  */
 import { type Message, MessageType } from "@quorate/proto";
 
@@ -16,11 +15,13 @@ export type LineageStatus = {
 
 export class Lineage {
   #own: LineageStatus;
+  #isFounding: boolean;
   readonly #onFirstMembers: (firstMembers: string | undefined) => void;
 
   /** @param onFirstMembers saves the first members, which the log forgets when it is compacted. */
-  constructor(own: LineageStatus, onFirstMembers: (firstMembers: string | undefined) => void) {
+  constructor(own: LineageStatus, isFounding: boolean, onFirstMembers: (firstMembers: string | undefined) => void) {
     this.#own = own;
+    this.#isFounding = isFounding;
     this.#onFirstMembers = onFirstMembers;
   }
 
@@ -28,13 +29,30 @@ export class Lineage {
     return this.#own;
   }
 
-  isForeign(peer: LineageStatus | undefined): boolean {
-    return peer !== undefined && !this.#own.isBlank && !peer.isBlank && peer.restoreId !== this.#own.restoreId;
+  /** True until this new replica may write the first members to its log. */
+  get isFounding(): boolean {
+    return this.#isFounding;
   }
 
-  hasOtherFirstMembers(peer: LineageStatus | undefined): boolean {
-    const [own, theirs] = [this.#own.firstMembers, peer?.firstMembers];
-    return own !== undefined && theirs !== undefined && own !== theirs;
+  /**
+   * Ends the founding if the peer that was just accepted has begun already, or if a majority has the same list.
+   * Finding this replica in a peer's member list would not be enough, because that list need not be the first one. The
+   * peer may have been added later, or may have started late with the current members.
+   * @param accepting the statuses of all peers that have accepted this replica.
+   */
+  countAgreement(
+    isPeerFounding: boolean,
+    accepting: readonly (LineageStatus | undefined)[],
+    memberCount: number,
+  ): void {
+    const own = this.#own.firstMembers;
+    const agreeing = accepting.filter((status) => (status?.firstMembers ?? own) === own);
+    this.#isFounding = isPeerFounding && 2 * (agreeing.length + 1) <= memberCount;
+  }
+
+  /** Stops waiting for an agreement, which a peer of release 0.1.1 never gives. */
+  skipAgreement(): void {
+    this.#isFounding = false;
   }
 
   /** Has no effect if the first members are known already. */
@@ -43,22 +61,16 @@ export class Lineage {
   }
 
   /**
-   * Returns true if the message may be passed to raft. The sender and this replica must have the same restore id, or
-   * both must have none. A replica without data adopts the restore id of the first leader that sends it data. The
-   * same holds for the first members, as far as the two know them.
-   * @param peer the sender's last status message. Release 0.1.1 sends no status messages.
+   * Called for each accepted message. A replica without data adopts the restore id of the first leader that sends it
+   * data. The same holds for the first members, as far as the leader knows them.
+   * @param sender its last status. Release 0.1.1 sends none.
    */
-  admit({ type }: Message, peer: LineageStatus = {}): boolean {
-    if (this.isForeign(peer) || this.hasOtherFirstMembers(peer)) return false;
-    if (type !== MessageType.MsgApp && type !== MessageType.MsgSnap) return true;
-    // The sender is the leader, so it has data, and its last status is out of date. Drop its messages until a new
-    // status tells us its restore id.
-    if (peer.isBlank) return false;
-    if (this.#own.isBlank) this.#own = { restoreId: peer.restoreId };
+  adopt({ type }: Message, sender: LineageStatus | undefined): void {
+    if (type !== MessageType.MsgApp && type !== MessageType.MsgSnap) return;
+    if (this.#own.isBlank) this.#own = { restoreId: sender?.restoreId };
     // A snapshot replaces the log. A list that only this replica's options have given must not outlive that log.
-    if (type === MessageType.MsgSnap) this.#setFirstMembers(peer.firstMembers);
-    else this.learnFirstMembers(peer.firstMembers);
-    return true;
+    if (type === MessageType.MsgSnap) this.#setFirstMembers(sender?.firstMembers);
+    else this.learnFirstMembers(sender?.firstMembers);
   }
 
   #setFirstMembers(firstMembers: string | undefined): void {

@@ -3,15 +3,11 @@
  * vote. Every storage has a random id, which the peers save and share with each other, so a wipe shows as a new id.
  */
 import { checkLogRegression, parseProgressReport } from "@quorate/raftkit";
-import { ReplicaError } from "../../errors.ts";
 import type { SizedLog } from "../../loop/sized-log.ts";
 import { type Members, votersOf } from "../../members.ts";
 import type { PeerRecord, PeerStatus } from "../status.ts";
 
-export const REPLACE_IT = "remove it from the cluster, and add it again under a new id";
-const WITHOUT_QUORUM = "If the others have no quorum, continue from one of them with recoverReplica";
-
-type Self = {
+export type LogHolder = {
   readonly id: bigint;
   readonly log: SizedLog;
   readonly members: () => Members;
@@ -26,16 +22,11 @@ export function isWiped(
   return startedEmpty && (record?.disk ?? disk) !== disk;
 }
 
-export function wipedError(id: bigint, witness: bigint): ReplicaError {
-  const problem = `replica ${id} has lost its data: replica ${witness} knows it with another storage`;
-  return new ReplicaError("LostData", `${problem}; put its storage back, or ${REPLACE_IT}. ${WITHOUT_QUORUM}`);
-}
-
 /**
- * Returns an error if this replica was started on an old copy of its storage. A peer reports in `text` the votes and
- * acknowledgements that this replica sent, and the storage must still reflect them.
+ * Describes what is missing if this replica was started on an old copy of its storage. A peer reports in `text` the
+ * votes and acknowledgements that this replica sent, and the storage must still reflect them.
  */
-export function regressionError(self: Self, peer: bigint, text: string): ReplicaError | undefined {
+export function missingFromLog(self: LogHolder, peer: bigint, text: string): string | undefined {
   const { id, log, members } = self;
   const report = parseProgressReport(text);
   if (report === undefined) return undefined;
@@ -45,18 +36,13 @@ export function regressionError(self: Self, peer: bigint, text: string): Replica
   // a quorum of the other voters has it. That rule needs the voters of that time, so skip the check if the voters
   // may have changed since.
   const ledCommit = report.ledCommit > own.lastIndex && mayHaveOtherVoters(self) ? 0 : report.ledCommit;
-  const missing = checkLogRegression(own, new Map([[peer, { ...report, ledCommit }]]));
-  if (missing === undefined) return undefined;
-  return new ReplicaError(
-    "LostData",
-    `replica ${id} has lost data: ${missing}; put its newest data back, or ${REPLACE_IT}. ${WITHOUT_QUORUM}`,
-  );
+  return checkLogRegression(own, new Map([[peer, { ...report, ledCommit }]]));
 }
 
 /**
  * Returns true if the log may have unapplied membership changes. A crash can lose the latest commit index, because
  * that index is not synced to disk. A change that was applied before the crash may therefore be unapplied now.
  */
-export function mayHaveOtherVoters({ log, appliedIndex }: Self): boolean {
+export function mayHaveOtherVoters({ log, appliedIndex }: LogHolder): boolean {
   return appliedIndex() + 1 < log.firstIndex() || log.hasChangeAfter(appliedIndex());
 }
