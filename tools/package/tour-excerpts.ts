@@ -42,7 +42,7 @@ const MARKERS: readonly Markers[] = [
   ["raft/src/outbox.ts", "if (leavesAfterAppend(", "r.messages.push(", "}"],
   [NODE, "if (this.#advancePending ||", "this.#raw.ready()", "onReady(ready)"],
   [RAFT_NODE, "async #handleReady(", "= ready;", "#leaderChanged("],
-  [RAFT_NODE, "// Step 18:", "wal.save(hardState", "storage.save("],
+  [RAFT_NODE, "// Step 18:", "wal.save(hardState", "log.save("],
   [RAFT_NODE, "// Step 19:", "this.#send("],
   [RAFT_NODE, "// Step 20:", "publishEntries(", "maybeSave("],
   [RAFT_NODE, "// Step 21:", "node.advance()"],

@@ -67,8 +67,8 @@ class Harness {
     const deps: RaftNodeDeps = {
       memberId: id,
       node: this.node,
-      storage: this.storage,
-      log: {
+      log: this.storage,
+      storage: {
         save: (hardState, entries, mustSync) => {
           if (hardState === undefined && entries.length === 0) return Promise.resolve();
           this.commitsSaved.push(hardState?.commit);

@@ -69,7 +69,7 @@ export class RaftNode {
   async #handleReady(ready: Ready): Promise<void> {
     // Step 17: receive the Ready. Raft produces no other one until `advance`.
     const { softState, hardState, snapshot, entries, messages, committedEntries } = ready;
-    const { node, log: wal, storage, onReadState } = this.#deps;
+    const { node, storage: wal, log, onReadState } = this.#deps;
     this.#trace("raftNode.ready", entries);
     if (softState !== undefined) this.#leaderChanged(softState);
 
@@ -77,7 +77,7 @@ export class RaftNode {
     if (snapshot !== undefined) await this.#saveSnapshot(snapshot, ready);
     if (hardState !== undefined || entries.length > 0) await wal.save(hardState, entries, ready.mustSync);
     if (this.#isStopped) return;
-    storage.save({ hardState, entries, snapshot: snapshot && { ...snapshot, data: undefined } });
+    log.save({ hardState, entries, snapshot: snapshot && { ...snapshot, data: undefined } });
     this.#trace("wal.save", entries);
 
     // Step 19: send. Votes and acknowledgements must not be sent before the save.
@@ -121,7 +121,7 @@ export class RaftNode {
 
   /** Saves a snapshot from the leader. A restart uses it only if the WAL has a commit index that covers it. */
   async #saveSnapshot(snapshot: Snapshot, { hardState }: Ready): Promise<void> {
-    const { log: wal } = this.#deps;
+    const { storage: wal } = this.#deps;
     const { index } = snapshot.metadata;
     this.#snapshots.received(index);
     // Copy the data: the WAL takes ownership of what it is given, and the store needs the data too.

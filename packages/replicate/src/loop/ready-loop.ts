@@ -36,7 +36,7 @@ import { Publisher, type PublisherDeps } from "./publisher.ts";
 import { ELECTION_TICKS } from "./start-raft.ts";
 
 /** Durable storage: the WAL and the snapshot files. Calls take effect in order; a rejection is fatal. */
-export type DurableLog = SnapshotsDeps["log"] & {
+export type LoopStorage = SnapshotsDeps["storage"] & {
   /** Resolves once saved, synced first if `mustSync`. */
   readonly save: (hardState: HardState | undefined, entries: readonly Entry[], mustSync: boolean) => Promise<void>;
 };
@@ -51,7 +51,7 @@ export type ReadyLoopDeps = PublisherDeps &
   SnapshotsDeps & {
     /** For `ReadyLoop`, the node must be configured with asynchronous storage writes. */
     readonly node: Node;
-    readonly log: DurableLog;
+    readonly storage: LoopStorage;
     readonly peers: Peers;
     /** Receives the result of a ReadIndex request. */
     readonly onReadState: (requestCtx: Uint8Array, index: number) => void;
@@ -113,12 +113,12 @@ export class ReadyLoop {
       },
       start.restoring,
     );
-    const log = withCallbacks(deps.log, (error) => this.#fatal(error));
+    const storage = withCallbacks(deps.storage, (error) => this.#fatal(error));
     this.#appends = new AppendLine(
       {
-        save: log.save,
-        // Copy the data, because the log takes ownership of it and the state machine needs it too.
-        saveSnapshot: (snapshot, done) => log.saveSnapshot({ ...snapshot, data: copyOf(snapshot.data) }, done),
+        save: storage.save,
+        // Copy the data, because the storage takes ownership of it and the state machine needs it too.
+        saveSnapshot: (snapshot, done) => storage.saveSnapshot({ ...snapshot, data: copyOf(snapshot.data) }, done),
       },
       (append) => this.#appended(append),
     );
@@ -146,7 +146,7 @@ export class ReadyLoop {
 
   /** The bytes that the log may take now. */
   get allowance(): number {
-    const { pressure, storage: log } = this.#deps;
+    const { pressure, log } = this.#deps;
     if (pressure === undefined) return Number.POSITIVE_INFINITY;
     const { savedIndex, savingIndex } = this.snapshots;
     // A restore can take long, and frees no space.
@@ -216,7 +216,7 @@ export class ReadyLoop {
     // once that entry is on its disk (raft thesis 10.2.1).
     this.#send(messages);
     if (apply !== undefined) {
-      this.#deps.storage.evict(apply.entries.at(-1)!.index);
+      this.#deps.log.evict(apply.entries.at(-1)!.index);
       this.#applies.add(apply);
     }
     for (const { requestCtx, index } of ready.readStates) this.#deps.onReadState(requestCtx, index);
@@ -230,13 +230,13 @@ export class ReadyLoop {
     this.#trace("wal.save", append.entries);
   }
 
-  /** The append is durable: adds it to raft's storage and delivers the acknowledgements. */
+  /** The append is durable: adds it to the log in memory and delivers the acknowledgements. */
   #appended(append: Append): void {
     if (this.#stopped) return;
     const { snapshot, entries, responses } = append;
     this.#backlog.remove(append);
     this.#unsavedBytes -= payloadsSize(entries);
-    this.#deps.storage.save({ ...append, snapshot: snapshot && { ...snapshot, data: undefined } });
+    this.#deps.log.save({ ...append, snapshot: snapshot && { ...snapshot, data: undefined } });
     if (snapshot !== undefined) {
       this.snapshots.saved(snapshot);
       this.#applies.restore(snapshot);

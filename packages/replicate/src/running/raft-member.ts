@@ -297,8 +297,8 @@ export class RaftMember {
     return {
       memberId: id,
       node: this.node,
-      storage: log,
-      log: storage,
+      log,
+      storage,
       peers: {
         send: (messages) => {
           for (const message of messages) mark(message);

@@ -33,7 +33,7 @@ const HUNG_TICKS = 300;
 const MAX_REQUESTS = 1_024;
 
 export type SnapshotsDeps = {
-  readonly storage: SizedLog;
+  readonly log: SizedLog;
   readonly snapshotCount: number;
   /**
    * A snapshot is also due after this many bytes of entries. The entries that compaction keeps for lagging followers
@@ -53,7 +53,7 @@ export type SnapshotsDeps = {
    * Serializes the members and the state in the format that `recover` reads. The state is at `index` during the call.
    */
   readonly getSnapshot: (index: number) => Promise<Uint8Array>;
-  readonly log: {
+  readonly storage: {
     /** Writes the snapshot file, then its WAL record, both synced. Takes ownership of its data. */
     readonly saveSnapshot: (snapshot: Snapshot) => Promise<void>;
     /** Entries below `index` are covered by a durable snapshot. */
@@ -218,7 +218,7 @@ export class Snapshots {
     const index = this.#receivedIndex;
     if (index === this.#releasedIndex || appliedIndex < index) return;
     this.#releasedIndex = index;
-    this.#track(this.#deps.log.release(index));
+    this.#track(this.#deps.storage.release(index));
   }
 
   #track(work: Promise<void>): void {
@@ -230,12 +230,12 @@ export class Snapshots {
   }
 
   #isDue(index: number): boolean {
-    const { storage, snapshotCount } = this.#deps;
+    const { log, snapshotCount } = this.#deps;
     if (index < this.#receivedIndex) return false;
     for (const request of this.#requests) if (request.index <= index) return true;
     if (this.#retryTicks > 0) return false;
     if (this.#failures > 0 || (this.#isUnreadable && this.#repairTicks === 0)) return true;
-    const [entries, bytes] = [index - this.#savedIndex, storage.bytesBetween(this.#savedIndex, index)];
+    const [entries, bytes] = [index - this.#savedIndex, log.bytesBetween(this.#savedIndex, index)];
     if (bytes >= this.#maxBytes || this.#deps.pressure?.needsSnapshot(bytes)) return true;
     return entries >= snapshotCount && (entries >= this.#longLog.entries || bytes >= this.#longLog.bytes);
   }
@@ -249,22 +249,22 @@ export class Snapshots {
   }
 
   async #save({ appliedIndex: index, confState }: AppliedPoint): Promise<void> {
-    const { storage, log, logger, getSnapshot } = this.#deps;
+    const { log, storage, logger, getSnapshot } = this.#deps;
     logger.info(`start snapshot [applied index: ${index} | last snapshot index: ${this.#savedIndex}]`);
     const data = await getSnapshot(index).catch((error: unknown) => this.#retryLater(index, error));
     if (data === undefined || index < this.#receivedIndex) return;
     // The same index means that an unreadable state file was rewritten. The WAL already records this snapshot.
     if (index === this.#saved?.metadata.index) return this.saved({ ...this.#saved, data });
-    const snapshot = { ...storage.createSnapshot(index, confState, EMPTY_BYTES), data };
+    const snapshot = { ...log.createSnapshot(index, confState, EMPTY_BYTES), data };
     this.#saved = snapshot;
-    await log.saveSnapshot({ ...snapshot, data: new Uint8Array(data) });
+    await storage.saveSnapshot({ ...snapshot, data: new Uint8Array(data) });
     this.saved(snapshot);
     const compactIndex = this.#retainForFollowers(this.#catchUpStart(index));
-    if (compactIndex >= storage.firstIndex()) {
-      storage.compact(compactIndex);
+    if (compactIndex >= log.firstIndex()) {
+      log.compact(compactIndex);
       logger.info(`compacted log at index ${compactIndex}`);
     }
-    await log.release(index);
+    await storage.release(index);
   }
 
   #retryLater(index: number, error: unknown): undefined {
@@ -281,11 +281,11 @@ export class Snapshots {
 
   /** Returns the index up to which the log may be compacted. Some entries before `index` stay for lagging followers. */
   #catchUpStart(index: number): number {
-    const { storage, catchUpEntries = SNAPSHOT_CATCH_UP_ENTRIES } = this.#deps;
+    const { log, catchUpEntries = SNAPSHOT_CATCH_UP_ENTRIES } = this.#deps;
     const { entries, bytes } = this.#longLog;
     return Math.min(
-      storage.startWithin(index, catchUpEntries, this.#maxBytes / 2),
-      storage.startWithin(index, Math.floor(entries / 2), Math.min(bytes, this.#maxBytes) / 2),
+      log.startWithin(index, catchUpEntries, this.#maxBytes / 2),
+      log.startWithin(index, Math.floor(entries / 2), Math.min(bytes, this.#maxBytes) / 2),
     );
   }
 
@@ -304,10 +304,10 @@ export class Snapshots {
   }
 
   #canRetain(after: number, upTo: number): boolean {
-    const { storage, retainedEntries = LIMITS.retainedEntries } = this.#deps;
+    const { log, retainedEntries = LIMITS.retainedEntries } = this.#deps;
     const count = upTo - after;
     if (count <= 0) return true;
-    if (count > retainedEntries || after + 1 < storage.firstIndex()) return false;
-    return storage.bytesBetween(after, upTo) <= Math.max(MAX_RETAINED_BYTES, this.#deps.snapshotBytes?.() ?? 0);
+    if (count > retainedEntries || after + 1 < log.firstIndex()) return false;
+    return log.bytesBetween(after, upTo) <= Math.max(MAX_RETAINED_BYTES, this.#deps.snapshotBytes?.() ?? 0);
   }
 }
