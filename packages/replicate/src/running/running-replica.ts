@@ -27,8 +27,8 @@ import type {
   ReplicaStatus,
   SnapshotPoint,
 } from "../replica.ts";
-import { type LogStretch, longLogFor } from "../snapshots/long-log.ts";
 import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "../snapshots/replica-snapshot.ts";
+import { type LogStretch, longLogFor } from "../snapshots/schedule.ts";
 import { readSavedState, type SavedStates, sendSnapshot } from "../snapshots/snapshot-sender.ts";
 import { continued, forAnySize, oneChunk } from "../snapshots/state-stream.ts";
 import { DiskPressure } from "../storage/disk-pressure.ts";

@@ -1,28 +1,19 @@
 /**
- * Decides when this replica saves a snapshot and how much of the log it keeps. A follower that needs a snapshot gets
- * the last saved one, so the state machine does no extra work when a member joins.
+ * Saves this replica's snapshots, retries those that fail, and replaces one that has become unreadable. schedule.ts
+ * says when one is due, and log-retention.ts how much of the log stays. A follower that needs a snapshot gets the last
+ * saved one, so the state machine does no extra work when a member joins.
  *
  * If the state machine fails to produce a snapshot, the replica keeps its log and retries later. Stopping instead could
  * take down the whole cluster, because all replicas take snapshots at about the same index.
  */
 
-import { EMPTY_BYTES, hasCode, type Logger, messageOf } from "@quorate/base";
+import { EMPTY_BYTES, hasCode, messageOf } from "@quorate/base";
 import type { ConfState, Message, Snapshot } from "@quorate/proto";
 import type { Status } from "@quorate/raft";
 import { ReplicaError } from "../errors.ts";
-import { LIMITS } from "../limits.ts";
-import type { SizedLog } from "../loop/sized-log.ts";
-import type { DiskPressure } from "../storage/disk-pressure.ts";
-import type { LogStretch } from "./long-log.ts";
+import { LogRetention, type RetentionDeps } from "./log-retention.ts";
+import { isSnapshotDue } from "./schedule.ts";
 
-/** Compaction keeps this many entries before the snapshot, so that a slightly lagging follower needs no snapshot. */
-export const SNAPSHOT_CATCH_UP_ENTRIES = 5_000;
-/**
- * A follower that receives a snapshot also needs the entries after that snapshot. The leader keeps those entries, up to
- * this size and `retainedEntries`. Beyond that, the follower gets another snapshot. A large state takes longer to send,
- * so the size is raised to `snapshotBytes` if that is larger.
- */
-const MAX_RETAINED_BYTES = 64 * 1024 * 1024;
 /** The pause after a failed snapshot starts at `MIN_RETRY_TICKS`, and doubles up to `MAX_RETRY_TICKS`. */
 const MIN_RETRY_TICKS = 10;
 const MAX_RETRY_TICKS = 600;
@@ -32,23 +23,9 @@ const REPAIR_TICKS = 100;
 const HUNG_TICKS = 300;
 const MAX_REQUESTS = 1_024;
 
-export type SnapshotsDeps = {
-  readonly log: SizedLog;
-  readonly snapshotCount: number;
-  /**
-   * A snapshot is also due after this many bytes of entries. The entries that compaction keeps for lagging followers
-   * are limited to half this size. Default: no limit.
-   */
-  readonly snapshotBytes?: () => number;
-  /** While the log is within this stretch, `snapshotCount` causes no snapshot. Compaction keeps half of it. */
-  readonly longLog?: (() => LogStretch) | undefined;
-  /** On a short disk, this makes a snapshot due sooner, and limits the log meanwhile. */
-  readonly pressure?: DiskPressure | undefined;
+export type SnapshotsDeps = RetentionDeps & {
   /** Whether to retry after this error from `getSnapshot`. Retries require that `tick` is called. Default: never. */
   readonly isTransient?: (error: unknown) => boolean;
-  /** The number of entries that are kept before a snapshot. Default: SNAPSHOT_CATCH_UP_ENTRIES. */
-  readonly catchUpEntries?: number;
-  readonly retainedEntries?: number;
   /**
    * Serializes the members and the state in the format that `recover` reads. The state is at `index` during the call.
    */
@@ -59,7 +36,6 @@ export type SnapshotsDeps = {
     /** Entries below `index` are covered by a durable snapshot. */
     readonly release: (index: number) => Promise<void>;
   };
-  readonly logger: Logger;
 };
 
 /** The state machine's applied index, and raft's configuration at that index. */
@@ -82,8 +58,7 @@ type Request = {
 export class Snapshots {
   readonly #deps: SnapshotsDeps;
   readonly #loop: Loop;
-  /** The index of the snapshot that was sent to each follower. An entry is removed when its follower has caught up. */
-  readonly #sent = new Map<bigint, number>();
+  readonly #retention: LogRetention;
   readonly #requests = new Set<Request>();
   /** The newest snapshot. It is durable unless `#saving` is set. */
   #saved: Snapshot | undefined;
@@ -111,6 +86,7 @@ export class Snapshots {
   ) {
     this.#deps = deps;
     this.#loop = loop;
+    this.#retention = new LogRetention(deps);
     this.#savedIndex = start.snapshotIndex;
     this.#saved = start.snapshot;
   }
@@ -204,7 +180,7 @@ export class Snapshots {
     // failed too, try the old snapshot again, since the read error may have been temporary.
     if (saved === undefined || (this.#isUnreadable && this.#failures === 0)) return undefined;
     const { index, confState } = saved.metadata;
-    this.#sent.set(m.to, index);
+    this.#retention.snapshotSent(m.to, index);
     if (confState.voters.includes(m.to) || confState.learners.includes(m.to)) return { ...m, snapshot: saved };
     // The follower joined after this snapshot was taken. Raft refuses a snapshot whose configuration lacks the
     // recipient, so add the follower as a learner, which changes no quorum. The follower will find its real membership
@@ -230,22 +206,11 @@ export class Snapshots {
   }
 
   #isDue(index: number): boolean {
-    const { log, snapshotCount } = this.#deps;
     if (index < this.#receivedIndex) return false;
     for (const request of this.#requests) if (request.index <= index) return true;
     if (this.#retryTicks > 0) return false;
     if (this.#failures > 0 || (this.#isUnreadable && this.#repairTicks === 0)) return true;
-    const [entries, bytes] = [index - this.#savedIndex, log.bytesBetween(this.#savedIndex, index)];
-    if (bytes >= this.#maxBytes || this.#deps.pressure?.needsSnapshot(bytes)) return true;
-    return entries >= snapshotCount && (entries >= this.#longLog.entries || bytes >= this.#longLog.bytes);
-  }
-
-  get #longLog(): LogStretch {
-    return this.#deps.longLog?.() ?? { entries: 0, bytes: 0 };
-  }
-
-  get #maxBytes(): number {
-    return this.#deps.snapshotBytes?.() ?? Number.POSITIVE_INFINITY;
+    return isSnapshotDue(this.#deps, this.#savedIndex, index);
   }
 
   async #save({ appliedIndex: index, confState }: AppliedPoint): Promise<void> {
@@ -259,11 +224,7 @@ export class Snapshots {
     this.#saved = snapshot;
     await storage.saveSnapshot({ ...snapshot, data: new Uint8Array(data) });
     this.saved(snapshot);
-    const compactIndex = this.#retainForFollowers(this.#catchUpStart(index));
-    if (compactIndex >= log.firstIndex()) {
-      log.compact(compactIndex);
-      logger.info(`compacted log at index ${compactIndex}`);
-    }
+    this.#retention.compact(index, this.#loop.status()?.progress);
     await storage.release(index);
   }
 
@@ -277,37 +238,5 @@ export class Snapshots {
     this.#problem = `the snapshot at index ${index} failed: ${messageOf(error)}`;
     this.#deps.logger.error(`${this.#problem}; the log is kept until a later attempt succeeds`);
     this.rejectRequests(error);
-  }
-
-  /** Returns the index up to which the log may be compacted. Some entries before `index` stay for lagging followers. */
-  #catchUpStart(index: number): number {
-    const { log, catchUpEntries = SNAPSHOT_CATCH_UP_ENTRIES } = this.#deps;
-    const { entries, bytes } = this.#longLog;
-    return Math.min(
-      log.startWithin(index, catchUpEntries, this.#maxBytes / 2),
-      log.startWithin(index, Math.floor(entries / 2), Math.min(bytes, this.#maxBytes) / 2),
-    );
-  }
-
-  /** Lowers the compaction index `wanted` if a follower was sent a snapshot and still needs the entries after it. */
-  #retainForFollowers(wanted: number): number {
-    const progress = this.#loop.status()?.progress;
-    let index = wanted;
-    for (const [id, sent] of this.#sent) {
-      const match = progress?.get(id)?.match;
-      const needed = Math.max(sent, match ?? wanted);
-      if (match === undefined || match >= Math.max(sent, wanted) || !this.#canRetain(needed, wanted))
-        this.#sent.delete(id);
-      else index = Math.min(index, needed);
-    }
-    return index;
-  }
-
-  #canRetain(after: number, upTo: number): boolean {
-    const { log, retainedEntries = LIMITS.retainedEntries } = this.#deps;
-    const count = upTo - after;
-    if (count <= 0) return true;
-    if (count > retainedEntries || after + 1 < log.firstIndex()) return false;
-    return log.bytesBetween(after, upTo) <= Math.max(MAX_RETAINED_BYTES, this.#deps.snapshotBytes?.() ?? 0);
   }
 }
