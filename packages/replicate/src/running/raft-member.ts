@@ -45,7 +45,7 @@ type Loop = Pick<ReadyLoop, "serveReady" | "isLeader" | "appliedIndex" | "stop">
   Partial<Pick<ReadyLoop, "takesReady" | "tick" | "transferEnded" | "allowance">>;
 
 /** The state machine on top of the log. */
-export type Application = {
+export type Application<L extends Loop = Loop> = {
   /** The membership, which `RaftMember` keeps up to date. */
   readonly members: Members;
   /** The version of the state machine, which is reported to peers. */
@@ -55,7 +55,7 @@ export type Application = {
   /** Returns the restore id from the last loaded snapshot. Only a restored or recovered cluster has such an id. */
   readonly restoreId?: () => string | undefined;
   /** Creates the loop that handles Readys and applies committed entries. */
-  readonly createLoop: (deps: Omit<ReadyLoopDeps, "publish">, start: StartPoint) => Loop;
+  readonly createLoop: (deps: Omit<ReadyLoopDeps, "publish">, start: StartPoint) => L;
   /** Serializes the current members and state. Entries that are applied after the call must not affect the result. */
   readonly getSnapshot: (index: number) => Promise<Uint8Array>;
   /** Restores a snapshot. It must replace the members synchronously, but may return a promise for the state. */
@@ -71,14 +71,14 @@ export type Application = {
   readonly stop: () => Promise<void>;
 };
 
-export type RaftMemberParts = {
+export type RaftMemberParts<L extends Loop> = {
   readonly host: Host;
   readonly storage: ReplicaStorage;
   readonly transport: ReplicaTransport;
-  readonly application: Application;
+  readonly application: Application<L>;
 };
 
-export class RaftMember {
+export class RaftMember<L extends Loop = Loop> {
   readonly ended: Promise<ReplicaEnd>;
   readonly node: Node;
   readonly changes: Changes;
@@ -88,14 +88,14 @@ export class RaftMember {
   readonly peers: PeerView;
   readonly addresses: Addresses;
   readonly log: SizedLog;
+  readonly loop: L;
   readonly #options: RaftMemberOptions;
-  readonly #parts: RaftMemberParts;
-  readonly #loop: Loop;
+  readonly #parts: RaftMemberParts<L>;
   readonly #policy: MembershipPolicy;
   readonly #gate: ChangeGate;
   readonly #handover: Handover;
   readonly #intake = new Intake(
-    () => this.#loop.allowance ?? Number.POSITIVE_INFINITY,
+    () => this.loop.allowance ?? Number.POSITIVE_INFINITY,
     (message) => this.#step(message),
   );
   readonly #succession = new Succession();
@@ -106,7 +106,7 @@ export class RaftMember {
   #leader = NONE;
   #end: ReplicaEnd | undefined;
 
-  constructor(options: RaftMemberOptions, parts: RaftMemberParts) {
+  constructor(options: RaftMemberOptions, parts: RaftMemberParts<L>) {
     this.#options = options;
     this.#parts = parts;
     this.ended = new Promise((resolve) => {
@@ -148,7 +148,7 @@ export class RaftMember {
     this.node = startRaft({ ...options, limits: host.limits }, restored, log, {
       schedule: (turn) => host.nextTurn(() => this.#guard(turn)),
       onReady: (ready) => this.#serveReady(ready),
-      takesReady: () => this.#loop.takesReady !== false && !this.peers.isFounding,
+      takesReady: () => this.loop.takesReady !== false && !this.peers.isFounding,
       onRefused: (error) => {
         // The leader's commit index is beyond this member's log, so entries that this member acknowledged are lost.
         // Stop, because it must not vote or acknowledge any more.
@@ -158,7 +158,7 @@ export class RaftMember {
     this.#gate = this.#createGate();
     this.#handover = new Handover(view);
     const start = { confState, appliedIndex: index, snapshotIndex: index, snapshot, restoring: this.#restoring };
-    this.#loop = application.createLoop(this.#loopDeps(log), start);
+    this.loop = application.createLoop(this.#loopDeps(log), start);
     storage.dropRestoredEntries?.();
     this.addresses = new Addresses({ id, configured: firstMembers, members, transport, logger });
     this.addresses.update();
@@ -202,11 +202,11 @@ export class RaftMember {
   }
 
   get isLeader(): boolean {
-    return this.#loop.isLeader;
+    return this.loop.isLeader;
   }
 
   get appliedIndex(): number {
-    return this.#loop.appliedIndex;
+    return this.loop.appliedIndex;
   }
 
   /** The term of the last applied entry; 0 while a snapshot from the leader is being restored. */
@@ -227,7 +227,7 @@ export class RaftMember {
   }
 
   reportSnapshot(id: bigint, outcome: "finish" | "failure"): void {
-    this.#loop.transferEnded?.(id, outcome);
+    this.loop.transferEnded?.(id, outcome);
     this.node.reportSnapshot(id, outcome);
   }
 
@@ -312,7 +312,7 @@ export class RaftMember {
       snapshotCount,
       retainedEntries: this.#parts.host.limits.retainedEntries,
       ...(catchUpEntries === undefined ? {} : { catchUpEntries }),
-      getSnapshot: application.getSnapshot,
+      getSnapshot: (index) => application.getSnapshot(index),
       recover: (data, index) => this.#recover(data, index),
       onReadState: (context, at) => this.reads.confirmed(readNumberOf(context, origin), at),
       onApplied: (applied) => this.reads.applied(applied),
@@ -330,7 +330,7 @@ export class RaftMember {
   #serveReady(ready: Ready): void {
     if (ready.snapshot !== undefined) this.reads.holdUntil(ready.snapshot.metadata.index);
     this.#gate.noteReady(ready);
-    this.#loop.serveReady(ready);
+    this.loop.serveReady(ready);
     this.#passHeld();
   }
 
@@ -415,12 +415,12 @@ export class RaftMember {
   }
 
   #tick(): void {
-    this.#loop.tick?.();
+    this.loop.tick?.();
     this.peers.tick();
     if (!this.peers.isFounding) this.node.tick();
     if (this.#succession.tick()) this.node.campaign();
     this.#gate.advance();
-    if (this.#loop.takesReady !== false) this.#passHeld();
+    if (this.loop.takesReady !== false) this.#passHeld();
     this.#handOverIfBehind();
     this.#promoteLearner();
     this.#parts.application.tick?.();
@@ -457,7 +457,7 @@ export class RaftMember {
     this.changes.stop();
     this.transfers.stop();
     // Stop all three synchronously: a member that has failed must not take another step.
-    await Promise.all([application.stop(), this.#loop.stop(), this.peers.stop()]);
+    await Promise.all([application.stop(), this.loop.stop(), this.peers.stop()]);
     await transport.close();
     // After a failure, closing is likely to fail too. Ignore that error, so that the original cause is reported.
     if (isGraceful) await storage.close();
