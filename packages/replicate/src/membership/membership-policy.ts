@@ -1,10 +1,10 @@
 /**
- * Decides whether a membership change is safe now, which depends on the members that are alive. It also decides when
- * the leader promotes a learner. The leader checks a change again before it appends it (change-gate.ts), and each
- * replica validates it when it applies it (members.ts).
+ * The check of a membership change on the caller's replica: whether it is safe now, which depends on the members that
+ * are alive. The leader checks a change again before it appends it (change-gate.ts), and each replica validates it when
+ * it applies it (members.ts).
  */
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
-import { NONE, type Status } from "@quorate/raft";
+import { NONE } from "@quorate/raft";
 import { ELECTION_TICKS } from "../loop/start-raft.ts";
 import { changeProblem, hasQuorum, type Members, urlOf, votersOf } from "../members.ts";
 import type { PeerView } from "../peers/peer-view.ts";
@@ -23,15 +23,8 @@ export type MembershipPolicyDeps = {
   readonly tickMs: number;
 };
 
-/**
- * One round of a learner's catch-up (raft thesis 4.2.1). `target` is the commit index at the start of the round. The
- * learner has caught up if it reaches that index within an election timeout.
- */
-type Round = { readonly target: number; readonly startedMs: number };
-
 export class MembershipPolicy {
   readonly #deps: MembershipPolicyDeps;
-  readonly #rounds = new Map<bigint, Round>();
 
   constructor(deps: MembershipPolicyDeps) {
     this.#deps = deps;
@@ -108,26 +101,6 @@ export class MembershipPolicy {
       after.length === 0 ? "no other member is a voter yet" : `member ${silent.join(", ")} does not respond`;
     const what = `${isAddition ? "adding" : "removing"} member ${nodeId}`;
     return { kind: "refuse", problem: `${what} would leave no quorum: ${cause}` };
-  }
-
-  /** Returns the promotion that the leader is to propose, if any. Called at each tick while there are learners. */
-  promotion({ progress, hardState }: Status): ConfChange | undefined {
-    const { members, peers, now, tickMs } = this.#deps;
-    const since = now() - ELECTION_TICKS * tickMs;
-    for (const id of this.#rounds.keys()) if (!members.learners.has(id)) this.#rounds.delete(id);
-    for (const id of members.learners) {
-      const match = progress.get(id)?.match ?? 0;
-      const round = this.#rounds.get(id);
-      if (round !== undefined && Math.min(match, peers.statusOf(id)?.applied ?? match) < round.target) continue;
-      this.#rounds.set(id, { target: hardState.commit, startedMs: now() });
-      if (round === undefined || round.startedMs < since) continue;
-      // A new voter can raise the quorum by one. So promote only a learner that is alive and can supply that vote.
-      if (!peers.liveness.wasActiveAfter(id, now() - 2 * tickMs)) continue;
-      // The promotion includes the URL, because release 0.1.1 treats this entry as the addition of the member.
-      const context = new TextEncoder().encode(members.urls.get(id));
-      return newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId: id, context });
-    }
-    return undefined;
   }
 }
 

@@ -13,13 +13,13 @@ import { LinearizableReads } from "../loop/linearizable-reads.ts";
 import { encodeReadContext, readNumberOf } from "../loop/read-context.ts";
 import type { ReadyLoop, ReadyLoopDeps, StartPoint } from "../loop/ready-loop.ts";
 import type { SizedLog } from "../loop/sized-log.ts";
-import { ELECTION_TICKS, isEmpty, type RaftOptions, replayLog, startRaft } from "../loop/start-raft.ts";
+import { isEmpty, type RaftOptions, replayLog, startRaft } from "../loop/start-raft.ts";
 import { type Members, newMembers, votersOf } from "../members.ts";
 import { Addresses } from "../membership/addresses.ts";
 import { ChangeGate } from "../membership/change-gate.ts";
 import { Changes } from "../membership/changes.ts";
-import { Handover } from "../membership/handover.ts";
 import { LeaderTransfers } from "../membership/leader-transfers.ts";
+import { MemberDuties } from "../membership/member-duties.ts";
 import { MembershipBarrier } from "../membership/membership-barrier.ts";
 import { MembershipPolicy } from "../membership/membership-policy.ts";
 import { firstMembersIn, listOf } from "../peers/admission/first-members.ts";
@@ -28,9 +28,6 @@ import { PeerView } from "../peers/peer-view.ts";
 import { mark } from "../peers/status.ts";
 import type { Host, ReplicaStorage, ReplicaTransport } from "../ports.ts";
 import type { ReplicaEnd } from "../replica.ts";
-
-/** A removed member keeps running for this many ticks, so that the others learn that its removal is committed. */
-const LINGER_TICKS = 5;
 
 export type RaftMemberOptions = RaftOptions & {
   readonly tickMs: number;
@@ -93,7 +90,7 @@ export class RaftMember<L extends Loop = Loop> {
   readonly #parts: RaftMemberParts<L>;
   readonly #policy: MembershipPolicy;
   readonly #gate: ChangeGate;
-  readonly #handover: Handover;
+  readonly #duties: MemberDuties;
   readonly #intake = new Intake(
     () => this.loop.allowance ?? Number.POSITIVE_INFINITY,
     (message) => this.#step(message),
@@ -156,7 +153,7 @@ export class RaftMember<L extends Loop = Loop> {
       },
     });
     this.#gate = this.#createGate();
-    this.#handover = new Handover(view);
+    this.#duties = new MemberDuties(this, host, tickMs);
     const start = { confState, appliedIndex: index, snapshotIndex: index, snapshot, restoring: this.#restoring };
     this.loop = application.createLoop(this.#loopDeps(log), start);
     storage.dropRestoredEntries?.();
@@ -318,7 +315,7 @@ export class RaftMember<L extends Loop = Loop> {
       onApplied: (applied) => this.reads.applied(applied),
       onLeader: (leader) => this.#leaderChanged(leader),
       onConfChange: (change, problem) => this.changes.applied(change, problem),
-      onRemoved: () => this.#linger(),
+      onRemoved: () => this.#duties.linger(),
       // A removed member may fail on later commands that it cannot apply. Report that as a removal, not as a failure.
       onFatal: (error) =>
         this.end(this.members.removed.has(id) ? { reason: "removed" } : { reason: "failed", error: error as Error }),
@@ -370,41 +367,6 @@ export class RaftMember<L extends Loop = Loop> {
     return restoring;
   }
 
-  /**
-   * Delays the shutdown after this member's removal. If only one voter remains, that voter still needs this member for
-   * a quorum until the voter has applied the removal too. So this member keeps running while it hears from that voter.
-   */
-  #linger(): void {
-    const { host } = this.#parts;
-    const sinceMs = host.now();
-    const check = (): void => {
-      const voters = votersOf(this.members);
-      if (voters.length === 1 && voters.every((id) => this.peers.liveness.wasActiveAfter(id, sinceMs))) this.#linger();
-      else this.end({ reason: "removed" });
-    };
-    if (!this.isStopping) host.after(LINGER_TICKS * this.#options.tickMs, check);
-  }
-
-  #promoteLearner(): void {
-    const status = this.isLeader && this.members.learners.size > 0 ? this.node.status() : undefined;
-    const change = status && this.#policy.promotion(status);
-    if (change !== undefined) this.node.proposeConfChange({ kind: "v1", change });
-  }
-
-  #handOverIfBehind(): void {
-    const status = this.isLeader ? this.node.status() : undefined;
-    if (status === undefined || status.lead !== status.id || this.appliedTerm >= status.hardState.term)
-      return this.#handover.rest();
-    const last = this.log.lastIndex();
-    const termStart = this.log.firstIndexOfTerm(status.hardState.term);
-    const successor = this.#handover.tick(status, {
-      applied: this.appliedIndex,
-      termStart,
-      last: Math.max(last, termStart),
-    });
-    if (successor !== undefined) this.node.transferLeadership(successor);
-  }
-
   #termAt(index: number): number {
     return index < this.log.firstIndex() - 1 ? 0 : this.log.term(index);
   }
@@ -421,8 +383,7 @@ export class RaftMember<L extends Loop = Loop> {
     if (this.#succession.tick()) this.node.campaign();
     this.#gate.advance();
     if (this.loop.takesReady !== false) this.#passHeld();
-    this.#handOverIfBehind();
-    this.#promoteLearner();
+    this.#duties.tick();
     this.#parts.application.tick?.();
     this.#expire();
   }
@@ -451,7 +412,7 @@ export class RaftMember<L extends Loop = Loop> {
   /** Transfers leadership, then stops pending requests and raft, then the transport, and last the storage. */
   async #shutDown(isGraceful: boolean): Promise<void> {
     const { application, transport, storage } = this.#parts;
-    if (isGraceful) await this.#transferBeforeStop();
+    if (isGraceful) await this.#duties.transferBeforeStop();
     for (const cancel of this.#timers) cancel();
     this.reads.stop();
     this.changes.stop();
@@ -462,17 +423,6 @@ export class RaftMember<L extends Loop = Loop> {
     // After a failure, closing is likely to fail too. Ignore that error, so that the original cause is reported.
     if (isGraceful) await storage.close();
     else await storage.close().catch(() => undefined);
-  }
-
-  /** A leader transfers leadership to the most up-to-date voter, so that nobody waits for an election timeout. */
-  async #transferBeforeStop(): Promise<void> {
-    const { tickMs } = this.#options;
-    const status = this.node.status();
-    const successor = status && this.#handover.successor(status);
-    if (successor === undefined) return;
-    // Begin at once, without a new sign of life: this member must give up the leadership in any case.
-    this.node.transferLeadership(successor);
-    await this.transfers.to(successor, ELECTION_TICKS * tickMs).catch(() => undefined);
   }
 }
 
