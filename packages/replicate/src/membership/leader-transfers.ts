@@ -9,7 +9,7 @@ import { ReplicaError, type ReplicaErrorCode } from "../errors.ts";
 import { ELECTION_TICKS } from "../loop/start-raft.ts";
 import type { Members } from "../members.ts";
 import type { PeerView } from "../peers/peer-view.ts";
-import type { MembershipBarrier } from "./membership-barrier.ts";
+import type { RecentMembers } from "./recent-members.ts";
 
 type Transfer = {
   readonly to: NodeId;
@@ -28,7 +28,7 @@ export type LeaderTransfersOptions = {
   readonly now: () => number;
   readonly tickMs: number;
   readonly members: Members;
-  readonly barrier: Pick<MembershipBarrier, "confirm">;
+  readonly recentMembers: Pick<RecentMembers, "confirm">;
   readonly peers: Pick<PeerView, "liveness" | "statusOf">;
   readonly appliedIndex: () => number;
   readonly transfer: (to: NodeId) => void;
@@ -70,11 +70,11 @@ export class LeaderTransfers {
   }
 
   #advance(transfer: Transfer, now: number): void {
-    const { members, barrier, tickMs, appliedIndex } = this.#options;
+    const { members, recentMembers, tickMs, appliedIndex } = this.#options;
     const { to, signal, deadline, requestedAt } = transfer;
     if (signal?.aborted) return this.#fail(transfer, "Aborted", "the signal was aborted");
     if (deadline <= now) return this.#fail(transfer, "TimedOut", `replica ${to} did not take over in time`);
-    if (!members.urls.has(to) && barrier.confirm(requestedAt))
+    if (!members.urls.has(to) && recentMembers.confirm(requestedAt))
       return this.#fail(transfer, "Refused", `member ${to} is not in the cluster`);
     if (!this.#isDue(transfer, now)) return;
     transfer.dueAt = now + ELECTION_TICKS * tickMs;

@@ -2,7 +2,7 @@
 import { messageOf } from "@quorate/base";
 import { unlessAborted } from "../abort.ts";
 import { ReplicaError } from "../errors.ts";
-import type { ChangeError } from "../membership/changes.ts";
+import type { ChangeError } from "../membership/pending-changes.ts";
 
 const MAY_TAKE_EFFECT = "the change may still take effect";
 

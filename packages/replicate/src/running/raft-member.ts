@@ -16,12 +16,12 @@ import type { SizedLog } from "../loop/sized-log.ts";
 import { isEmpty, type RaftOptions, replayLog, startRaft } from "../loop/start-raft.ts";
 import { type Members, newMembers, votersOf } from "../members.ts";
 import { Addresses } from "../membership/addresses.ts";
-import { ChangeGate } from "../membership/change-gate.ts";
-import { Changes } from "../membership/changes.ts";
+import { CallerCheck } from "../membership/caller-check.ts";
+import { LeaderCheck } from "../membership/leader-check.ts";
 import { LeaderTransfers } from "../membership/leader-transfers.ts";
 import { MemberDuties } from "../membership/member-duties.ts";
-import { MembershipBarrier } from "../membership/membership-barrier.ts";
-import { MembershipPolicy } from "../membership/membership-policy.ts";
+import { PendingChanges } from "../membership/pending-changes.ts";
+import { RecentMembers } from "../membership/recent-members.ts";
 import { firstMembersIn, listOf } from "../peers/admission/first-members.ts";
 import { savedFirstMembersOf } from "../peers/peer-store.ts";
 import { PeerView } from "../peers/peer-view.ts";
@@ -78,9 +78,9 @@ export type RaftMemberParts<L extends Loop> = {
 export class RaftMember<L extends Loop = Loop> {
   readonly ended: Promise<ReplicaEnd>;
   readonly node: Node;
-  readonly changes: Changes;
+  readonly changes: PendingChanges;
   readonly reads: LinearizableReads;
-  readonly barrier: MembershipBarrier;
+  readonly recentMembers: RecentMembers;
   readonly transfers: LeaderTransfers;
   readonly peers: PeerView;
   readonly addresses: Addresses;
@@ -88,8 +88,8 @@ export class RaftMember<L extends Loop = Loop> {
   readonly loop: L;
   readonly #options: RaftMemberOptions;
   readonly #parts: RaftMemberParts<L>;
-  readonly #policy: MembershipPolicy;
-  readonly #gate: ChangeGate;
+  readonly #callerCheck: CallerCheck;
+  readonly #leaderCheck: LeaderCheck;
   readonly #duties: MemberDuties;
   readonly #intake = new Intake(
     () => this.loop.allowance ?? Number.POSITIVE_INFINITY,
@@ -112,15 +112,15 @@ export class RaftMember<L extends Loop = Loop> {
     const { id, firstMembers, timeoutMs, origin, tickMs, logger } = options;
     const { host, storage, application, transport } = parts;
     const { now } = host;
-    this.changes = new Changes({
+    this.changes = new PendingChanges({
       now,
       timeoutMs,
       origin,
-      propose: ({ change }) => this.#gate.propose(change),
-      admit: (change, requestedAt) => this.#policy.admit(change, requestedAt),
+      propose: ({ change }) => this.#leaderCheck.propose(change),
+      admit: (change, requestedAt) => this.#callerCheck.admit(change, requestedAt),
     });
     this.reads = new LinearizableReads({ now, timeoutMs, readIndex: (context) => this.#readIndex(context) });
-    this.barrier = new MembershipBarrier({
+    this.recentMembers = new RecentMembers({
       now,
       read: () => this.reads.confirm(),
       onConfirmed: () => this.#guard(() => this.#expire()),
@@ -139,8 +139,8 @@ export class RaftMember<L extends Loop = Loop> {
     this.peers = this.#createPeerView(log);
     this.peers.divergences.outcomes.restartAt(index);
     const transfer = (to: bigint): void => this.node.transferLeadership(to);
-    const view = { members, peers: this.peers, barrier: this.barrier, transfer, now, tickMs };
-    this.#policy = new MembershipPolicy({ ...view, configured: firstMembers, leader: () => this.#leader });
+    const view = { members, peers: this.peers, recentMembers: this.recentMembers, transfer, now, tickMs };
+    this.#callerCheck = new CallerCheck({ ...view, configured: firstMembers, leader: () => this.#leader });
     this.transfers = new LeaderTransfers({ ...view, appliedIndex: () => this.appliedIndex });
     this.node = startRaft({ ...options, limits: host.limits }, restored, log, {
       schedule: (turn) => host.nextTurn(() => this.#guard(turn)),
@@ -152,7 +152,7 @@ export class RaftMember<L extends Loop = Loop> {
         if (error.code === "CommitOutOfRange") this.#fail(error);
       },
     });
-    this.#gate = this.#createGate();
+    this.#leaderCheck = this.#createLeaderCheck();
     this.#duties = new MemberDuties(this, host, tickMs);
     const start = { confState, appliedIndex: index, snapshotIndex: index, snapshot, restoring: this.#restoring };
     this.loop = application.createLoop(this.#loopDeps(log), start);
@@ -219,7 +219,7 @@ export class RaftMember<L extends Loop = Loop> {
   /** Handles a message from the transport. Throws to reject it. */
   receive(message: Message): void {
     if (!this.peers.receive(message)) return;
-    const rest = this.#gate.filter(message);
+    const rest = this.#leaderCheck.filter(message);
     if (rest !== undefined) this.#intake.receive(rest);
   }
 
@@ -249,9 +249,9 @@ export class RaftMember<L extends Loop = Loop> {
     );
   }
 
-  #createGate(): ChangeGate {
+  #createLeaderCheck(): LeaderCheck {
     const { host, transport } = this.#parts;
-    return new ChangeGate({
+    return new LeaderCheck({
       node: this.node,
       members: this.members,
       tickMs: this.#options.tickMs,
@@ -326,7 +326,7 @@ export class RaftMember<L extends Loop = Loop> {
 
   #serveReady(ready: Ready): void {
     if (ready.snapshot !== undefined) this.reads.holdUntil(ready.snapshot.metadata.index);
-    this.#gate.noteReady(ready);
+    this.#leaderCheck.noteReady(ready);
     this.loop.serveReady(ready);
     this.#passHeld();
   }
@@ -381,7 +381,7 @@ export class RaftMember<L extends Loop = Loop> {
     this.peers.tick();
     if (!this.peers.isFounding) this.node.tick();
     if (this.#succession.tick()) this.node.campaign();
-    this.#gate.advance();
+    this.#leaderCheck.advance();
     if (this.loop.takesReady !== false) this.#passHeld();
     this.#duties.tick();
     this.#parts.application.tick?.();

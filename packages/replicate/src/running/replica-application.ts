@@ -189,7 +189,7 @@ export class ReplicaApplication<Result, Command> implements Application<ReadyLoo
         checkConditions(conditions, {
           members,
           records: this.#member().peers.records,
-          confirmMembers: () => this.#member().barrier.confirm(requestedAt),
+          confirmMembers: () => this.#member().recentMembers.confirm(requestedAt),
           commandVersion: this.runner.commandVersion,
           hasLeader: this.#member().leader !== NONE,
           hasWaited: host.now() - requestedAt >= Math.min(ELECTION_TICKS * tickMs, timeoutMs / 2),

@@ -35,12 +35,12 @@ export const REPLICATE_MUTANTS: readonly Mutant[] = [
     expects: "members",
     arena: "replicate",
     firstSeed: 34631,
-    module: "replicate/dist/membership/change-gate.js",
+    module: "replicate/dist/membership/leader-check.js",
     find: "propose(change) {",
     replace: 'propose(change) { return void this.#deps.node.proposeConfChange({ kind: "v1", change });',
     also: [
       {
-        module: "replicate/dist/membership/change-gate.js",
+        module: "replicate/dist/membership/leader-check.js",
         find: "filter(message) {",
         replace: "filter(message) { return message;",
       },

@@ -4,20 +4,20 @@
  * of that by itself. But once a linearizable read has finished, the list has every change from before that read.
  */
 
-export type MembershipBarrierDeps = {
+export type RecentMembersDeps = {
   readonly now: () => number;
   readonly read: () => Promise<void>;
   /** Called after a successful read, so that the waiting decisions need not wait for the next tick. */
   readonly onConfirmed: () => void;
 };
 
-export class MembershipBarrier {
-  readonly #deps: MembershipBarrierDeps;
+export class RecentMembers {
+  readonly #deps: RecentMembersDeps;
   /** When the last successful read began. */
   #confirmedMs = Number.NEGATIVE_INFINITY;
   #isReading = false;
 
-  constructor(deps: MembershipBarrierDeps) {
+  constructor(deps: RecentMembersDeps) {
     this.#deps = deps;
   }
 

@@ -1,7 +1,7 @@
 /**
  * The leader's last check of a membership change, which all requested changes pass on their way into the log.
  *
- * The caller's replica has checked the change too (membership-policy.ts). But two removals that are each safe can
+ * The caller's replica has checked the change too (caller-check.ts). But two removals that are each safe can
  * destroy the quorum together, and only the leader knows their order. The check cannot wait until the entry is applied,
  * because all releases must apply an entry alike.
  *
@@ -31,7 +31,7 @@ const HOLD_TICKS = 3;
 /** No entry from `probeIndex` on had been sent when the change arrived. */
 type Held = { readonly change: ConfChange; readonly probeIndex: number; readonly untilMs: number };
 
-export type ChangeGateDeps = {
+export type LeaderCheckDeps = {
   readonly node: Node;
   readonly members: Members;
   readonly tickMs: number;
@@ -40,14 +40,14 @@ export type ChangeGateDeps = {
   readonly host: Pick<Host, "now" | "nextTurn">;
 };
 
-export class ChangeGate {
-  readonly #deps: ChangeGateDeps;
+export class LeaderCheck {
+  readonly #deps: LeaderCheckDeps;
   /** The changes by their ids, in the order of arrival. */
   readonly #held = new Map<bigint, Held>();
   /** The last entry that raft has handed out. It has sent no later one. */
   #lastIndex = 0;
 
-  constructor(deps: ChangeGateDeps) {
+  constructor(deps: LeaderCheckDeps) {
     this.#deps = deps;
   }
 

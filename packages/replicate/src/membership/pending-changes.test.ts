@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { type ConfChange, ConfChangeType } from "@quorate/proto";
 import { promiseState } from "@quorate/testkit";
-import { Changes } from "./changes.ts";
+import { PendingChanges } from "./pending-changes.ts";
 
 const TIMEOUT_MS = 7_000;
 const RETRY_MS = 500;
@@ -11,10 +11,10 @@ const MAX_PENDING = 64;
 class Harness {
   nowMs = 0;
   readonly proposed: ConfChange[] = [];
-  readonly changes: Changes;
+  readonly changes: PendingChanges;
 
   constructor(origin: Uint8Array = Uint8Array.from([0, 0, 0, 0, 0, 0, 1, 0])) {
-    this.changes = new Changes({
+    this.changes = new PendingChanges({
       now: () => this.nowMs,
       timeoutMs: TIMEOUT_MS,
       origin,
@@ -26,7 +26,7 @@ class Harness {
   }
 }
 
-describe("replicate/changes", () => {
+describe("replicate/pending-changes", () => {
   it("proposes an addition with its URL, and a removal", () => {
     const h = new Harness();
     void h.changes.add(4n, "http://127.0.0.1:9024");

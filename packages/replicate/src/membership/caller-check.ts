@@ -1,6 +1,6 @@
 /**
  * The check of a membership change on the caller's replica: whether it is safe now, which depends on the members that
- * are alive. The leader checks a change again before it appends it (change-gate.ts), and each replica validates it when
+ * are alive. The leader checks a change again before it appends it (leader-check.ts), and each replica validates it when
  * it applies it (members.ts).
  */
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
@@ -8,13 +8,13 @@ import { NONE } from "@quorate/raft";
 import { ELECTION_TICKS } from "../loop/start-raft.ts";
 import { changeProblem, hasQuorum, type Members, urlOf, votersOf } from "../members.ts";
 import type { PeerView } from "../peers/peer-view.ts";
-import type { Admission } from "./changes.ts";
-import type { MembershipBarrier } from "./membership-barrier.ts";
+import type { Admission } from "./pending-changes.ts";
+import type { RecentMembers } from "./recent-members.ts";
 
-export type MembershipPolicyDeps = {
+export type CallerCheckDeps = {
   readonly members: Members;
   readonly peers: Pick<PeerView, "records" | "statusOf" | "liveness">;
-  readonly barrier: Pick<MembershipBarrier, "confirm">;
+  readonly recentMembers: Pick<RecentMembers, "confirm">;
   /** The URLs in the option `members`. */
   readonly configured: ReadonlyMap<bigint, string>;
   readonly leader: () => bigint;
@@ -23,10 +23,10 @@ export type MembershipPolicyDeps = {
   readonly tickMs: number;
 };
 
-export class MembershipPolicy {
-  readonly #deps: MembershipPolicyDeps;
+export class CallerCheck {
+  readonly #deps: CallerCheckDeps;
 
-  constructor(deps: MembershipPolicyDeps) {
+  constructor(deps: CallerCheckDeps) {
     this.#deps = deps;
   }
 
@@ -35,8 +35,8 @@ export class MembershipPolicy {
    * because it may have died just before the request.
    */
   admit(change: ConfChange, requestedMs: number): Admission {
-    const { members, barrier, configured, leader } = this.#deps;
-    if (leader() === NONE || !barrier.confirm(requestedMs)) return { kind: "wait" };
+    const { members, recentMembers, configured, leader } = this.#deps;
+    if (leader() === NONE || !recentMembers.confirm(requestedMs)) return { kind: "wait" };
     // Another member may have moved to the new member's URL through the option `members`. The later check in
     // `changeProblem` would miss that, because it knows only the members' original URLs.
     const url = urlOf(change);

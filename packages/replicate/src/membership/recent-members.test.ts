@@ -24,7 +24,7 @@ async function afterRestart(call: (replica, cluster: Cluster) => Promise<unknown
   return world.until(world.start({ id: 1, members, machine }).then((replica) => call(replica, cluster)));
 }
 
-describe("replicate/membership-barrier", () => {
+describe("replicate/recent-members", () => {
   it("refuses a version that members after the snapshot lack", async () => {
     await assert.rejects(
       afterRestart((replica) => replica.propose(text("new"), { version: 2 })),

@@ -29,7 +29,7 @@ export type Admission =
   | { readonly kind: "wait" }
   | { readonly kind: "refuse"; readonly problem: string };
 
-export type ChangesOptions = {
+export type PendingChangesOptions = {
   readonly now: () => number;
   readonly timeoutMs: number;
   /** 8 random bytes per process, which make change ids unique across members and restarts. */
@@ -39,12 +39,12 @@ export type ChangesOptions = {
   readonly admit?: (change: ConfChange, requestedAt: number) => Admission;
 };
 
-export class Changes {
-  readonly #options: ChangesOptions;
+export class PendingChanges {
+  readonly #options: PendingChangesOptions;
   readonly #waiting = new Map<bigint, Waiter>();
   #nextId: bigint;
 
-  constructor(options: ChangesOptions) {
+  constructor(options: PendingChangesOptions) {
     this.#options = options;
     this.#nextId = new DataView(options.origin.buffer, options.origin.byteOffset, 8).getBigUint64(0) | 1n;
   }
