@@ -122,7 +122,7 @@ class RunningMember implements Member {
     this.storage = storage;
     const { id, cluster, join, snapshotCount } = options;
     const { trace, logger } = deps;
-    const origin = nodeHost.newOrigin();
+    const origin = nodeHost.newRandomId();
     const proposeC = new Channel<ProposeRequest>("proposeC");
     const commitC = new Channel<Commit>("commitC");
     const timeoutMs = REQUEST_TIMEOUT_MS;
@@ -132,7 +132,7 @@ class RunningMember implements Member {
     const settings = { id, firstMembers, isJoining: join, tickMs: TICK_MS, timeoutMs, snapshotCount };
     this.raft = new RaftMember(
       // Storage writes are synchronous here: the example saves one Ready at a time, and then calls `advance`.
-      { ...settings, asyncStorageWrites: false, origin, logger, trace },
+      { ...settings, asyncStorageWrites: false, runId: origin, logger, trace },
       {
         host: nodeHost,
         storage,

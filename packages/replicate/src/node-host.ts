@@ -15,6 +15,6 @@ export const nodeHost: Host = {
     const timer = setInterval(wake, ms);
     return () => clearInterval(timer);
   },
-  newOrigin: () => new Uint8Array(randomBytes(8)),
+  newRandomId: () => new Uint8Array(randomBytes(8)),
   limits: LIMITS,
 };

@@ -139,6 +139,6 @@ export type Host = {
   readonly after: (ms: number, wake: () => void) => Cancel;
   readonly every: (ms: number, wake: () => void) => Cancel;
   /** Returns 8 new random bytes. */
-  readonly newOrigin: () => Uint8Array;
+  readonly newRandomId: () => Uint8Array;
   readonly limits: Limits;
 };

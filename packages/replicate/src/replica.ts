@@ -59,7 +59,7 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
   /** This replica's id in `members`. */
   readonly id: number;
   /**
-   * The URL of each member, by id. An id is a positive integer and is never reused. All initial members must be given
+   * The URL of each member, by id. An id is a positive integer and is never reused. All first members must be given
    * the same list. If a member was added with a different URL, the URL in this list takes precedence.
    */
   readonly members: Readonly<Record<number, string>>;

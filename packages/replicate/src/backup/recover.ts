@@ -55,7 +55,7 @@ export async function recover<Result, Command>(
       await replay(old, runner, host);
       const snapshot = decodeReplicaSnapshot(await runner.snapshot(index, states));
       const highestTerm = Math.max(term, old.restored.hardState.term);
-      return { id: toHex(host.newOrigin()), cluster, index, term: highestTerm, snapshot };
+      return { id: toHex(host.newRandomId()), cluster, index, term: highestTerm, snapshot };
     }),
   );
   if (counts.applied === 0 && counts.rejected > 0)

@@ -13,7 +13,7 @@ import { clusterIdOf, identityOf } from "../identity.ts";
 import { isEmpty } from "../loop/start-raft.ts";
 import { encodeMembers, newMembers } from "../members.ts";
 import type { NewReplica, RestoreOptions } from "../offline.ts";
-import { BOOTSTRAP_TERM } from "../peers/admission/first-members.ts";
+import { FOUNDING_TERM } from "../peers/admission/first-members.ts";
 import { markRestore, restoreMarkOf } from "../peers/peer-store.ts";
 import type { Host, ReplicaStorage, StateStore } from "../ports.ts";
 import type { SnapshotPoint } from "../replica.ts";
@@ -26,7 +26,7 @@ export const NEW_REPLICA_OPTIONS: readonly (keyof NewReplica)[] = ["id", "member
 /** Reads the data to restore from a backup or a surviving replica. A large state is written directly to `states`. */
 type Source = (states: StateStore | undefined) => Promise<BackupHeader & { readonly snapshot: ReplicaSnapshot }>;
 
-export async function restore(options: RestoreOptions, host: Pick<Host, "newOrigin">): Promise<SnapshotPoint> {
+export async function restore(options: RestoreOptions, host: Pick<Host, "newRandomId">): Promise<SnapshotPoint> {
   checkNames("restoreReplica", options, [...NEW_REPLICA_OPTIONS, "backup"]);
   const reader = new BackupReader(options.backup);
   try {
@@ -55,7 +55,7 @@ export function checkNewReplica(options: NewReplica, oldCluster: string | undefi
 
 export function createReplica(
   options: NewReplica,
-  host: Pick<Host, "newOrigin">,
+  host: Pick<Host, "newRandomId">,
   readSource: Source,
 ): Promise<SnapshotPoint> {
   const urls = new Map(membersOf(options.members));
@@ -63,11 +63,11 @@ export function createReplica(
   return withStorage(options.storage(identityOf(options)), async (storage) => {
     if (!isEmpty(storage.restored)) throw bad(`the new storage of replica ${options.id} is not empty`);
     const earlier = restoreMarkOf(storage.restored) ?? "";
-    const disk = toHex(host.newOrigin());
-    await markRestore(storage, disk, earlier);
+    const storageId = toHex(host.newRandomId());
+    await markRestore(storage, storageId, earlier);
     const source = await readSource(storage.states);
     const { index } = source;
-    const term = Math.max(source.term, BOOTSTRAP_TERM) + 1;
+    const term = Math.max(source.term, FOUNDING_TERM) + 1;
     const position = `${term}/${index}`;
     // An interrupted restore may have left a snapshot file, which could become valid when this restore finishes. So
     // continue only if the new snapshot has the same term and index, and therefore overwrites that file.
@@ -78,7 +78,7 @@ export function createReplica(
       members: encodeMembers({ ...newMembers(), urls }),
       restoreId: `${source.id}/${voters.join()}`,
     });
-    await markRestore(storage, disk, position);
+    await markRestore(storage, storageId, position);
     const metadata = newSnapshotMetadata({ index, term, confState: newConfState({ voters }) });
     await storage.saveSnapshot(newSnapshot({ metadata, data }));
     await storage.save(newHardState({ term, commit: index }), [], true);

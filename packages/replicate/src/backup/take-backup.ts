@@ -29,7 +29,7 @@ export async function* takeBackup(source: BackupSource): AsyncGenerator<Uint8Arr
   if (diverged.length > 0)
     logger?.warn(`this backup may have a wrong state: its replica has diverged from member ${diverged.join(", ")}`);
   const parts = decodeReplicaSnapshot(data ?? EMPTY_BYTES);
-  const id = toHex(host.newOrigin());
+  const id = toHex(host.newRandomId());
   const term = member.status()?.hardState.term ?? metadata.term;
   const state = parts.state === undefined ? readSavedState(saved, index) : oneChunk(parts.state);
   try {

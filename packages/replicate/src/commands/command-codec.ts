@@ -1,7 +1,7 @@
 /**
  * A command as the log stores it. All numbers are big endian.
  *
- *   | origin u64 | sequence u64 | sequence minus the oldest pending one, u32 | [conditions] | command |
+ *   | runId u64 | sequence u64 | sequence minus the oldest pending one, u32 | [conditions] | command |
  *   conditions, if the top bit of the sequence is set: | version u32 | length u16 | id, UTF-8 |
  */
 import { bigFromHalves, type Slab } from "@quorate/base";
@@ -28,11 +28,11 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** Encodes a command for the log. The result is allocated from `slab`. */
 export function encodeCommand({ id, conditions, command }: LoggedCommand, slab: Slab): Uint8Array {
-  const { origin, sequence, oldest } = id;
+  const { runId, sequence, oldest } = id;
   const name = conditions && encoder.encode(conditions.id);
   const start = name === undefined ? HEAD_BYTES : HEAD_BYTES + CONDITIONS_BYTES + name.length;
   const data = slab.allocate(start + command.length);
-  head.setBigUint64(0, origin);
+  head.setBigUint64(0, runId);
   head.setUint32(8, Math.floor(sequence / 2 ** 32) + (name === undefined ? 0 : HAS_CONDITIONS));
   head.setUint32(12, sequence);
   head.setUint32(16, sequence - oldest);
@@ -52,7 +52,7 @@ export function decodeCommand(data: Uint8Array): LoggedCommand {
   if (data.length < HEAD_BYTES) throw new RangeError("the entry is too short for a command");
   const high = uint32At(data, 8);
   const sequence = (high % HAS_CONDITIONS) * 2 ** 32 + uint32At(data, 12);
-  const id = { origin: originOf(data), sequence, oldest: sequence - uint32At(data, 16) };
+  const id = { runId: runIdOf(data), sequence, oldest: sequence - uint32At(data, 16) };
   if (high < HAS_CONDITIONS) return { id, conditions: undefined, command: data.subarray(HEAD_BYTES) };
   const view = new DataView(data.buffer, data.byteOffset, data.byteLength);
   const nameStart = HEAD_BYTES + CONDITIONS_BYTES;
@@ -66,12 +66,12 @@ function uint32At(data: Uint8Array, at: number): number {
   return ((data[at]! << 24) | (data[at + 1]! << 16) | (data[at + 2]! << 8) | data[at + 3]!) >>> 0;
 }
 
-/** Caches the last decoded origin (the proposer's id), because consecutive commands usually have the same proposer. */
-let lastOrigin = { high: 0, low: 0, value: 0n };
+/** Caches the last decoded runId (the proposer's id), because consecutive commands usually have the same proposer. */
+let lastRunId = { high: 0, low: 0, value: 0n };
 
-function originOf(data: Uint8Array): bigint {
+function runIdOf(data: Uint8Array): bigint {
   const high = uint32At(data, 0);
   const low = uint32At(data, 4);
-  if (high !== lastOrigin.high || low !== lastOrigin.low) lastOrigin = { high, low, value: bigFromHalves(high, low) };
-  return lastOrigin.value;
+  if (high !== lastRunId.high || low !== lastRunId.low) lastRunId = { high, low, value: bigFromHalves(high, low) };
+  return lastRunId.value;
 }

@@ -56,8 +56,8 @@ export class Receipts {
   #settle(follower: bigint): void {
     const { term = 0, data } = this.#arrived.get(follower) ?? {};
     if (term === 0 || data === undefined) return;
-    const { origin, sequence } = decodeCommand(data).id;
-    this.#receipts.set(follower, { term, origin: `${origin}`, sequence });
+    const { runId, sequence } = decodeCommand(data).id;
+    this.#receipts.set(follower, { term, origin: `${runId}`, sequence });
     this.#arrived.delete(follower);
   }
 }

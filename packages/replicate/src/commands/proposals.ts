@@ -60,7 +60,7 @@ type Waiter<Result> = Pick<Request, "term" | "hasSignal"> & {
 };
 
 export type ProposalsOptions = {
-  readonly origin: bigint;
+  readonly runId: bigint;
   readonly host: Pick<Host, "now" | "nextTurn" | "limits">;
   readonly tickMs: number;
   readonly timeoutMs: number;
@@ -123,9 +123,9 @@ export class Proposals<Result> {
   }
 
   /** Called for every committed command, whoever proposed it. `outcome` is undefined for a duplicate. */
-  applied({ origin, sequence }: CommandId, outcome: Outcome<Result> | undefined): void {
+  applied({ runId, sequence }: CommandId, outcome: Outcome<Result> | undefined): void {
     this.#appliedInSlice++;
-    if (origin !== this.#options.origin) return;
+    if (runId !== this.#options.runId) return;
     const nowMs = this.#options.host.now();
     const flight = this.#flights.land(sequence, nowMs);
     if (flight !== undefined) {
@@ -158,7 +158,7 @@ export class Proposals<Result> {
   follow(leader: Leader | undefined): void {
     this.#leader = leader;
     const receipt = leader?.receipt;
-    if (receipt?.term === this.#term && receipt.origin === `${this.#options.origin}`)
+    if (receipt?.term === this.#term && receipt.origin === `${this.#options.runId}`)
       this.#flights.confirm(receipt.sequence);
     this.#resumePostponed();
     this.#sendDue(this.#options.host.now());
@@ -186,10 +186,10 @@ export class Proposals<Result> {
   }
 
   #add(sequence: number, request: Request, resolve: (result: Result) => void, reject: (error: unknown) => void): void {
-    const { origin, host } = this.#options;
+    const { runId, host } = this.#options;
     const { command, conditions, term, hasSignal } = request;
     const oldest = this.#waiting.oldest?.sequence ?? sequence;
-    const data = encodeCommand({ id: { origin, sequence, oldest }, conditions, command }, this.#blocks);
+    const data = encodeCommand({ id: { runId, sequence, oldest }, conditions, command }, this.#blocks);
     const requestedAt = host.now();
     this.#waitingBytes += data.length;
     this.#waiting.add(sequence, {

@@ -5,12 +5,8 @@ import { decodeCommand, encodeCommand } from "./command-codec.ts";
 import { Sessions } from "./sessions.ts";
 
 describe("replicate/sessions", () => {
-  const command = (
-    sequence: number,
-    oldest = 1,
-    origin = 7n,
-  ): { origin: bigint; sequence: number; oldest: number } => ({
-    origin,
+  const command = (sequence: number, oldest = 1, runId = 7n): { runId: bigint; sequence: number; oldest: number } => ({
+    runId,
     sequence,
     oldest,
   });
@@ -42,12 +38,12 @@ describe("replicate/sessions", () => {
 
   it("evicts the least recently used session", () => {
     const sessions = new Sessions();
-    for (let origin = 0n; origin < 5_000n; origin++) sessions.admit(command(1, 1, origin));
+    for (let runId = 0n; runId < 5_000n; runId++) sessions.admit(command(1, 1, runId));
     assert.equal(sessions.list().length, 1_024);
   });
 
   it("identifies a command from its log entry", () => {
-    const id = { origin: 2n ** 64n - 2n, sequence: 2 ** 40, oldest: 2 ** 40 - 2 ** 20 };
+    const id = { runId: 2n ** 64n - 2n, sequence: 2 ** 40, oldest: 2 ** 40 - 2 ** 20 };
     for (const conditions of [undefined, { id: "\ufeffjob-\u00e9", version: 0 }, { id: "", version: 7 }]) {
       const command = { id, conditions, command: Uint8Array.of(1, 2) };
       assert.deepEqual(decodeCommand(encodeCommand(command, new Slab(64))), command);

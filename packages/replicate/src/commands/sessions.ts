@@ -8,7 +8,7 @@ import { LIMITS } from "../limits.ts";
 /** Identifies a command across retries. */
 export type CommandId = {
   /** Identifies the proposing replica; random for each start. */
-  readonly origin: bigint;
+  readonly runId: bigint;
   /** The command's number among the commands that the proposing replica has proposed since its start. */
   readonly sequence: number;
   /** The sequence number of that replica's oldest pending command. Earlier commands are never proposed again. */
@@ -16,7 +16,7 @@ export type CommandId = {
 };
 
 type Session = {
-  readonly origin: bigint;
+  readonly runId: bigint;
   oldest: number;
   /** All commands from `oldest` up to this one, exclusive, are applied. Commands usually arrive in order. */
   next: number;
@@ -36,9 +36,9 @@ export class Sessions {
   }
 
   /** Returns true the first time that it sees a command. */
-  admit({ origin, sequence, oldest }: CommandId): boolean {
+  admit({ runId, sequence, oldest }: CommandId): boolean {
     // Skip the lookup if the previous command came from the same replica, as it usually has.
-    const session = this.#last?.origin === origin ? this.#last : this.#find(origin, oldest);
+    const session = this.#last?.runId === runId ? this.#last : this.#find(runId, oldest);
     if (sequence < session.next || session.early.has(sequence)) return false;
     if (sequence === session.next) session.next++;
     else session.early.add(sequence);
@@ -48,9 +48,9 @@ export class Sessions {
 
   /** Returns the sessions as JSON data, for a snapshot. */
   list(): unknown[] {
-    return [...this.#sessions.values()].map(({ origin, oldest, next, early }) => {
+    return [...this.#sessions.values()].map(({ runId, oldest, next, early }) => {
       const inOrder = Array.from({ length: next - oldest }, (_, i) => oldest + i);
-      return [`${origin}`, oldest, ...inOrder, ...early];
+      return [`${runId}`, oldest, ...inOrder, ...early];
     });
   }
 
@@ -58,17 +58,17 @@ export class Sessions {
   replace(list: readonly unknown[]): void {
     this.#sessions.clear();
     this.#last = undefined;
-    for (const [origin, oldest, ...applied] of list as [string, number, ...number[]][]) {
-      this.#sessions.set(BigInt(origin), { origin: BigInt(origin), oldest, next: oldest, early: new Set(applied) });
+    for (const [runId, oldest, ...applied] of list as [string, number, ...number[]][]) {
+      this.#sessions.set(BigInt(runId), { runId: BigInt(runId), oldest, next: oldest, early: new Set(applied) });
     }
   }
 
   /** Finds or creates a session, and marks it as most recently used. */
-  #find(origin: bigint, oldest: number): Session {
-    const session = this.#sessions.get(origin) ?? { origin, oldest, next: oldest, early: new Set() };
-    this.#sessions.delete(origin);
-    this.#sessions.set(origin, session);
-    const [first = origin] = this.#sessions.keys();
+  #find(runId: bigint, oldest: number): Session {
+    const session = this.#sessions.get(runId) ?? { runId, oldest, next: oldest, early: new Set() };
+    this.#sessions.delete(runId);
+    this.#sessions.set(runId, session);
+    const [first = runId] = this.#sessions.keys();
     if (this.#sessions.size > this.#limit) this.#sessions.delete(first);
     this.#last = session;
     return session;

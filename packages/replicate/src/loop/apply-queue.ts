@@ -99,7 +99,7 @@ export class ApplyQueue {
         respond(batch.responses);
       }
       // Yield when the time is up, but never before a membership change. The log begins with one such change for each
-      // initial member, and a replica that had applied only some of them would refuse the other members.
+      // first member, and a replica that had applied only some of them would refuse the other members.
       const next = this.#batches[0]?.entries[this.#position];
       if (host.now() >= startMs + SLICE_MS && next?.type === EntryType.EntryNormal) break;
     }

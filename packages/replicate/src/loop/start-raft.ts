@@ -13,12 +13,12 @@ const HEARTBEAT_TICKS = 1;
 
 export type RaftOptions = {
   readonly id: bigint;
-  /** The initial members of a new cluster; for a joining member, the peers that it may contact. */
+  /** The first members of a new cluster; for a joining member, the peers that it may contact. */
   readonly firstMembers: ReadonlyMap<bigint, string>;
   /** The member was added to a running cluster, and gets its configuration from the leader. */
   readonly isJoining: boolean;
   /** 8 random bytes that are new at each start, so that requests from before a restart cannot be taken for new ones. */
-  readonly origin: Uint8Array;
+  readonly runId: Uint8Array;
   /** Set this to false if the Ready loop saves each Ready itself and then calls `advance`. Default: true. */
   readonly asyncStorageWrites?: boolean;
   readonly logger: Logger;
@@ -51,7 +51,7 @@ export function startRaft(
   log: MemoryStorage,
   deps: NodeDeps,
 ): Node {
-  const { id, firstMembers, isJoining, origin, logger, trace, limits } = options;
+  const { id, firstMembers, isJoining, runId, logger, trace, limits } = options;
   const config: Config = {
     id,
     electionTick: ELECTION_TICKS,
@@ -70,7 +70,7 @@ export function startRaft(
     maxProbeBytes: limits.probeBytes,
     logger,
     trace,
-    random: new Prng(`${id}:${origin.join()}`),
+    random: new Prng(`${id}:${runId.join()}`),
   };
   if (!isEmpty(restored) || isJoining) return restartNode(config, deps);
   const peers = [...firstMembers].map(([peer, url]) => ({ id: peer, context: new TextEncoder().encode(url) }));

@@ -13,11 +13,11 @@ class Harness {
   readonly proposed: ConfChange[] = [];
   readonly changes: PendingChanges;
 
-  constructor(origin: Uint8Array = Uint8Array.from([0, 0, 0, 0, 0, 0, 1, 0])) {
+  constructor(runId: Uint8Array = Uint8Array.from([0, 0, 0, 0, 0, 0, 1, 0])) {
     this.changes = new PendingChanges({
       now: () => this.nowMs,
       timeoutMs: TIMEOUT_MS,
-      origin,
+      runId,
       propose: (change) => {
         assert.equal(change.kind, "v1");
         this.proposed.push(change.change as ConfChange);
@@ -112,7 +112,7 @@ describe("replicate/pending-changes", () => {
     await settled;
   });
 
-  it("never uses the id 0, which bootstrap entries carry, nor an id twice, even when ids wrap around", () => {
+  it("never uses the id 0, which founding entries carry, nor an id twice, even when ids wrap around", () => {
     for (const byte of [0, 0xff]) {
       const h = new Harness(new Uint8Array(8).fill(byte));
       for (let i = 0; i < 10; i++) void h.changes.remove(1n).catch(() => undefined);

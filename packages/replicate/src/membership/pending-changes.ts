@@ -33,7 +33,7 @@ export type PendingChangesOptions = {
   readonly now: () => number;
   readonly timeoutMs: number;
   /** 8 random bytes per process, which make change ids unique across members and restarts. */
-  readonly origin: Uint8Array;
+  readonly runId: Uint8Array;
   readonly propose: (change: ConfChangeAny & { readonly kind: "v1" }) => void;
   /** Decides whether the change is safe. Called before each attempt to propose it. */
   readonly admit?: (change: ConfChange, requestedAt: number) => Admission;
@@ -46,7 +46,7 @@ export class PendingChanges {
 
   constructor(options: PendingChangesOptions) {
     this.#options = options;
-    this.#nextId = new DataView(options.origin.buffer, options.origin.byteOffset, 8).getBigUint64(0) | 1n;
+    this.#nextId = new DataView(options.runId.buffer, options.runId.byteOffset, 8).getBigUint64(0) | 1n;
   }
 
   /** Resolves once the addition is applied on this member. */

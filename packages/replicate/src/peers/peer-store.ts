@@ -42,8 +42,8 @@ export function lastRunOf(restored: Restored): { readonly usesCodec: boolean; re
  * Records in the storage that a restore is in progress. It also sets `startedEmpty`. If a peer remembers an earlier
  * storage of this replica, that peer will then treat the replica as wiped and refuse it.
  */
-export async function markRestore(storage: ReplicaStorage, disk: string, restoreMark: string): Promise<void> {
-  const stored: Stored = { disk, startedEmpty: true, peers: [], differences: [], restoreMark };
+export async function markRestore(storage: ReplicaStorage, storageId: string, restoreMark: string): Promise<void> {
+  const stored: Stored = { disk: storageId, startedEmpty: true, peers: [], differences: [], restoreMark };
   await storage.savePeerInfo?.(toJson(stored));
 }
 
@@ -55,7 +55,8 @@ type PeerStoreDeps = {
 };
 
 export class PeerStore {
-  readonly disk: string;
+  /** It is stored and sent as `disk`. */
+  readonly storageId: string;
   readonly startedEmpty: boolean;
   /** The storage was written by release 0.1.1, and this is the first start since the upgrade. */
   readonly isUpgraded: boolean;
@@ -80,7 +81,7 @@ export class PeerStore {
     this.#usesCodec = usesCodec;
     this.#onSaved = onSaved;
     this.#onFailed = onFailed;
-    this.disk = stored?.disk ?? run;
+    this.storageId = stored?.disk ?? run;
     this.startedEmpty = stored?.startedEmpty ?? isEmpty(restored);
     this.isUpgraded = this.isPersistent && stored === undefined && !this.startedEmpty;
     this.peers = new Map(stored?.peers.map(([id, record]) => [BigInt(id), record]));
@@ -117,7 +118,7 @@ export class PeerStore {
   async #saveChanges(): Promise<void> {
     while (this.#hasChanged) {
       this.#hasChanged = false;
-      const { disk, startedEmpty } = this;
+      const { storageId: disk, startedEmpty } = this;
       const stored: Stored = {
         disk,
         startedEmpty,

@@ -18,11 +18,11 @@ async function failuresAtRestart(typeOfUnapplied: EntryType): Promise<unknown[]>
   await (await open(undefined as never)).save(newHardState({ term: 2, commit: 1 }), entries, true);
   const storage = await open(undefined as never);
   const log = replayLog(storage.restored);
-  const origin = new Uint8Array(8);
+  const runId = new Uint8Array(8);
   const members = { ...newMembers(), urls: new Map([1n, 2n].map((id) => [id, `http://a:${id}`])) };
   const failures: unknown[] = [];
   const view = new PeerView({
-    ...{ id: 1n, origin, version: 0, acceptsStreams: false, isFounding: false, storage, log, logger: silentLogger },
+    ...{ id: 1n, runId, version: 0, acceptsStreams: false, isFounding: false, storage, log, logger: silentLogger },
     lineage: {},
     members: () => members,
     appliedIndex: () => 1,
@@ -33,7 +33,7 @@ async function failuresAtRestart(typeOfUnapplied: EntryType): Promise<unknown[]>
   const report = formatProgressReport({ ...new PeerAckTracker(log).reportOn(1n), ledCommit: 3, lastIndex: 3 });
   const sender = { run: "b", disk: "b", startedEmpty: true, isDurable: true, isFounding: false, acceptsStreams: false };
   const progress = { version: 0, applied: 3, records: [], silentMs: [], compared: 0 };
-  view.receive(statusMessage(2n, 1n, { ...sender, ...progress, startCheck: { run: toHex(origin), report } }));
+  view.receive(statusMessage(2n, 1n, { ...sender, ...progress, startCheck: { run: toHex(runId), report } }));
   return failures;
 }
 

@@ -25,7 +25,7 @@ import { isFromLegacy, type PeerStatus, type StartCheck, statusIn, statusMessage
 
 export type PeerViewDeps = {
   readonly id: bigint;
-  readonly origin: Uint8Array;
+  readonly runId: Uint8Array;
   readonly version: number;
   readonly usesCodec: boolean;
   readonly acceptsStreams: boolean;
@@ -77,7 +77,7 @@ export class PeerView {
   constructor(deps: PeerViewDeps) {
     this.#deps = deps;
     this.#lineage = new Lineage(deps.lineage, deps.isFounding, (list) => this.#store.saveFirstMembers(list));
-    this.#run = toHex(deps.origin);
+    this.#run = toHex(deps.runId);
     this.#store = new PeerStore(deps, this.#run, () => this.#sendDue());
     this.#acks = new PeerAckTracker(deps.log);
     this.#startCommit = deps.storage.restored.hardState.commit;
@@ -92,14 +92,14 @@ export class PeerView {
       members: deps.members,
       appliedIndex: deps.appliedIndex,
       run: this.#run,
-      storage: this.#store,
+      storage: { disk: this.#store.storageId, startedEmpty: this.#store.startedEmpty },
       lineage: this.#lineage,
       statusOf: (id) => this.statusOf(id),
       recordOf: (id) => this.records.of(id),
     };
   }
 
-  /** True until peers have accepted this new replica as an initial member. Until then, raft must save nothing. */
+  /** True until peers have accepted this new replica as a first member. Until then, raft must save nothing. */
   get isFounding(): boolean {
     return this.#lineage.isFounding;
   }
@@ -263,11 +263,11 @@ export class PeerView {
 
   #statusFor(id: bigint, { status, startCheck }: Peer): PeerStatus {
     const { version, acceptsStreams, log, appliedIndex } = this.#deps;
-    const { disk, startedEmpty, isPersistent } = this.#store;
+    const { storageId, startedEmpty, isPersistent } = this.#store;
     return {
       ...this.#lineage.own,
       run: this.#run,
-      disk,
+      disk: storageId,
       startedEmpty,
       isDurable: isPersistent || log.lastIndex() > 0,
       isFounding: this.isFounding,

@@ -53,13 +53,13 @@ export class Records {
   learn(id: bigint, { disk, isDurable, isBlank, version, records }: PeerStatus): void {
     // A peer that has lost its records has a new id for the same storage. The first id stays, so that the peer can see
     // its loss in our status, and so that its old records can be put back.
-    const firstDisk = this.of(id)?.disk || disk;
+    const firstStorageId = this.of(id)?.disk || disk;
     // A peer without data or a vote has nothing to lose, so it may still come back with another storage.
     const isBound = !isBlank || this.of(id)?.disk !== undefined || votersOf(this.#deps.members()).includes(id);
-    this.#record(id, { disk: isDurable && isBound ? firstDisk : undefined, version, isLegacy: false });
+    this.#record(id, { disk: isDurable && isBound ? firstStorageId : undefined, version, isLegacy: false });
     this.#checkOwn(records);
     for (const [other, record] of records) {
-      if (firstDisk !== disk && isGuess(record)) continue;
+      if (firstStorageId !== disk && isGuess(record)) continue;
       const known = this.of(BigInt(other));
       if (known?.disk === undefined && (known === undefined || record.disk !== undefined))
         this.#record(BigInt(other), record);
@@ -82,7 +82,7 @@ export class Records {
   /** A storage that has lost its records looks like one of release 0.1.1, until a peer knows it by an earlier id. */
   #checkOwn(records: PeerStatus["records"]): void {
     const disk = records.find(([id]) => id === `${this.#deps.id}`)?.[1].disk;
-    if (!disk || disk === this.#store.disk) return;
+    if (!disk || disk === this.#store.storageId) return;
     this.#presumesLegacy = false;
     this.#dropGuesses([...this.#store.peers.keys()].filter((id) => !records.some(([other]) => other === `${id}`)));
   }

@@ -58,7 +58,7 @@ export type PeerStatus = LineageStatus & {
    * empty. Such a sender would restart empty and with a new id, which its peers would mistake for a wipe.
    */
   readonly isDurable: boolean;
-  /** The sender is bootstrapping: it is about to write the first entries of a new cluster. */
+  /** The sender is founding: it is about to write the first entries of a new cluster. */
   readonly isFounding: boolean;
   readonly version: number;
   readonly applied: number;

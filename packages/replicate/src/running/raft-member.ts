@@ -109,13 +109,13 @@ export class RaftMember<L extends Loop = Loop> {
     this.ended = new Promise((resolve) => {
       this.#resolveEnded = resolve;
     });
-    const { id, firstMembers, timeoutMs, origin, tickMs, logger } = options;
+    const { id, firstMembers, timeoutMs, runId, tickMs, logger } = options;
     const { host, storage, application, transport } = parts;
     const { now } = host;
     this.changes = new PendingChanges({
       now,
       timeoutMs,
-      origin,
+      runId,
       propose: ({ change }) => this.#leaderCheck.propose(change),
       admit: (change, requestedAt) => this.#callerCheck.admit(change, requestedAt),
     });
@@ -262,20 +262,20 @@ export class RaftMember<L extends Loop = Loop> {
   }
 
   #createPeerView(log: SizedLog): PeerView {
-    const { id, origin, firstMembers, isJoining, logger } = this.#options;
+    const { id, runId, firstMembers, isJoining, logger } = this.#options;
     const { storage, transport, application, host } = this.#parts;
-    const bootstraps = isEmpty(storage.restored) && !isJoining;
-    const isBlank = log.lastIndex() === 0 && !bootstraps;
+    const founds = isEmpty(storage.restored) && !isJoining;
+    const isBlank = log.lastIndex() === 0 && !founds;
     const stored = isBlank ? undefined : (firstMembersIn(log) ?? savedFirstMembersOf(storage.restored));
-    const began = bootstraps ? listOf(firstMembers.keys()) : stored;
+    const began = founds ? listOf(firstMembers.keys()) : stored;
     return new PeerView({
       id,
-      origin,
+      runId,
       version: application.version ?? 0,
       usesCodec: application.usesCodec ?? false,
       configured: [...firstMembers.keys()],
       acceptsStreams: storage.states !== undefined && transport.sendSnapshot !== undefined,
-      isFounding: bootstraps && firstMembers.size > 1,
+      isFounding: founds && firstMembers.size > 1,
       lineage: { restoreId: application.restoreId?.(), firstMembers: began, isBlank },
       storage,
       log,
@@ -289,7 +289,7 @@ export class RaftMember<L extends Loop = Loop> {
   }
 
   #loopDeps(log: SizedLog): Omit<ReadyLoopDeps, "publish"> {
-    const { id, snapshotCount, catchUpEntries, origin, logger, trace } = this.#options;
+    const { id, snapshotCount, catchUpEntries, runId, logger, trace } = this.#options;
     const { storage, transport, application } = this.#parts;
     return {
       memberId: id,
@@ -311,7 +311,7 @@ export class RaftMember<L extends Loop = Loop> {
       ...(catchUpEntries === undefined ? {} : { catchUpEntries }),
       getSnapshot: (index) => application.getSnapshot(index),
       recover: (data, index) => this.#recover(data, index),
-      onReadState: (context, at) => this.reads.confirmed(readNumberOf(context, origin), at),
+      onReadState: (context, at) => this.reads.confirmed(readNumberOf(context, runId), at),
       onApplied: (applied) => this.reads.applied(applied),
       onLeader: (leader) => this.#leaderChanged(leader),
       onConfChange: (change, problem) => this.changes.applied(change, problem),
@@ -406,7 +406,7 @@ export class RaftMember<L extends Loop = Loop> {
   }
 
   #readIndex(number: number): void {
-    ignoringRefusal(() => this.node.readIndex(encodeReadContext(this.#options.origin, number)));
+    ignoringRefusal(() => this.node.readIndex(encodeReadContext(this.#options.runId, number)));
   }
 
   /** Transfers leadership, then stops pending requests and raft, then the transport, and last the storage. */

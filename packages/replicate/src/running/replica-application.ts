@@ -42,7 +42,7 @@ export type ReplicaParts = {
 type LeaderTask = (term: number, signal: AbortSignal) => unknown;
 
 type Wiring = {
-  readonly origin: Uint8Array;
+  readonly runId: Uint8Array;
   readonly tickMs: number;
   readonly timeoutMs: number;
   /** The member is built after its application, so this must not be called before the member's constructor returns. */
@@ -169,11 +169,11 @@ export class ReplicaApplication<Result, Command> implements Application<ReadyLoo
     return new Promise((done) => this.#parts.host.nextTurn(done));
   }
 
-  #createProposals({ origin, tickMs, timeoutMs }: Wiring): Proposals<Result> {
+  #createProposals({ runId, tickMs, timeoutMs }: Wiring): Proposals<Result> {
     const { host } = this.#parts;
     const { members } = this;
     return new Proposals({
-      origin: new DataView(origin.buffer, origin.byteOffset).getBigUint64(0),
+      runId: new DataView(runId.buffer, runId.byteOffset).getBigUint64(0),
       host,
       tickMs,
       timeoutMs,

@@ -47,12 +47,12 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
     const snapshotEvery = options.snapshotEvery ?? parts.host.limits.snapshotEntries;
     const timeoutMs = options.timeoutMs ?? DEFAULTS.timeoutMs;
     const tickMs = options.heartbeatMs ?? DEFAULTS.heartbeatMs;
-    const origin = parts.host.newOrigin();
+    const runId = parts.host.newRandomId();
     this.#options = options;
     this.#parts = parts;
     this.#timeoutMs = timeoutMs;
     this.#application = new ReplicaApplication(options, parts, {
-      origin,
+      runId,
       tickMs,
       timeoutMs,
       member: () => this.member,
@@ -69,7 +69,7 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
         timeoutMs,
         snapshotCount: snapshotEvery,
         catchUpEntries: Math.ceil(snapshotEvery / 2),
-        origin,
+        runId,
         logger: options.logger ?? silentLogger,
         trace: silentTrace,
       },

@@ -237,7 +237,7 @@ export class World {
       nextTurn: (wake) => void turns.push(wake),
       after: (ms, wake) => add(ms, undefined, wake),
       every: (ms, wake) => add(ms, ms, wake),
-      newOrigin: () => Uint8Array.from({ length: 8 }, () => this.#prng.below(256)),
+      newRandomId: () => Uint8Array.from({ length: 8 }, () => this.#prng.below(256)),
       limits: this.limits,
     };
   }

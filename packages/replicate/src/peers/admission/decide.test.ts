@@ -134,7 +134,7 @@ function viewOf(self: Started, knows: string | undefined, note: (what: string, d
   const savePeerInfo = async (data: Uint8Array): Promise<void> => note("saved", JSON.stringify(fromJson(data)));
   const members = membersOf(self);
   return new PeerView({
-    ...{ id: 1n, origin: RUN_ID, version: 0, usesCodec: false, acceptsStreams: false, configured: [], isFounding },
+    ...{ id: 1n, runId: RUN_ID, version: 0, usesCodec: false, acceptsStreams: false, configured: [], isFounding },
     lineage: { restoreId, firstMembers, isBlank },
     storage: { restored: { isNew: false, peerInfo, hardState: newHardState() }, savePeerInfo },
     log: self.sizedLog,

@@ -35,7 +35,7 @@
 import { type Message, MessageType } from "@quorate/proto";
 import { type Members, votersOf } from "../../members.ts";
 import type { PeerRecord, PeerStatus, StartCheck } from "../status.ts";
-import { BOOTSTRAP_TERM, contradictsFirstMembers, isBootstrapEntry } from "./first-members.ts";
+import { contradictsFirstMembers, FOUNDING_TERM, isFoundingEntry } from "./first-members.ts";
 import type { LineageStatus } from "./lineage.ts";
 import { isWiped, type LogHolder, mayHaveOtherVoters, missingFromLog } from "./lost-data.ts";
 
@@ -140,7 +140,7 @@ function cannotFollow(self: Self, sender: PeerStatus | undefined, message: Messa
   const { log } = self;
   if (contradictsFirstMembers(message, log)) return true;
   const isFromOtherLeader = FROM_LEADER.includes(message.type) && hasOtherFirstMembers(self, sender);
-  return isFromOtherLeader && isBootstrapEntry(log, log.lastIndex());
+  return isFromOtherLeader && isFoundingEntry(log, log.lastIndex());
 }
 
 /**
@@ -152,7 +152,7 @@ function isStrangerToOnlyVoter(self: Self, message: Message): boolean {
   if (fitsMembers(members(), message)) return false;
   if (votersOf(members()).join() !== `${id}` || mayHaveOtherVoters(self)) return false;
   // A log that ends within the list of first members may lack the rest of that list.
-  return lineage.own.firstMembers === `${id}` || log.term(appliedIndex()) > BOOTSTRAP_TERM;
+  return lineage.own.firstMembers === `${id}` || log.term(appliedIndex()) > FOUNDING_TERM;
 }
 
 /** Returns true if the sender is or was a member, and does not act as a leader although it is a learner. */
@@ -174,7 +174,7 @@ export function checkPeerStart(
   if (status.applied === 0 && !self.lineage.isFounding && self.appliedIndex() === 0) return "wait";
   if (!status.isFounding || votersOf(self.members()).includes(id)) return "passed";
   // The peer may be one of the first members that this replica has not applied yet.
-  return isBootstrapEntry(self.log, self.appliedIndex() + 1) ? "wait" : "mustJoin";
+  return isFoundingEntry(self.log, self.appliedIndex() + 1) ? "wait" : "mustJoin";
 }
 
 export function isOfOtherFounding(self: Self, peer: PeerStatus): boolean {

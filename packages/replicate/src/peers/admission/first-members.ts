@@ -1,13 +1,13 @@
 /**
- * Checks that replicas were bootstrapped with the same initial members. Each initial member writes the member list as
+ * Checks that replicas were founded with the same first members. Each first member writes the member list as
  * the first entries of its log, in term 1, and treats those entries as committed. Raft never replaces committed
  * entries, so a replica that wrote a different list can never follow the others.
  */
 import { type Message, MessageType } from "@quorate/proto";
 import { confChangeOfEntry, type MemoryStorage } from "@quorate/raft";
 
-/** The term of the entries that list the initial members. No leader is elected in it. */
-export const BOOTSTRAP_TERM = 1;
+/** The term of the entries that list the first members. No leader is elected in it. */
+export const FOUNDING_TERM = 1;
 
 /** The sorted ids, as one string. */
 export function listOf(ids: Iterable<bigint>): string {
@@ -15,13 +15,13 @@ export function listOf(ids: Iterable<bigint>): string {
 }
 
 /**
- * Returns the initial members, formatted by `listOf`. Returns undefined if the log no longer has its first entries, or
+ * Returns the first members, formatted by `listOf`. Returns undefined if the log no longer has its first entries, or
  * if it has no later entry. A crash or a small message may then have cut the list short.
  */
 export function firstMembersIn(log: MemoryStorage): string | undefined {
   const ids: bigint[] = [];
   let index = 1;
-  for (; isBootstrapEntry(log, index); index++) {
+  for (; isFoundingEntry(log, index); index++) {
     const [entry] = log.entries(index, index + 1, Number.POSITIVE_INFINITY);
     const change = entry && confChangeOfEntry(entry);
     if (change?.kind === "v1") ids.push(change.change.nodeId);
@@ -31,12 +31,12 @@ export function firstMembersIn(log: MemoryStorage): string | undefined {
 
 /**
  * Returns true if an append shows that the leader's cluster began with fewer members than this replica assumed. The
- * evidence is an index at which this log adds an initial member, while the leader's log has an entry of a later term.
+ * evidence is an index at which this log adds a first member, while the leader's log has an entry of a later term.
  */
 export function contradictsFirstMembers({ type, index, logTerm }: Message, log: MemoryStorage): boolean {
-  return type === MessageType.MsgApp && logTerm > BOOTSTRAP_TERM && isBootstrapEntry(log, index);
+  return type === MessageType.MsgApp && logTerm > FOUNDING_TERM && isFoundingEntry(log, index);
 }
 
-export function isBootstrapEntry(log: MemoryStorage, index: number): boolean {
-  return index >= log.firstIndex() && index <= log.lastIndex() && log.term(index) === BOOTSTRAP_TERM;
+export function isFoundingEntry(log: MemoryStorage, index: number): boolean {
+  return index >= log.firstIndex() && index <= log.lastIndex() && log.term(index) === FOUNDING_TERM;
 }

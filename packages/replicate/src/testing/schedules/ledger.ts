@@ -133,6 +133,6 @@ export class Ledger {
     const between = this.#log
       .slice(earlier.index, index)
       .filter((entry) => entry.data?.length && !confChangeOfEntry(entry));
-    return new Set(between.map(({ data }) => decodeCommand(data!).id.origin)).size <= sessions;
+    return new Set(between.map(({ data }) => decodeCommand(data!).id.runId)).size <= sessions;
   }
 }

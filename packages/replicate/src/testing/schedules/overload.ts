@@ -148,8 +148,8 @@ export class Overload {
   #countCrossing(from: number, { type, to, entries }: Message): void {
     for (const { data } of entries) {
       if (!data?.length) continue;
-      const { origin, sequence } = decodeCommand(data).id;
-      const crossing = `${from} ${to} ${type} ${origin} ${sequence}`;
+      const { runId, sequence } = decodeCommand(data).id;
+      const crossing = `${from} ${to} ${type} ${runId} ${sequence}`;
       this.#sentBytes += data.length;
       if (this.#crossings.has(crossing)) this.#repeatedBytes += data.length;
       this.#crossings.add(crossing);

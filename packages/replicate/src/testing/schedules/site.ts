@@ -203,7 +203,7 @@ export class Site {
       after,
       every,
       limits: plan.limits,
-      newOrigin: () => Uint8Array.from({ length: 8 }, () => prng.below(256)),
+      newRandomId: () => Uint8Array.from({ length: 8 }, () => prng.below(256)),
     };
   }
 

@@ -7,7 +7,7 @@ import type { Snapshot } from "@quorate/proto";
 import { decodeSnapshotFile } from "@quorate/storage";
 import type { MemoryDisk } from "@quorate/testkit";
 import { decodeMembers, votersOf } from "../../members.ts";
-import { BOOTSTRAP_TERM, listOf } from "../../peers/admission/first-members.ts";
+import { FOUNDING_TERM, listOf } from "../../peers/admission/first-members.ts";
 import type { ReplicaStorage, StateSink } from "../../ports.ts";
 import { decodeReplicaSnapshot } from "../../snapshots/replica-snapshot.ts";
 import type { Context } from "./context.ts";
@@ -28,7 +28,7 @@ export function audited(storage: ReplicaStorage, { context, ledger, disk }: Audi
     if (bytes === undefined || !ledger.isStateAt(index, parseState(bytes, version)))
       context.fail("states", `the snapshot at index ${index} gives a state that the log did not produce`);
     // Raft knows all first members before their entries are applied.
-    if (term > BOOTSTRAP_TERM && listOf(confState.voters) !== listOf(votersOf(decodeMembers(members))))
+    if (term > FOUNDING_TERM && listOf(confState.voters) !== listOf(votersOf(decodeMembers(members))))
       context.fail("members", `raft has other voters than the snapshot at index ${index}`);
   };
   const watch = (sink: StateSink, index: number): StateSink => {
