@@ -49,7 +49,7 @@ export class Maintenance {
     this.#snapshots.require(machine.downgradeIndex);
     // Once all read replicas are removed, an etcd member may join. etcd cannot apply the entries that added the
     // replicas, so drop those entries from the log.
-    if (this.#replicaFormatIndex > 0 && cluster.replicaCount === 0) this.#raft.retireLog(this.#replicaFormatIndex);
+    if (this.#replicaFormatIndex > 0 && cluster.replicaCount === 0) this.#raft.log.retire(this.#replicaFormatIndex);
     // Take no snapshot in term 1. Peers treat a snapshot of that term as a sign that the cluster was restored from a
     // backup. A founding member that starts late has no restored data, so they would refuse it.
     const isDue = term > 1 && this.#snapshots.isDue(index, this.#raft.bytesSinceSnapshot);
@@ -91,7 +91,7 @@ export class Maintenance {
   /** A snapshot file is durable. */
   snapshotSaved(metadata: SnapshotMetadata, nowMs: number): void {
     this.#snapshots.saved(metadata);
-    this.#raft.snapshotSaved(metadata, nowMs);
+    this.#raft.log.snapshotSaved(metadata, nowMs);
   }
 
   /** A snapshot came from the leader. */

@@ -135,21 +135,21 @@ export class Member<W> {
 
   /** The first and last index of the log that can be sent to followers, for metrics. */
   get logBounds(): { readonly first: number; readonly last: number } {
-    return this.#parts.raft.logBounds;
+    return this.#parts.raft.log.bounds;
   }
 
   get lastStoredEntryId(): EntryId {
-    return this.#parts.raft.lastStoredEntryId;
+    return this.#parts.raft.log.lastStoredEntryId;
   }
 
   /** Returns the last `count` entries of the stored log, or fewer if some of them are not in memory. */
   lastStoredEntries(count: number): Entry[] {
-    return this.#parts.raft.lastStoredEntries(count);
+    return this.#parts.raft.log.lastStoredEntries(count);
   }
 
   /** The size of the entries in memory. */
   get logBytes(): number {
-    return this.#parts.raft.logBytes;
+    return this.#parts.raft.log.bytes;
   }
 
   /**
@@ -178,8 +178,8 @@ export class Member<W> {
     }
     if (isBackendBehind) effects.stepAgainMs = BACKEND_POLL_MS;
     raft.releaseMessages(nowMs, this.machine.parts.cluster, effects);
-    raft.releaseSnapshots(this.machine.parts.cluster, effects);
-    effects.readLog = raft.takeLogRead();
+    raft.log.releaseSnapshots(this.machine.parts.cluster, effects);
+    effects.readLog = raft.log.takeRead();
     return effects;
   }
 
@@ -241,7 +241,7 @@ export class Member<W> {
       case "appended":
         return this.#appended(event.append, effects);
       case "logRead":
-        return raft.logRead(event.lo, event.batch);
+        return raft.log.readFinished(event.lo, event.batch);
       case "tick":
         return this.#tick(nowMs, effects);
       case "moveLeader":
@@ -258,7 +258,7 @@ export class Member<W> {
       case "down":
         return this.#down(event.id);
       case "snapshotSent":
-        return raft.reportSnapshot(event.id, event.outcome, nowMs);
+        return raft.log.reportSnapshot(event.id, event.outcome, nowMs);
       case "disk":
         raft.disk = event.space;
         return;
@@ -282,7 +282,7 @@ export class Member<W> {
     else if (succession.tick()) this.#loop.askCampaign();
     raft.tick();
     raft.maybeSyncCommitIndex(nowMs, effects);
-    raft.compactLog(nowMs);
+    raft.log.compact(nowMs);
     for (const { waiter, startedMs } of proposals.takeExpired(nowMs))
       answers.fail(waiter, leadership.timeoutCode(startedMs, parts.cluster.members.keys()));
     proposer.failLost(nowMs);

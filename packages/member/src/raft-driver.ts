@@ -1,35 +1,31 @@
 /**
  * Drives raft, and owns the RawNode, the in-memory log and the pending WAL appends. Appends are asynchronous: this
  * class adds each append to the effects, and delivers the append's responses once the host reports it durable.
+ * log-keeper.ts compacts the log, and serves the followers that are behind its start.
  */
-import { assert, EMPTY_BYTES, type Logger, silentLogger } from "@quorate/base";
+import { assert, type Logger, silentLogger } from "@quorate/base";
 import type { Cluster } from "@quorate/machine";
 import {
   type ConfChangeV2,
   type ConfState,
   type Entry,
-  type EntryBatch,
   type HardState,
   type Message,
   MessageType,
   newMessage,
-  type SnapshotMetadata,
 } from "@quorate/proto";
 import {
-  type EntryId,
   LogBacklog,
   NONE,
   ProgressState,
   RaftError,
   RawNode,
   type Ready,
-  type SnapshotStatus,
   type SoftState,
   StateType,
   type Status,
   splitReady,
 } from "@quorate/raft";
-import type { LogRange } from "@quorate/raftkit";
 import { PackedLog, RepeatedAcks } from "@quorate/raftkit";
 import { AppendPacer, PACE_MS } from "./append-pacer.ts";
 import type { CommittedBatch } from "./applier.ts";
@@ -39,16 +35,15 @@ import { ElectionClock } from "./election-clock.ts";
 import type { Append, DiskSpace, Effects, MemberEvent } from "./events.ts";
 import { HeldProposals } from "./held-proposals.ts";
 import { type LeaderView, mayAppendWait, mayMessageWait, mayReplicaWait } from "./lazy-events.ts";
-import { type FollowerProgress, LogRetention } from "./log-retention.ts";
+import { LogKeeper } from "./log-keeper.ts";
 import { logLimits, type MemberOptions, type MemberStart, raftConfig } from "./member-options.ts";
 import { readContextOf, readStateOf } from "./read-context.ts";
 import { ReplicaFeed } from "./replica-feed.ts";
-import { SnapshotQueue } from "./snapshot-queue.ts";
 
 /** How long forwarded proposals are held, in election timeouts: enough for one split vote. */
 const MAX_HELD_ELECTIONS = 3;
 
-export type RaftEffects = Pick<Effects<never>, "messages" | "appends" | "snapshots">;
+export type RaftEffects = Pick<Effects<never>, "messages" | "appends">;
 
 /** The parts of a Ready that concern the member itself. */
 export type RaftUpdate = {
@@ -62,13 +57,12 @@ export type RaftUpdate = {
 
 export class RaftDriver {
   disk: DiskSpace = "enough";
+  readonly log: LogKeeper;
   readonly #clock: ElectionClock;
   readonly #id: bigint;
   readonly #logger: Logger;
   readonly #log: PackedLog;
-  readonly #retention: LogRetention;
   readonly #maxLagBytes: number;
-  readonly #residentBytes: number | undefined;
   /** The last entry that raft has handed out to be applied. */
   #applyingIndex: number;
   readonly #node: RawNode;
@@ -83,7 +77,6 @@ export class RaftDriver {
   readonly #acks = new RepeatedAcks();
   readonly #pacer = new AppendPacer();
   readonly #feed = new ReplicaFeed();
-  readonly #snapshots = new SnapshotQueue();
   readonly #held: HeldProposals;
   readonly #backlog: LogBacklog;
   /** The leader and role that were last reported to the member. */
@@ -93,16 +86,15 @@ export class RaftDriver {
   constructor(options: MemberOptions, start: MemberStart, backendBytes: () => number) {
     this.#id = options.id;
     this.#logger = options.logger ?? silentLogger;
-    const limits = logLimits(options);
     this.#log = PackedLog.from(start.log);
-    this.#retention = new LogRetention({ ...limits, backendBytes }, this.#log);
-    this.#maxLagBytes = limits.maxLagBytes;
-    this.#residentBytes = options.residentLogBytes;
+    this.#maxLagBytes = logLimits(options).maxLagBytes;
     this.#applyingIndex = start.machine.appliedIndex;
     this.#commitSync = new CommitSync(this.#log.initialState().hardState.commit);
     this.#held = new HeldProposals(MAX_HELD_ELECTIONS * options.electionTicks);
     this.#backlog = new LogBacklog(options.electionTicks);
     this.#node = new RawNode(raftConfig(options, this.#log, start.machine.appliedIndex));
+    const isLeader = (): boolean => this.#softState.raftState === StateType.Leader;
+    this.log = new LogKeeper(options, { log: this.#log, node: this.#node, isLeader, backendBytes });
     this.#clock = new ElectionClock(this.#node, options.electionTicks);
     if (start.bootstrap !== undefined) this.#node.bootstrap(start.bootstrap);
     const { term, commit } = this.#node.basicStatus().hardState;
@@ -118,27 +110,9 @@ export class RaftDriver {
     return this.#commitIndex;
   }
 
-  get logBounds(): { readonly first: number; readonly last: number } {
-    return { first: this.#log.firstIndex(), last: this.#log.lastIndex() };
-  }
-
   /** For how many whole ticks appends have been pending without the WAL completing any. */
   get logWaitTicks(): number {
     return Math.max(0, this.#backlog.idleTicks - 1);
-  }
-
-  get lastStoredEntryId(): EntryId {
-    const index = this.#log.lastIndex();
-    return { term: this.#log.term(index), index };
-  }
-
-  lastStoredEntries(count: number): Entry[] {
-    const [first, last] = [this.#log.firstResidentIndex, this.#log.lastIndex()];
-    return last < first ? [] : this.#log.entries(Math.max(first, last + 1 - count), last + 1, Number.POSITIVE_INFINITY);
-  }
-
-  get logBytes(): number {
-    return this.#log.bytesAfter(this.#log.firstResidentIndex - 1);
   }
 
   /**
@@ -227,12 +201,6 @@ export class RaftDriver {
 
   reportUnreachable(id: bigint): void {
     this.#node.reportUnreachable(id);
-  }
-
-  reportSnapshot(id: bigint, outcome: SnapshotStatus, nowMs: number): void {
-    this.#snapshots.sent(id);
-    this.#retention.sent(id, nowMs);
-    this.#node.reportSnapshot(id, outcome);
   }
 
   applyConfChange(change: ConfChangeV2): ConfState {
@@ -355,54 +323,6 @@ export class RaftDriver {
     if (this.#softState.raftState === StateType.Leader) this.#feed.pace(nowMs, cluster, effects);
   }
 
-  /** Starts the transfers of the snapshots that need not wait any longer. */
-  releaseSnapshots(cluster: Cluster, effects: RaftEffects): void {
-    if (this.#snapshots.isEmpty) return;
-    const awaited: bigint[] = [];
-    this.#node.withProgress((id, { state }) => {
-      if (state === ProgressState.Snapshot) awaited.push(id);
-    });
-    for (const m of this.#snapshots.take(
-      (id) => cluster.isReplica(id),
-      (id) => awaited.includes(id),
-    )) {
-      this.#retention.sending(m.to, this.#log.snapshot().metadata.index);
-      effects.snapshots.push(m);
-    }
-  }
-
-  /** Stops sending the entries up to `index` to anyone, as soon as a snapshot covers them. */
-  retireLog(index: number): void {
-    this.#retention.retiredIndex = index;
-  }
-
-  takeLogRead(): LogRange | undefined {
-    return this.#log.reads.start();
-  }
-
-  logRead(lo: number, batch: EntryBatch | undefined): void {
-    this.#log.reads.finish(lo, batch);
-    this.#node.entriesAvailable();
-  }
-
-  snapshotSaved({ index, confState }: SnapshotMetadata, nowMs: number): void {
-    if (index > this.#log.snapshot().metadata.index) this.#log.createSnapshot(index, confState, EMPTY_BYTES);
-    this.compactLog(nowMs);
-  }
-
-  compactLog(nowMs: number): void {
-    const followers: FollowerProgress[] = [];
-    if (this.#softState.raftState === StateType.Leader) {
-      this.#node.withProgress((id, { match, recentActive, state }) => {
-        // `recentActive` is false for a moment after each quorum check.
-        if (id !== this.#id) followers.push({ id, match, isActive: recentActive || state === ProgressState.Replicate });
-      });
-    }
-    this.#retention.compact(followers, nowMs);
-    if (this.#residentBytes !== undefined)
-      this.#retention.unload(followers, this.#node.basicStatus().applied, this.#residentBytes);
-  }
-
   #take(ready: Ready, effects: RaftEffects): RaftUpdate {
     const { hardState, softState } = ready;
     const isCommitAdvanced = hardState !== undefined && hardState.commit > this.#commitIndex;
@@ -412,12 +332,12 @@ export class RaftDriver {
       this.#commitIndex = hardState.commit;
     }
     const { append, apply, messages } = splitReady(ready);
-    if (softState !== undefined) this.#snapshots.reset();
+    if (softState !== undefined) this.log.leaderChanged();
     for (const m of messages) {
       // Put the leader's commit index in the heartbeat's unused `index` field, so that the follower can tell its lag.
       // Raft caps the `commit` field at the end of the follower's log, and appends can arrive late on a slow link.
       if (m.type === MessageType.MsgHeartbeat && m.commit < this.#commitIndex) m.index = this.#commitIndex;
-      if (m.type === MessageType.MsgSnap) this.#snapshots.add(m);
+      if (m.type === MessageType.MsgSnap) this.log.queueSnapshot(m);
       else this.#commits.post(m, effects.messages);
     }
     if (apply !== undefined) {
