@@ -1,7 +1,7 @@
 /**
  * A command as the log stores it. All numbers are big endian.
  *
- *   | runId u64 | sequence u64 | sequence minus the oldest pending one, u32 | [conditions] | command |
+ *   | run id u64 | sequence u64 | sequence minus the oldest pending one, u32 | [conditions] | command |
  *   conditions, if the top bit of the sequence is set: | version u32 | length u16 | id, UTF-8 |
  */
 import { bigFromHalves, type Slab } from "@quorate/base";
@@ -66,7 +66,7 @@ function uint32At(data: Uint8Array, at: number): number {
   return ((data[at]! << 24) | (data[at + 1]! << 16) | (data[at + 2]! << 8) | data[at + 3]!) >>> 0;
 }
 
-/** Caches the last decoded runId (the proposer's id), because consecutive commands usually have the same proposer. */
+/** Caches the last decoded run id, because consecutive commands usually have the same proposer. */
 let lastRunId = { high: 0, low: 0, value: 0n };
 
 function runIdOf(data: Uint8Array): bigint {

@@ -28,7 +28,12 @@ export function splitForwarded(message: Message, minBytes: number): Message[] {
 }
 
 /** Names a follower's last command that the leader of `term` has appended. It travels in the leader's status. */
-export type Receipt = { readonly term: number; readonly origin: string; readonly sequence: number };
+export type Receipt = {
+  readonly term: number;
+  /** The run id of the proposer. */
+  readonly origin: string;
+  readonly sequence: number;
+};
 
 export class Receipts {
   /** Raft writes the term into an entry when it appends it. So the term of a dropped entry stays 0. */

@@ -1,7 +1,7 @@
 /**
  * The check of a membership change on the caller's replica: whether it is safe now, which depends on the members that
- * are alive. The leader checks a change again before it appends it (leader-check.ts), and each replica validates it when
- * it applies it (members.ts).
+ * are alive. The leader checks a change again before it appends it (leader-check.ts), and each replica validates it
+ * when it applies it (members.ts).
  */
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
 import { NONE } from "@quorate/raft";
