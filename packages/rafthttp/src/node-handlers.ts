@@ -25,6 +25,7 @@ export type HandlerDeps = {
   readonly raft: Raft;
   readonly snapshots: SnapshotStore | undefined;
   readonly logger: Logger;
+  readonly formatId: (id: bigint) => string;
   readonly observer: PeerObserver;
   readonly findPeer: (id: bigint) => Peer | undefined;
   readonly addRemote: (id: bigint, urls: readonly string[]) => void;
@@ -162,7 +163,7 @@ function process(deps: HandlerDeps, m: Message, response: ServerResponse): boole
     deps.process(m);
     return true;
   } catch (error) {
-    deps.logger.warn(`refused a message from ${idToHex(m.from)}: ${messageOf(error)}`);
+    deps.logger.warn(`refused a message from ${deps.formatId(m.from)}: ${messageOf(error)}`);
     response.shouldKeepAlive = false;
     refuse(response, 500, "error processing raft message\n");
     return false;

@@ -42,6 +42,7 @@ export type PeerDeps = {
   readonly process: (m: Message) => void;
   readonly dialer: Dialer;
   readonly logger: ProberDeps["logger"];
+  readonly formatId: (id: bigint) => string;
   readonly trace: TracePoints;
   readonly observer: PeerObserver;
   readonly timers: Pick<Timers, "every">;
@@ -208,7 +209,7 @@ export class Peer {
   }
 
   get #name(): string {
-    return this.id.toString(16);
+    return this.#deps.formatId(this.id);
   }
 
   /** Passes received messages to raft, in order. A refused message does not affect the others. */
@@ -290,6 +291,7 @@ export class Peer {
     const { dialer, limits, logger, observer, timers } = this.#deps;
     return new Prober({
       timers,
+      peerId: this.id,
       peerName: this.#name,
       picker: this.#picker,
       dialer,

@@ -1,5 +1,5 @@
 /** Asks a peer for its time every few seconds, to measure the round-trip time and the drift of the peer's clock. */
-import { type Cancel, type Logger, messageOf, type Timers } from "@quorate/base";
+import { type Cancel, idToHex, type Logger, messageOf, type Timers } from "@quorate/base";
 import { Header } from "./headers.ts";
 import { type Dialer, exchange } from "./node-request.ts";
 import type { Limits, PeerStats } from "./options.ts";
@@ -15,6 +15,8 @@ const MS = 1_000;
 
 export type ProberDeps = {
   /** The peer's ID in hex. */
+  readonly peerId: bigint;
+  /** The peer's id as logs show it. */
   readonly peerName: string;
   readonly picker: UrlPicker;
   readonly dialer: Dialer;
@@ -41,13 +43,13 @@ export class Prober {
   }
 
   #probe(): void {
-    const { picker, dialer, limits, peerName } = this.#deps;
+    const { picker, dialer, limits, peerId } = this.#deps;
     const startedAt = performance.now();
     const request = {
       method: "GET" as const,
       url: picker.pick(),
       path: PROBING_PATH,
-      headers: { [Header.RaftTo]: peerName },
+      headers: { [Header.RaftTo]: idToHex(peerId) },
       deadlineMs: Math.max(limits.probeMs, 3 * limits.dialTimeoutMs),
     };
     exchange(dialer, request).then(

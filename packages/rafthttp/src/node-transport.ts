@@ -24,6 +24,7 @@ export class Transport {
   readonly #deps: TransportDeps;
   readonly #limits: Limits;
   readonly #dialer: Dialer;
+  readonly #formatId: (id: bigint) => string;
   readonly #peers = new Map<bigint, Peer>();
   /** Senders that are not known as members yet. They have no streams, so each message to them is sent by POST. */
   readonly #remotes = new Map<bigint, Peer>();
@@ -36,12 +37,14 @@ export class Transport {
     this.#deps = deps;
     this.#limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.#dialer = deps.dialer ?? createDialer(options.tls, this.#limits.dialTimeoutMs);
+    this.#formatId = deps.formatId ?? idToHex;
     this.#handlerDeps = {
       identity: options.identity,
       limits: this.#limits,
       raft: deps.raft,
       snapshots: deps.snapshots,
       logger: deps.logger,
+      formatId: this.#formatId,
       observer: deps.observer ?? silentObserver,
       findPeer: (id) => this.#peers.get(id),
       addRemote: (id, urls) => this.addRemote(id, urls),
@@ -73,7 +76,7 @@ export class Transport {
         });
       }
       const peer = this.#peers.get(m.to) ?? this.#remotes.get(m.to);
-      if (peer === undefined) logger.debug(`dropped a message to ${idToHex(m.to)}, which is not a peer`);
+      if (peer === undefined) logger.debug(`dropped a message to ${this.#formatId(m.to)}, which is not a peer`);
       else peer.send(m);
     }
   }
@@ -177,11 +180,12 @@ export class Transport {
   #process(m: Message): void {
     const { raft } = this.#deps;
     if (this.#stopped) throw new RafthttpError("Stopped", "the transport is stopped");
-    if (raft.isIdRemoved(m.from)) throw new RafthttpError("MemberRemoved", `member ${idToHex(m.from)} was removed`);
+    if (raft.isIdRemoved(m.from))
+      throw new RafthttpError("MemberRemoved", `member ${this.#formatId(m.from)} was removed`);
     if (m.from >= FIRST_LOCAL_ADDRESS)
-      throw new RafthttpError("Refused", `${idToHex(m.from)} is the address of a storage thread`);
+      throw new RafthttpError("Refused", `${this.#formatId(m.from)} is the address of a storage thread`);
     if (m.to !== this.#options.identity.id)
-      throw new RafthttpError("Refused", `the message is for member ${idToHex(m.to)}`);
+      throw new RafthttpError("Refused", `the message is for member ${this.#formatId(m.to)}`);
     raft.process(m);
   }
 
@@ -193,6 +197,7 @@ export class Transport {
       process: (m) => this.#process(m),
       dialer: this.#dialer,
       logger: this.#deps.logger,
+      formatId: this.#formatId,
       trace: this.#deps.trace ?? silentTrace,
       observer: this.#deps.observer ?? silentObserver,
       timers: this.#deps.timers ?? ownTimers,

@@ -102,6 +102,8 @@ export type TransportDeps = {
   /** Stores the databases that arrive with snapshots. If it is not set, a snapshot with a database is refused. */
   readonly snapshots?: SnapshotStore;
   readonly logger: Logger;
+  /** Writes a member's id in logs and errors. Default: in hexadecimal, as etcd does. It never affects what is sent. */
+  readonly formatId?: (id: bigint) => string;
   readonly trace?: TracePoints;
   readonly observer?: PeerObserver;
   /** Runs the probes and the heartbeats of the streams. By default each has a timer of its own. */

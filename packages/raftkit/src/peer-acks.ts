@@ -130,15 +130,17 @@ export function startsInTermOne(log: LogBounds): boolean {
  * Describes what the member's disk has lost, or returns undefined if it has everything that the peers know of. An
  * intact disk always passes, because everything compared here was durable before it was sent.
  * @param reports The peers' reports, keyed by the responder's ID.
+ * @param formatId Writes a member's ID in the description.
  */
 export function checkLogRegression(
   own: LogPosition,
   reports: ReadonlyMap<bigint, PeerProgressReport>,
+  formatId: (id: bigint) => string = idToHex,
 ): string | undefined {
   const logEnd = `its log ends at ${own.lastIndex}`;
   let committed = 0;
   for (const [id, { voteTerm, vote, acknowledgedTerm, acknowledgedIndex, ledCommit }] of reports) {
-    const peer = `member ${idToHex(id)}`;
+    const peer = `member ${formatId(id)}`;
     if (voteTerm > own.term || (voteTerm === own.term && voteTerm > 0 && vote !== own.vote)) {
       return `${peer} knows its vote in term ${voteTerm}, its log does not`;
     }

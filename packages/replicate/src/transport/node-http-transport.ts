@@ -89,7 +89,7 @@ export async function openHttpTransport(
       limits: { maxSnapshotMessageBytes: MAX_SNAPSHOT_MESSAGE_BYTES },
       ...(secure === undefined ? {} : { tls: secure }),
     },
-    { raft: receiver, logger, trace, ...snapshots, onRemoved: () => receiver.removed() },
+    { raft: receiver, logger, formatId: String, trace, ...snapshots, onRemoved: () => receiver.removed() },
   );
   const server = createPeerServer(secure, (request, response) => {
     if (transport.handle(request, response)) return;

@@ -36,7 +36,7 @@ export function missingFromLog(self: LogHolder, peer: bigint, text: string): str
   // a quorum of the other voters has it. That rule needs the voters of that time, so skip the check if the voters
   // may have changed since.
   const ledCommit = report.ledCommit > own.lastIndex && mayHaveOtherVoters(self) ? 0 : report.ledCommit;
-  return checkLogRegression(own, new Map([[peer, { ...report, ledCommit }]]));
+  return checkLogRegression(own, new Map([[peer, { ...report, ledCommit }]]), String);
 }
 
 /**
