@@ -47,11 +47,11 @@ export function runRaftExample({ node }: Toolchain, folder: string, name: string
 }
 
 /**
- * Runs the test that the page of the replicated state machines shows: a cluster in one process.
+ * Runs the backup and restore that the guide to a replicated service shows.
  * @throws what it printed, where it fails.
  */
 export function runReplicaExample({ node }: Toolchain, folder: string): void {
-  const page = readFileSync(join(ROOT, "packages/replicate/README.md"), "utf8");
+  const page = readFileSync(join(ROOT, "docs/guides/replicated-service.md"), "utf8");
   writeFileSync(join(folder, "backup.mjs"), /```js backup\.mjs\n([\s\S]*?)```/.exec(page)?.[1] ?? "no program");
   execFileSync(node, ["backup.mjs"], { cwd: folder, encoding: "utf8" });
 }

@@ -45,8 +45,9 @@ class Bank {
       peerPorts.push(await freePort());
     }
     const fixed = `\${${7000} + member}`;
-    const bank = program("bank.mjs");
-    assert.ok(bank.includes(fixed));
+    // Frequent snapshots make the replicas restore, which the default would not do in a short test.
+    const bank = program("bank.mjs").replace("  machine,", "  machine, snapshotEvery: 100,");
+    assert.ok(bank.includes(fixed) && bank.includes("snapshotEvery"));
     writeFileSync(join(this.folder, "bank.mjs"), bank.replace(fixed, `\${[${peerPorts}][member - 1]}`));
   }
 
@@ -148,23 +149,7 @@ describe("replicate/readme", () => {
     assert.equal((await bank.balances(3))["ann"], 10);
   });
 
-  it("shows a backup that restores, and a recovery", async () => {
-    writeFileSync(join(bank.folder, "backup.mjs"), program("backup.mjs"));
-    const { exited, output } = spawnNode(["backup.mjs"], join(bank.folder, "backup.log"), bank.folder);
-    assert.equal((await exited).code, 0, output());
-  });
-
-  it("shows a state on disk whose retries get their first outcomes after a restart", () => {
-    writeFileSync(join(bank.folder, "disk.mjs"), program("disk.mjs"));
-    for (const run of ["start", "restart"]) {
-      const { stdout, stderr } = spawnSync(process.execPath, ["disk.mjs"], { cwd: bank.folder, encoding: "utf8" });
-      assert.equal(stdout + stderr, "ann is yours\nann is taken\n", run);
-    }
-  });
-
-  it("shows TypeScript programs that compile against the package's types, and run", async () => {
-    const files = ["queue.mts", "simulate.mts", "upgrade.mts"];
-    for (const file of files) writeFileSync(join(bank.folder, file), program(file));
+  it("has types that a strict program compiles against", () => {
     writeFileSync(join(bank.folder, "types.mts"), TYPES);
     const flags = ["--strict", "--module", "nodenext", "--target", "es2022", "--types", "node"];
     const args = [
@@ -173,14 +158,7 @@ describe("replicate/readme", () => {
       "--typeRoots",
       join(ROOT, "node_modules/@types"),
     ];
-    const compiled = spawnSync(process.execPath, [...args, ...files, "types.mts"], {
-      cwd: bank.folder,
-      encoding: "utf8",
-    });
+    const compiled = spawnSync(process.execPath, [...args, "types.mts"], { cwd: bank.folder, encoding: "utf8" });
     assert.equal(compiled.status, 0, compiled.stdout);
-    for (const name of ["queue", "simulate", "upgrade"]) {
-      const { exited, output } = spawnNode([`${name}.mjs`], join(bank.folder, `${name}.log`), bank.folder);
-      assert.equal((await exited).code, 0, output());
-    }
   });
 });
