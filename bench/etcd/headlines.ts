@@ -1,8 +1,8 @@
-/** Generates the README's table of speed. Every measured figure in it comes from the results in docs/guides/performance.md. */
+/** Generates the table of speed in the README and the manual. Every figure in it comes from bench/RESULTS.md. */
 import { recordedCell, sectionOf } from "./page.ts";
 import type { RowName } from "./rows.ts";
 
-const BEGIN = "<!-- results: generated from docs/guides/performance.md -->";
+const BEGIN = "<!-- results: generated from bench/RESULTS.md -->";
 /** The median of three rounds is the first that one disturbed round cannot decide. */
 const LEAST_ROUNDS = 3;
 

@@ -10,7 +10,7 @@ import { chartPage } from "./chart.ts";
 import { probeDisk } from "./disk.ts";
 import { Figures } from "./figures.ts";
 import { parseOptions } from "./options.ts";
-import { currentCommit, describeMachine, machineText, PAGE, textTable, writePage, writeReadme } from "./report.ts";
+import { currentCommit, describeMachine, machineText, PAGE, textTable, writePage, writeHeadlines } from "./report.ts";
 import { type Bench, runRounds } from "./rounds.ts";
 import { listRows, ROWS, type RowName, rowsNamed, withSize } from "./rows.ts";
 import type { Scale } from "./scale.ts";
@@ -24,13 +24,13 @@ function log(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-/** A run of only some rows can leave the README as it is. Its test fails until the other rows have been measured. */
-function updateReadme(): void {
+/** A run of only some rows can leave the headlines as they are. Their test fails until the other rows have been measured. */
+function updateHeadlines(): void {
   try {
-    writeReadme();
-    log("written to README.md");
+    writeHeadlines();
+    log("the headlines are updated");
   } catch (error) {
-    log(`README.md is unchanged: ${messageOf(error)}`);
+    log(`the headlines are unchanged: ${messageOf(error)}`);
   }
 }
 
@@ -74,8 +74,8 @@ async function main(args: string[]): Promise<void> {
   for (const scenario of SCENARIOS) await runRounds(bench, scenario, entrants);
   log([`\n${machineText(machine)}\n`, textTable(run), ...skips].join("\n"));
   if (options.write) {
-    log("\nwritten to docs/guides/performance.md");
-    updateReadme();
+    log("\nwritten to bench/RESULTS.md");
+    updateHeadlines();
   }
   if (options.html !== undefined) log(`\ndrawn in ${options.html}`);
   if (bench.failures.length > 0) throw new PlainError(`not everything was measured:\n${bench.failures.join("\n")}`);

@@ -1,13 +1,13 @@
-/** Checks that the README quotes the recorded benchmark results. With `--rewrite`, it updates the README first. */
+/** Checks that the README and the manual quote the recorded results. With `--rewrite`, it updates them first. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { withHeadlines } from "./headlines.ts";
 import { mergeResults } from "./page.ts";
-import { PAGE, README, writeReadme } from "./report.ts";
+import { HEADLINE_PAGES, PAGE, README, writeHeadlines } from "./report.ts";
 import { ROWS } from "./rows.ts";
 
-if (process.env["REWRITE"] === "1") writeReadme();
+if (process.env["REWRITE"] === "1") writeHeadlines();
 const [readme, page] = [readFileSync(README, "utf8"), readFileSync(PAGE, "utf8")];
 const resultOf = (row: string, rounds: number): string[] => [row, "work", "1 s", "2 s", "0.50x", "etcd", `${rounds}`];
 const complete = mergeResults(
@@ -16,8 +16,11 @@ const complete = mergeResults(
   "a run of all rows",
 );
 
-test("the README has the figures of docs/guides/performance.md", () => {
-  assert.equal(readme, withHeadlines(readme, page), "the README is out of date: npm test -- headlines --rewrite");
+test("the README and the manual have the figures of bench/RESULTS.md", () => {
+  for (const path of HEADLINE_PAGES) {
+    const text = readFileSync(path, "utf8");
+    assert.equal(text, withHeadlines(text, page), `${path} is out of date: npm test -- headlines --rewrite`);
+  }
 });
 
 test("a new result changes the README's figures and baseline", () => {

@@ -5,7 +5,7 @@ import { FULL, QUICK, type Scale } from "./scale.ts";
 import { PlainError } from "./systems.ts";
 
 const ETCD_CHOICES = ["3.7", "recorded", "both"] as const;
-/** Says where etcd 3.5 is measured beside 3.7: nowhere, where the manual has it as the baseline, or everywhere. */
+/** Says where etcd 3.5 is measured beside 3.7: nowhere, where the results have it as the baseline, or everywhere. */
 export type EtcdChoice = (typeof ETCD_CHOICES)[number];
 
 export type Options = {

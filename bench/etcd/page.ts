@@ -1,5 +1,5 @@
 /**
- * Merges the rows of a run into the results of docs/guides/performance.md. A numbered note describes each run. If the
+ * Merges the rows of a run into the results of bench/RESULTS.md. A numbered note describes each run. If the
  * rows come from several runs, a last column names each row's note.
  */
 import { GROUPS, type RowName } from "./rows.ts";
@@ -62,8 +62,8 @@ function render(results: Results): string[] {
   const head = withRun(COLUMNS, "run");
   const paragraphs = tables.flatMap(({ heading, rows }) => {
     const body = rows.map(({ cells, note }) => withRun(cells, `${notes.indexOf(note) + 1}`));
-    const lines = [head, head.map(() => "---"), ...body];
-    return [heading, lines.map((line) => `| ${line.join(" | ")} |`).join("\n")];
+    const lineOf = (cells: Cells): string => `| ${cells.join(" | ")} |`;
+    return [heading, [lineOf(head), `|${"---|".repeat(head.length)}`, ...body.map(lineOf)].join("\n")];
   });
   return [...paragraphs, "### How they were measured", notes.map((note, i) => `${i + 1}. ${note}`).join("\n")];
 }

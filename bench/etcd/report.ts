@@ -1,4 +1,4 @@
-/** The table of a run, for the terminal and for docs/guides/performance.md, and the machine that it ran on. */
+/** The table of a run, for the terminal and for bench/RESULTS.md, and the machine that it ran on. */
 import { execFileSync } from "node:child_process";
 import { closeSync, fdatasyncSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from "node:fs";
 import { cpus, loadavg, release, totalmem } from "node:os";
@@ -10,8 +10,11 @@ import { COLUMNS, mergeResults } from "./page.ts";
 import type { Row } from "./rows.ts";
 import type { Side } from "./sides.ts";
 
-export const PAGE: string = resolve(import.meta.dirname, "../../../docs/guides/performance.md");
-export const README: string = resolve(PAGE, "../../../README.md");
+const ROOT = resolve(import.meta.dirname, "../../..");
+export const PAGE: string = join(ROOT, "bench/RESULTS.md");
+export const README: string = join(ROOT, "README.md");
+/** These pages have the table of headlines. */
+export const HEADLINE_PAGES: readonly string[] = [README, join(ROOT, "docs/guides/performance.md")];
 const HEAD = [...COLUMNS, "must", "aim", ""];
 const SYNCS = 200;
 const SYNC_BYTES = 512;
@@ -146,12 +149,12 @@ export type Run = {
 /** The commit that is checked out. Changed documentation, such as the results of the previous run, does not make it dirty. */
 export function currentCommit(): string {
   const git = (...args: string[]): string =>
-    execFileSync("git", args, { cwd: resolve(README, ".."), encoding: "utf8" }).trim();
+    execFileSync("git", args, { cwd: ROOT, encoding: "utf8" }).trim();
   const isDirty = git("diff", "--name-only", "HEAD", "--", ":!*.md") !== "";
   return git("describe", "--always") + (isDirty ? "-dirty" : "");
 }
 
-/** Replaces the measured rows in docs/guides/performance.md. */
+/** Replaces the measured rows in bench/RESULTS.md. */
 export function writePage(run: Run, commit: string): void {
   const date = run.at.toISOString().slice(0, 10);
   const note = `\`${run.command}\`, ${date}, ${run.names.ours} at ${commit}. ${machineText(run.machine)}.`;
@@ -159,7 +162,8 @@ export function writePage(run: Run, commit: string): void {
   writeFileSync(PAGE, mergeResults(readFileSync(PAGE, "utf8"), rows, note));
 }
 
-/** Rewrites the README's figures from the results in docs/guides/performance.md. */
-export function writeReadme(): void {
-  writeFileSync(README, withHeadlines(readFileSync(README, "utf8"), readFileSync(PAGE, "utf8")));
+/** Rewrites the tables of headlines from the results in bench/RESULTS.md. */
+export function writeHeadlines(): void {
+  const results = readFileSync(PAGE, "utf8");
+  for (const path of HEADLINE_PAGES) writeFileSync(path, withHeadlines(readFileSync(path, "utf8"), results));
 }

@@ -305,7 +305,7 @@ export const GROUPS: readonly Group[] = [
 
 export const ROWS: readonly Row[] = GROUPS.flatMap(({ rows }) => rows);
 
-/** `--rows release` selects these rows, which the manual publishes. The others serve work on one part of the code. */
+/** `--rows release` selects these rows, which bench/RESULTS.md publishes. The others serve work on one part of the code. */
 const RELEASE: readonly RowName[] = [
   ...(["load-cpu", "load-disk", "load-anon", "load-p99", "quiet-cpu", "lease-cpu", "list-time"] as const),
   ...(["rest-first", "rest-settled"] as const),

@@ -13,7 +13,7 @@ const TURN_ORDER: readonly Side[] = [...BASELINES, "also", "ours"];
 
 export type Entrant = { readonly side: Side; readonly system: System; readonly rows: readonly RowName[] };
 
-/** `page` is the text of docs/guides/performance.md. */
+/** `page` is the text of bench/RESULTS.md. */
 type Choices = { readonly etcd: EtcdChoice; readonly also: string | undefined; readonly page: string };
 
 /**

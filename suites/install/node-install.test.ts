@@ -20,6 +20,7 @@ const BESIDE = [
   "README.md",
   "package.json",
   "bench/README.md",
+  "bench/RESULTS.md",
   "contrib/grafana/dashboard.json",
   "docs/reference/openapi.json",
   "packages/raft/README.md",
