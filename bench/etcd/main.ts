@@ -10,7 +10,7 @@ import { chartPage } from "./chart.ts";
 import { probeDisk } from "./disk.ts";
 import { Figures } from "./figures.ts";
 import { parseOptions } from "./options.ts";
-import { currentCommit, describeMachine, machineText, PAGE, textTable, writePage, writeHeadlines } from "./report.ts";
+import { currentCommit, describeMachine, machineText, PAGE, textTable, writeHeadlines, writePage } from "./report.ts";
 import { type Bench, runRounds } from "./rounds.ts";
 import { listRows, ROWS, type RowName, rowsNamed, withSize } from "./rows.ts";
 import type { Scale } from "./scale.ts";

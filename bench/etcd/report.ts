@@ -148,8 +148,7 @@ export type Run = {
 
 /** The commit that is checked out. Changed documentation, such as the results of the previous run, does not make it dirty. */
 export function currentCommit(): string {
-  const git = (...args: string[]): string =>
-    execFileSync("git", args, { cwd: ROOT, encoding: "utf8" }).trim();
+  const git = (...args: string[]): string => execFileSync("git", args, { cwd: ROOT, encoding: "utf8" }).trim();
   const isDirty = git("diff", "--name-only", "HEAD", "--", ":!*.md") !== "";
   return git("describe", "--always") + (isDirty ? "-dirty" : "");
 }
