@@ -1,20 +1,20 @@
 /**
  * The server side of one call, from the request headers to the trailers. It ends exactly once: by `respond`, `end` or
- * `fail`, or it is cancelled by its deadline or because the client is gone. Later output is dropped.
+ * `fail`, or it is cancelled by its deadline or because the client is gone. Later output is dropped. This file
+ * receives the request, runs the handler and ends the call. call-response.ts sends the response.
  */
-import { assert, concatBytes, isBytes } from "@quorate/base";
+import { isBytes } from "@quorate/base";
 import type { CallContext, Exchange } from "./call-context.ts";
 import { CallDeadline } from "./call-deadline.ts";
-import { GZIP, GzipResponses } from "./gzip.ts";
+import { CallResponse } from "./call-response.ts";
 import type { HeaderField } from "./hpack/header-field.ts";
 import { ErrorCode, readUint32 } from "./http2/frame.ts";
 import type { Stream } from "./http2/stream.ts";
 import { Inbox, type Recipient } from "./inbox.ts";
-import { type Metadata, NO_METADATA } from "./metadata.ts";
+import type { Metadata } from "./metadata.ts";
 import { areTrailersLegal, type RequestHead } from "./request-head.ts";
-import { GZIP_RESPONSE_HEAD, RESPONSE_HEAD, trailersOf, trailersOnly } from "./response-fields.ts";
 import type { MethodOf } from "./server-method.ts";
-import { EXPIRED, OK, type Status, StatusCode } from "./status.ts";
+import { EXPIRED, type Status, StatusCode } from "./status.ts";
 import { LARGE_RESPONSE_BYTES, SMALL_RESPONSE_BYTES, type Waiting } from "./workload.ts";
 
 const PREFIX_BYTES = 5;
@@ -25,9 +25,11 @@ const MAX_UNREAD_BYTES = 1024 * 1024;
 /** The most memory that is reserved for building one response. The cap keeps a huge response from blocking others. */
 const MAX_RESERVED_BYTES = 4 * 1024 * 1024;
 const NO_BYTES = new Uint8Array(0);
-const NO_FIELDS: readonly HeaderField[] = [];
 
-export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recipient, Waiting {
+export class ServerCall<Req = unknown, Res = unknown>
+  extends CallResponse<Res, ServerCall>
+  implements Exchange, Recipient, Waiting
+{
   /** The handler sets this to receive the messages of a streaming client. It is not called during a pause. */
   onMessage: ((request: Req) => void) | undefined = undefined;
   /** Called when the client has sent its last message. */
@@ -38,13 +40,6 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   onDrain: (() => void) | undefined = undefined;
   /** The caller's identity. The handler sets it, and nothing here reads it. */
   client: unknown = undefined;
-  /** What the call counts in a budget. The handler sets it, and it is released when the stream closes. */
-  holding: { setUnread(bytes: number): void; release(): void } | undefined = undefined;
-  isHeadSent = false;
-  readonly #head: RequestHead<unknown>;
-  readonly #method: MethodOf<ServerCall>;
-  readonly #stream: Stream<Exchange>;
-  readonly #context: CallContext;
   readonly #deadline: CallDeadline | undefined = undefined;
   #inbox: Inbox | undefined = undefined;
   /** The one request of a client that does not stream. */
@@ -57,15 +52,9 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   #observed = false;
   /** The value that `observer.started` returned, which is passed to `observer.handled` when the call ends. */
   #started = 0;
-  #finished = false;
   #cancelled = false;
-  #trailers: readonly HeaderField[] = NO_FIELDS;
-  /** The bytes that `writeSlice` must still supply to complete a sliced response. */
-  #sliceBytesLeft = 0;
   /** The bytes reserved for a response that is being built, which count as queued for the client. */
   #reservedBytes = 0;
-  /** Compresses the responses to compressed requests. */
-  #gzipResponses: GzipResponses<Exchange> | undefined = undefined;
 
   constructor(
     head: RequestHead<unknown>,
@@ -73,31 +62,28 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     stream: Stream<Exchange>,
     context: CallContext,
   ) {
-    this.#head = head;
-    this.#method = method;
-    this.#stream = stream;
-    this.#context = context;
+    super(head, method, stream, context);
     if (Number.isFinite(head.timeoutMs)) this.#deadline = new CallDeadline(head.timeoutMs, this, stream, context);
   }
 
   get path(): string {
-    return this.#head.path;
+    return this.head.path;
   }
 
   get authority(): string {
-    return this.#head.authority;
+    return this.head.authority;
   }
 
   get metadata(): Metadata {
-    return this.#head.metadata;
+    return this.head.metadata;
   }
 
   get peer(): unknown {
-    return this.#context.peer;
+    return this.context.peer;
   }
 
   retainConnection(ms: number): void {
-    this.#context.retainedUntilMs = Math.max(this.#context.retainedUntilMs, this.#context.now() + ms);
+    this.context.retainedUntilMs = Math.max(this.context.retainedUntilMs, this.context.now() + ms);
   }
 
   /** The call's deadline in monotonic milliseconds, or Infinity if it has none. */
@@ -111,33 +97,16 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   }
 
   get isFinished(): boolean {
-    return this.#finished;
-  }
-
-  /** Bytes that wait to be sent on this call. */
-  get queuedBytes(): number {
-    return this.#stream.queuedBytes + (this.#gzipResponses?.queuedBytes ?? 0);
+    return this.finished;
   }
 
   /** Calls the handler of a client-streaming method. This call must already be the owner of its HTTP/2 stream. */
   open(): void {
-    const { onCall, observer } = this.#method;
+    const { onCall, observer } = this.method;
     if (onCall === undefined) return;
     this.#observed = true;
     this.#started = observer?.started() ?? 0;
     onCall(this as unknown as ServerCall);
-  }
-
-  /** Sends the single response of a call. It is never deferred for a slow client, because the work is already done. */
-  respond(response: Res): void {
-    assert(!this.#method.descriptor.isServerStreaming, "respond needs a unary response");
-    if (this.#finished) return this.settle();
-    const bytes = this.#method.descriptor.encodeResponse(response);
-    this.#method.observer?.sent(bytes.length);
-    this.#sendHead();
-    this.#mayFinish(StatusCode.OK);
-    this.#put(bytes);
-    this.#end(trailersOf(OK, this.#trailers));
   }
 
   /**
@@ -146,8 +115,8 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
    * server's memory by requesting responses that it does not read.
    */
   defersRead(byteLength: number, again: () => void): boolean {
-    const { workload } = this.#context;
-    if (this.#finished || byteLength <= SMALL_RESPONSE_BYTES || this.#reservedBytes > 0) return false;
+    const { workload } = this.context;
+    if (this.finished || byteLength <= SMALL_RESPONSE_BYTES || this.#reservedBytes > 0) return false;
     if (!workload.defersRead(byteLength)) {
       if (byteLength > LARGE_RESPONSE_BYTES) this.#reserve(byteLength);
       return false;
@@ -164,98 +133,12 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     return this.defersRead(byteLength, again);
   }
 
-  /**
-   * Begins an encoded response of `byteLength` bytes that is built in slices, over several turns. `writeSlice` adds
-   * them in order. The last slice ends the call. Until then, `fail` can still end the call with an error. The handler
-   * must set `onDrain` to write more, and `onCancel` to drop the rest.
-   * @param ownsSlices the call owns the slices, and frees each when it is sent.
-   */
-  respondSliced(byteLength: number, ownsSlices = false): void {
-    assert(!this.#method.descriptor.isServerStreaming, "respondSliced needs a unary response");
-    assert(this.#sliceBytesLeft === 0 && byteLength > 0, "a sliced response begins once, and is not empty");
-    if (this.#finished) return this.settle();
-    this.#sliceBytesLeft = byteLength;
-    this.#method.observer?.sent(byteLength);
-    this.#sendHead();
-    this.#context.connection.sender.sliced(this.#stream, byteLength, ownsSlices);
-  }
-
-  /**
-   * Appends bytes to the response that `respondSliced` began. The bytes are not copied and must not change. Returns
-   * false if the next slice should wait for `onDrain`. Also returns false once the call has finished.
-   */
-  writeSlice(bytes: Uint8Array): boolean {
-    if (this.#finished) {
-      this.settle();
-      return false;
-    }
-    assert(bytes.length <= this.#sliceBytesLeft, "slices are as long as respondSliced promised");
-    const { sender } = this.#context.connection;
-    const hasCapacity = sender.slice(this.#stream, bytes);
-    this.#sliceBytesLeft -= bytes.length;
-    if (this.#sliceBytesLeft > 0) return hasCapacity;
-    this.#mayFinish(StatusCode.OK);
-    this.#end(trailersOf(OK, this.#trailers));
-    return false;
-  }
-
-  /**
-   * Sends one message of a response stream.
-   * @returns false if further messages should wait for `onDrain`. This message is sent in any case.
-   */
-  write(response: Res): boolean {
-    return this.writeBytes(this.#method.descriptor.encodeResponse(response));
-  }
-
-  /** Like `write`, for an encoded message that many calls may share. `bytes` is not copied and must not change. */
-  writeBytes(bytes: Uint8Array): boolean {
-    assert(this.#method.descriptor.isServerStreaming, "write belongs to a server that streams");
-    if (this.#finished) return false;
-    this.#sendHead();
-    this.#method.observer?.sent(bytes.length);
-    const hasCapacity = this.#put(bytes);
-    if (!hasCapacity) this.holding?.setUnread(this.queuedBytes);
-    return hasCapacity;
-  }
-
-  /**
-   * Like `writeBytes`, for a message that consists of the first `headBytes` bytes of `head`, followed by `body`. `head`
-   * is copied. `body` is not copied, and may be shared by many calls.
-   */
-  writeParts(head: Uint8Array, headBytes: number, body: Uint8Array): boolean {
-    assert(this.#method.descriptor.isServerStreaming, "write belongs to a server that streams");
-    if (this.#finished) return false;
-    this.#sendHead();
-    this.#method.observer?.sent(headBytes + body.length);
-    if (this.#gzipResponses !== undefined) return this.#put(concatBytes([head.subarray(0, headBytes), body]));
-    return this.#context.connection.sender.messageParts(this.#stream, head, headBytes, body);
-  }
-
-  /** Ends a stream of responses with status OK. */
-  end(): void {
-    assert(this.#method.descriptor.isServerStreaming, "end belongs to a server that streams");
-    if (!this.#finished) this.#sendHead();
-    if (this.#mayFinish(StatusCode.OK)) this.#end(trailersOf(OK, this.#trailers));
-  }
-
   /** Ends the call with an error. */
   fail(code: StatusCode, message: string): void {
     // A deferred read must not resume, because nothing would release its reservation.
-    this.#context.workload.forget(this);
-    if (!this.#finished) this.#method.observer?.failed?.(message, this);
-    if (this.#mayFinish(code)) this.#sendStatus({ code, message });
-  }
-
-  /** Sends the response headers now, with metadata. By default they are sent with the first message. */
-  sendHead(metadata: Metadata = NO_METADATA): void {
-    if (this.#finished) return;
-    assert(!this.isHeadSent, "the head is sent once");
-    this.#putHead(metadata.fields);
-  }
-
-  /** Sets the metadata that is sent in the trailers, whether the call succeeds or fails. */
-  setTrailers(metadata: Metadata): void {
-    this.#trailers = metadata.fields;
+    this.context.workload.forget(this);
+    if (!this.finished) this.method.observer?.failed?.(message, this);
+    if (this.mayFinish(code)) this.sendStatus({ code, message });
   }
 
   /** Delivers no messages until `resume`. The client blocks once its window is used up. */
@@ -268,14 +151,14 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   }
 
   onData(bytes: Uint8Array, start: number, end: number, isEnd: boolean): void {
-    if (this.#finished) return;
+    if (this.finished) return;
     if (this.#inbox === undefined) {
       const length = end - start;
       const isWhole =
         length >= PREFIX_BYTES && bytes[start] === 0 && readUint32(bytes, start + 1) === length - PREFIX_BYTES;
-      if (isWhole && length - PREFIX_BYTES <= this.#context.maxReceiveBytes) {
+      if (isWhole && length - PREFIX_BYTES <= this.context.maxReceiveBytes) {
         this.takeMessage(bytes.subarray(start + PREFIX_BYTES, end), false);
-        if (!this.#finished) this.used(length);
+        if (!this.finished) this.used(length);
         if (isEnd) this.#onRemoteEnd();
         return;
       }
@@ -286,22 +169,22 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
 
   onTrailers(fields: readonly HeaderField[]): void {
     if (areTrailersLegal(fields)) this.#onRemoteEnd();
-    else this.#context.connection.fault(this.#stream, ErrorCode.ProtocolError);
+    else this.context.connection.fault(this.stream, ErrorCode.ProtocolError);
   }
 
   onReset(_code: ErrorCode, _isByPeer: boolean): void {
     this.onClosed();
-    if (!this.#finished) this.#cancel(StatusCode.Canceled);
+    if (!this.finished) this.#cancel(StatusCode.Canceled);
   }
 
   /** @internal Called when the stream has closed. */
   onClosed(): void {
     this.holding?.release();
-    if (this.#deadline !== undefined) this.#context.deadlines.remove(this.#deadline);
+    if (this.#deadline !== undefined) this.context.deadlines.remove(this.#deadline);
   }
 
   onDrained(): void {
-    if (this.#finished) return;
+    if (this.finished) return;
     this.#inbox?.block(false);
     this.holding?.setUnread(0);
     this.onDrain?.();
@@ -309,10 +192,10 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
 
   /** @internal */
   takeMessage(bytes: Uint8Array, isCompressed: boolean): void {
-    if (this.#method.onCall !== undefined) {
+    if (this.method.onCall !== undefined) {
       const request = this.#decode(bytes);
       if (request === undefined) return;
-      this.#method.observer?.received(bytes.length);
+      this.method.observer?.received(bytes.length);
       this.onMessage?.(request);
       if (this.queuedBytes > MAX_UNREAD_BYTES) this.#openInbox().block(true);
       return;
@@ -329,46 +212,46 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
 
   /** @internal Called when the client has sent all its messages. */
   takeEnd(): void {
-    if (this.#finished || this.#isRunning) return;
-    if (this.#method.onRequest === undefined) return this.onEnd?.();
-    const { workload, connection } = this.#context;
+    if (this.finished || this.#isRunning) return;
+    if (this.method.onRequest === undefined) return this.onEnd?.();
+    const { workload, connection } = this.context;
     if (this.#request === undefined) this.refuse({ code: StatusCode.Internal, message: "EOF" });
     else if (!workload.isFull) this.run();
     else if (!workload.wait(this)) {
       this.#cancel(StatusCode.Unavailable);
-      connection.cancel(this.#stream, ErrorCode.RefusedStream);
+      connection.cancel(this.stream, ErrorCode.RefusedStream);
     }
   }
 
   /** @internal Ends the call from our side while its handler may still work on it. */
   refuse(status: Status): void {
-    if (this.#finished) return;
-    this.#method.observer?.failed?.(status.message, this);
+    if (this.finished) return;
+    this.method.observer?.failed?.(status.message, this);
     this.#cancel(status.code);
-    this.#sendStatus(status);
+    this.sendStatus(status);
   }
 
   /** @internal */
   used(count: number): void {
-    this.#context.connection.intake.consume(this.#stream, count);
+    this.context.connection.intake.consume(this.stream, count);
   }
 
   /** @internal */
   held(change: number): void {
-    this.#context.connection.intake.hold(change);
+    this.context.connection.intake.hold(change);
   }
 
   /** @internal Passes the request to the handler. Called when the connection may run another call. */
   run(): void {
     const bytes = this.#request;
-    if (bytes === undefined || this.#finished) return;
+    if (bytes === undefined || this.finished) return;
     this.#request = undefined;
     this.#isRunning = true;
-    this.#context.workload.begin(this.#isCompressed);
+    this.context.workload.begin(this.#isCompressed);
     if (!this.#isCompressed) return this.#handle(bytes);
-    const { gzip, maxReceiveBytes } = this.#context;
+    const { gzip, maxReceiveBytes } = this.context;
     gzip.inflate(bytes, maxReceiveBytes, (result) => {
-      if (this.#finished) return this.settle();
+      if (this.finished) return this.settle();
       if (!isBytes(result)) return this.fail(result.code, result.message);
       this.#holdRequest(result.length);
       this.#handle(result);
@@ -376,7 +259,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   }
 
   #handle(bytes: Uint8Array): void {
-    const { onRequest, observer } = this.#method;
+    const { onRequest, observer } = this.method;
     const request = this.#decode(bytes);
     if (request === undefined) return this.settle();
     this.#observed = true;
@@ -389,9 +272,9 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
 
   #openInbox(): Inbox {
     if (this.#inbox !== undefined) return this.#inbox;
-    const { maxReceiveBytes: maxMessageBytes, gzip } = this.#context;
-    const isStream = this.#method.onCall !== undefined;
-    const { encoding } = this.#head;
+    const { maxReceiveBytes: maxMessageBytes, gzip } = this.context;
+    const isStream = this.method.onCall !== undefined;
+    const { encoding } = this.head;
     this.#inbox = new Inbox(this, { maxMessageBytes, encoding, acceptsGzip: true, gzip: isStream ? gzip : undefined });
     return this.#inbox;
   }
@@ -404,7 +287,7 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
   /** Decodes a request. If the bytes are invalid, fails the call and returns undefined. */
   #decode(bytes: Uint8Array): Req | undefined {
     try {
-      return this.#method.descriptor.decodeRequest(bytes) as Req;
+      return this.method.descriptor.decodeRequest(bytes) as Req;
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
       this.refuse({ code: StatusCode.Internal, message: `grpc: error unmarshalling request: ${why}` });
@@ -412,25 +295,24 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     }
   }
 
-  /** Marks the call as finished, and returns whether the handler's response should still be sent. */
-  #mayFinish(code: StatusCode): boolean {
-    const isFirst = !this.#finished;
+  protected mayFinish(code: StatusCode): boolean {
+    const isFirst = !this.finished;
     if (isFirst) this.#finish(code);
-    if (isFirst && this.#gzipResponses !== undefined) this.#gzipResponses.onEnded = () => this.settle();
+    if (isFirst && this.gzipResponses !== undefined) this.gzipResponses.onEnded = () => this.settle();
     else this.settle();
     return isFirst;
   }
 
   #finish(code: StatusCode): void {
-    this.#finished = true;
-    if (this.#observed) this.#method.observer?.handled(code, this.#started);
+    this.finished = true;
+    if (this.#observed) this.method.observer?.handled(code, this.#started);
     this.#inbox?.close();
     if (this.#reservedBytes > 0) this.#reserve(0);
   }
 
   #reserve(byteLength: number): void {
     const bytes = Math.min(byteLength, MAX_RESERVED_BYTES);
-    this.#context.workload.reserve(bytes - this.#reservedBytes);
+    this.context.workload.reserve(bytes - this.#reservedBytes);
     this.#reservedBytes = bytes;
   }
 
@@ -439,60 +321,29 @@ export class ServerCall<Req = unknown, Res = unknown> implements Exchange, Recip
     this.#holdRequest(0);
     if (!this.#isRunning) return;
     this.#isRunning = false;
-    this.#context.workload.end(this.#isCompressed);
+    this.context.workload.end(this.#isCompressed);
   }
 
   /** @internal Ends the call at its deadline. No status may follow half a message. */
   expire(): void {
-    if (this.#sliceBytesLeft === 0) this.refuse(EXPIRED);
-    else if (!this.#finished) this.#cancel(EXPIRED.code);
+    if (this.sliceBytesLeft === 0) this.refuse(EXPIRED);
+    else if (!this.finished) this.#cancel(EXPIRED.code);
   }
 
   #cancel(code: StatusCode): void {
     this.#finish(code);
     this.#cancelled = true;
-    const wasToRead = this.#context.workload.forget(this);
+    const wasToRead = this.context.workload.forget(this);
     this.onCancel?.();
     // A running handler without `onCancel` cannot be stopped, so it counts against the limits until it responds.
     if (wasToRead || !this.#isRunning || this.onCancel !== undefined) this.settle();
-  }
-
-  #sendStatus(status: Status): void {
-    if (this.#stream.isClosed || this.#stream.isLocalClosed) return;
-    if (this.isHeadSent) this.#end(trailersOf(status, this.#trailers));
-    else this.#context.connection.sender.headers(this.#stream, trailersOnly(200, status, this.#trailers), true);
-  }
-
-  #sendHead(): void {
-    if (!this.isHeadSent) this.#putHead(NO_FIELDS);
-  }
-
-  #putHead(more: readonly HeaderField[]): void {
-    const { connection, gzip } = this.#context;
-    this.isHeadSent = true;
-    const isGzip = this.#head.encoding === GZIP;
-    if (isGzip) this.#gzipResponses = new GzipResponses(gzip, connection.sender, this.#stream);
-    const fields = isGzip ? GZIP_RESPONSE_HEAD : RESPONSE_HEAD;
-    connection.sender.headers(this.#stream, more.length === 0 ? fields : [...fields, ...more], false);
-  }
-
-  /** Sends one message. Returns false if further messages should wait for `onDrain`. */
-  #put(bytes: Uint8Array): boolean {
-    if (this.#gzipResponses === undefined) return this.#context.connection.sender.message(this.#stream, bytes, false);
-    this.#gzipResponses.put(bytes);
-    return false;
-  }
-
-  #end(trailers: readonly HeaderField[]): void {
-    if (this.#gzipResponses === undefined) this.#context.connection.sender.end(this.#stream, trailers);
-    else this.#gzipResponses.put(trailers);
   }
 
   /** Reports to inbound flow control that the request now occupies `count` bytes of memory. */
   #holdRequest(count: number): void {
     const counted = count > SMALL_REQUEST_BYTES ? count : 0;
     if (counted === this.#requestBytes) return;
-    this.#context.connection.intake.holdWhole(counted - this.#requestBytes);
+    this.context.connection.intake.holdWhole(counted - this.#requestBytes);
     this.#requestBytes = counted;
   }
 }
