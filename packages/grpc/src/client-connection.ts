@@ -7,11 +7,12 @@ import { type CallListener, ClientCall, type ClientCallContext, type ClientConne
 import type { Deadlines } from "./deadlines.ts";
 import type { HeaderList } from "./hpack/decoder.ts";
 import { HeaderField } from "./hpack/header-field.ts";
-import { Connection, type Role } from "./http2/connection.ts";
+import { Connection } from "./http2/connection.ts";
 import { type ErrorCode, MAX_STREAM_ID } from "./http2/frame.ts";
 import type { Limits } from "./http2/limits.ts";
 import type { BufferPool } from "./http2/output.ts";
 import type { KeepaliveOptions } from "./http2/ping-policy.ts";
+import type { Role } from "./http2/role.ts";
 import type { Stream } from "./http2/stream.ts";
 import { type Metadata, NO_METADATA } from "./metadata.ts";
 import type { MethodDescriptor } from "./method.ts";

@@ -8,7 +8,7 @@ import { assert, SerialMap } from "@quorate/base";
 import { type HeaderList, HpackDecoder, HpackError } from "../hpack/decoder.ts";
 import { ClosedStreams } from "./closed-streams.ts";
 import { ConnectionError } from "./connection-error.ts";
-import { DEFAULT_WINDOW, ErrorCode, MAX_STREAM_ID, PREFACE, Setting } from "./frame.ts";
+import { ErrorCode, MAX_STREAM_ID } from "./frame.ts";
 import { type FrameEvents, FrameInput } from "./frame-input.ts";
 import { Guard } from "./guard.ts";
 import { Intake } from "./intake.ts";
@@ -16,31 +16,10 @@ import { type Limits, newSharedUsage, type SharedUsage } from "./limits.ts";
 import { LinkMeter } from "./link-meter.ts";
 import type { BufferPool } from "./output.ts";
 import { type KeepaliveOptions, PingPolicy } from "./ping-policy.ts";
+import type { Role } from "./role.ts";
 import { Sender } from "./sender.ts";
-import { readSettings } from "./settings.ts";
+import { acceptSettings, greet } from "./settings-exchange.ts";
 import { Stream } from "./stream.ts";
-
-/** The events that a connection reports to its server or client. `C` is a call, `H` a parsed header list. */
-export interface Role<C, H> {
-  /** Headers arrived. They begin a request or response, or end it if `isTrailers` is true. */
-  onHeaders(stream: Stream<C>, list: HeaderList<H>, isEnd: boolean, isTrailers: boolean): void;
-  /** Payload bytes [start, end) arrived. Call `consume` to return them to the flow-control window. */
-  onData(stream: Stream<C>, bytes: Uint8Array, start: number, end: number, isEnd: boolean): void;
-  /** The stream was reset and is closed. Either the peer reset it, or we did because the peer broke a rule. */
-  onReset(stream: Stream<C>, code: ErrorCode, isByPeer: boolean): void;
-  /** The stream has closed, for any reason except the end of the connection. */
-  onStreamClosed(stream: Stream<C>): void;
-  /** Called when all data that was queued on the stream has been sent. */
-  onDrained(stream: Stream<C>): void;
-  /** Called at the end of an event loop turn, after queued data was sent as far as the windows allow. */
-  onFlush(): void;
-  /** The peer will not process streams with an ID above `lastStreamId`. */
-  onGoaway(lastStreamId: number, code: ErrorCode, debug: string): void;
-  /** The peer's SETTINGS changed: a new stream may be allowed. */
-  onCapacity(): void;
-  /** The connection ended, and with it all its streams. */
-  onClosed(): void;
-}
 
 export type ConnectionOptions = {
   readonly isServer: boolean;
@@ -120,7 +99,7 @@ export class Connection<C, H> implements FrameEvents {
       this.sender,
       this.streams,
     );
-    this.#greet();
+    greet(this.sender, limits, isServer);
   }
 
   /** Why the connection ended; undefined while it lives. */
@@ -254,22 +233,6 @@ export class Connection<C, H> implements FrameEvents {
     if (due === "dead") this.fail(ErrorCode.NoError, "keepalive ping not answered in time");
   }
 
-  #greet(): void {
-    const { isServer, limits } = this.#options;
-    const { sender } = this;
-    if (!isServer) sender.raw(PREFACE);
-    sender.settings([
-      ...(isServer ? [] : [[Setting.EnablePush, 0] as const]),
-      ...(limits.maxConcurrentStreams < NO_LIMIT
-        ? [[Setting.MaxConcurrentStreams, limits.maxConcurrentStreams] as const]
-        : []),
-      [Setting.InitialWindowSize, limits.streamWindowBytes],
-      [Setting.MaxHeaderListSize, limits.maxHeaderListBytes],
-    ]);
-    if (limits.connectionWindowBytes > DEFAULT_WINDOW)
-      sender.windowUpdate(0, limits.connectionWindowBytes - DEFAULT_WINDOW);
-  }
-
   /** @internal */
   onData(id: number, bytes: Uint8Array, start: number, end: number, flowBytes: number, isEnd: boolean): void {
     if (this.#reason !== undefined) return;
@@ -394,18 +357,7 @@ export class Connection<C, H> implements FrameEvents {
   onSettings(bytes: Uint8Array, start: number, end: number): void {
     if (this.#reason !== undefined) return;
     this.guard.settings();
-    const { sender } = this;
-    const before = sender.peer.initialWindowSize;
-    readSettings(sender.peer, { bytes, start, end }, this.#options.isServer);
-    sender.encoder.setTableLimit(sender.peer.headerTableSize);
-    const change = sender.peer.initialWindowSize - before;
-    if (change !== 0) {
-      for (const stream of this.streams.values()) {
-        if (!sender.growStream(stream, change))
-          throw new ConnectionError(ErrorCode.FlowControlError, "stream window overflow");
-      }
-    }
-    sender.settingsAck();
+    acceptSettings(this.sender, this.streams, { bytes, start, end }, this.#options.isServer);
     this.#deps.role.onCapacity();
   }
 
@@ -490,9 +442,6 @@ export class Connection<C, H> implements FrameEvents {
     this.#deps.role.onStreamClosed(stream);
   }
 }
-
-/** The largest value of a setting, which means no limit. Like grpc-go, we then omit the setting. */
-const NO_LIMIT = 2 ** 32 - 1;
 
 function protocolError(message: string): ConnectionError {
   return new ConnectionError(ErrorCode.ProtocolError, message);
