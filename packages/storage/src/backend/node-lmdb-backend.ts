@@ -25,11 +25,12 @@ import type { LmdbBackendOptions } from "./backend-options.ts";
 import type { BackendStats } from "./backend-protocol.ts";
 import { ChangeBuffer } from "./change-buffer.ts";
 import { CommitGate } from "./commit-gate.ts";
-import type { ImageExport, ImageJobInit, PinnedImage } from "./image-protocol.ts";
+import type { ImageExport, PinnedImage } from "./image-protocol.ts";
 import { nativeFormatOf } from "./lmdb-header.ts";
 import { minMapBytes } from "./map-size.ts";
 import { appliedOf } from "./meta-rows.ts";
 import { checkAddressSpace, fileBytesOf } from "./node-address-space.ts";
+import { BackendExports } from "./node-backend-exports.ts";
 import {
   Defragmentation,
   type DefragmentHost,
@@ -37,8 +38,7 @@ import {
   removeUnfinishedCopy,
   retire,
 } from "./node-defragment.ts";
-import type { ImageJob } from "./node-image-job.ts";
-import { ImageJobs, type JobOptions } from "./node-image-jobs.ts";
+import type { JobOptions } from "./node-image-jobs.ts";
 import { lmdbFailure, MAX_KEY_BYTES, readHeader, unusable } from "./node-lmdb-file.ts";
 import { LmdbReader } from "./node-lmdb-reader.ts";
 import { PoolTrimmer } from "./node-pool-trimmer.ts";
@@ -85,7 +85,7 @@ class LmdbBackend implements HostBackend {
   readonly #buffer = new ChangeBuffer();
   readonly #trimmer = new PoolTrimmer(this.#buffer.pool);
   readonly #snapshots: SnapshotPins;
-  readonly #jobs = new ImageJobs();
+  readonly #exports: BackendExports;
   #reader: LmdbReader | undefined;
   /** Resolves when the files that defragmentation has replaced are closed. Snapshots may keep them open. */
   #retired: Promise<void> = Promise.resolve();
@@ -98,8 +98,6 @@ class LmdbBackend implements HostBackend {
   /** Notified when the writer has no commit in progress. */
   #wakeIdle: (() => void)[] = [];
   #defragmentation: { readonly work: Defragmentation; readonly finished: Promise<void> } | undefined;
-  /** While a defragmentation renames the file, this lists the callers waiting to open it. Otherwise undefined. */
-  #afterSwitch: (() => void)[] | undefined;
   #failure: StorageError | undefined;
   #closed: Promise<void> | undefined;
 
@@ -110,6 +108,13 @@ class LmdbBackend implements HostBackend {
     const { file, mapSizeBytes, isDisposable, isInline } = options;
     this.#snapshots = new SnapshotPins(file);
     this.#writer = new WriterThread({ file, mapSizeBytes, isDisposable, isInline }, this.#events);
+    this.#exports = new BackendExports(options, this.#gate, {
+      check: () => this.#check(),
+      hold: () => this.#hold(),
+      snapshot: () => this.snapshot(),
+      nativeFormat: () => this.nativeFormat,
+      jobThread: () => this.#writer.jobThread,
+    });
   }
 
   async opened(): Promise<this> {
@@ -265,57 +270,26 @@ class LmdbBackend implements HostBackend {
    * result's `applied` field identifies the commit.
    * @throws StorageError `SnapshotExpired` if too many jobs are running. The image can also expire later.
    */
-  async exportImage(options: JobOptions = {}): Promise<ImageExport> {
-    const job = await this.#startJob("image", options);
-    return job.image();
+  exportImage(options: JobOptions = {}): Promise<ImageExport> {
+    return this.#exports.exportImage(options);
   }
 
   /**
    * Like `exportImage`, but also returns a snapshot for reading the rows of the same commit. The caller closes both.
    * @throws StorageError like `exportImage`
    */
-  async exportSnapshot(): Promise<{ readonly snapshot: BackendSnapshot; readonly image: ImageExport }> {
-    const { snapshot, image } = await this.pinSnapshot();
-    try {
-      return { snapshot, image: await image.encode("bbolt") };
-    } catch (error) {
-      snapshot.close();
-      throw error;
-    }
+  exportSnapshot(): Promise<{ readonly snapshot: BackendSnapshot; readonly image: ImageExport }> {
+    return this.#exports.exportSnapshot();
   }
 
   /** Like `exportSnapshot`, but the image's format is chosen later. */
-  async pinSnapshot(): Promise<{ readonly snapshot: BackendSnapshot; readonly image: PinnedImage }> {
-    this.#check();
-    const { nativeFormat } = this;
-    let starting: Promise<ImageJob>;
-    let snapshot: BackendSnapshot;
-    await this.#hold();
-    try {
-      if (this.#afterSwitch !== undefined) await this.#switched();
-      snapshot = this.snapshot();
-      starting = this.#startJob("image", { user: "member" });
-    } finally {
-      this.#gate.release();
-    }
-    try {
-      const job = await starting;
-      const applied = await job.applied();
-      assert(applied.index === snapshot.applied.index, "an image and its snapshot are of one commit");
-      return {
-        snapshot,
-        image: { applied, nativeFormat, encode: (format) => job.image(format), close: () => job.close() },
-      };
-    } catch (error) {
-      snapshot.close();
-      throw error;
-    }
+  pinSnapshot(): Promise<{ readonly snapshot: BackendSnapshot; readonly image: PinnedImage }> {
+    return this.#exports.pinSnapshot();
   }
 
   /** Computes etcd's Maintenance.Hash of the committed rows, on another thread. */
-  async hash(): Promise<{ readonly hash: number; readonly applied: AppliedPosition }> {
-    const job = await this.#startJob("hash");
-    return job.hash();
+  hash(): Promise<{ readonly hash: number; readonly applied: AppliedPosition }> {
+    return this.#exports.hash();
   }
 
   /**
@@ -341,7 +315,7 @@ class LmdbBackend implements HostBackend {
 
   /** Settles when the exports and hashes now in progress have ended. */
   async whenRead(): Promise<void> {
-    await Promise.all(this.#jobs.all.map((job) => job.whenEnded));
+    await Promise.all(this.#exports.jobs.all.map((job) => job.whenEnded));
   }
 
   /** Waits for a commit in progress, then closes the file. Buffered changes are dropped. */
@@ -353,7 +327,7 @@ class LmdbBackend implements HostBackend {
   async #close(): Promise<void> {
     this.#defragmentation?.work.abort("the backend is closed");
     this.#snapshots.closeAll();
-    await Promise.all(this.#jobs.all.map((job) => job.close()));
+    await Promise.all(this.#exports.jobs.all.map((job) => job.close()));
     await this.#defragmentation?.finished;
     this.#gate.flush();
     // Close the writer first. The last close destroys LMDB's environment, and must happen on the reader's thread.
@@ -384,23 +358,6 @@ class LmdbBackend implements HostBackend {
     if (this.isCommitUrgent) this.onCommitUrgent?.();
   }
 
-  async #startJob(work: ImageJobInit["work"], options: JobOptions = {}): Promise<ImageJob> {
-    this.#gate.hold();
-    try {
-      if (this.#afterSwitch !== undefined) await this.#switched();
-      const { file, mapSizeBytes } = this.#options;
-      const job = this.#jobs.start({ ...options, file, mapSizeBytes, work }, this.#check(), this.#writer.jobThread);
-      await job.pinned();
-      return job;
-    } finally {
-      this.#gate.release();
-    }
-  }
-
-  #switched(): Promise<void> {
-    return new Promise((resolve) => void this.#afterSwitch?.push(resolve));
-  }
-
   /** Holds commits back until `#gate.release`. Resolves when the writer is idle, and rejects after a failure. */
   async #hold(): Promise<void> {
     this.#gate.hold();
@@ -420,7 +377,7 @@ class LmdbBackend implements HostBackend {
   /** Expires the oldest snapshot and stops all image jobs, because they keep free pages from being reused. */
   #expireReaders(): void {
     this.#snapshots.expireOldest();
-    for (const job of this.#jobs.all)
+    for (const job of this.#exports.jobs.all)
       job.stop(this.#error("SnapshotExpired", "the image kept too much of the file alive"));
   }
 
@@ -430,12 +387,10 @@ class LmdbBackend implements HostBackend {
       users: () => this.#users(),
       hold: async () => {
         await this.#hold();
-        this.#afterSwitch = [];
-        await Promise.all(this.#jobs.all.map((job) => job.pinned()));
+        await this.#exports.pause();
       },
       release: () => {
-        for (const wake of this.#afterSwitch ?? []) wake();
-        this.#afterSwitch = undefined;
+        this.#exports.resume();
         this.#gate.release();
       },
       recycle: (chunks) => {
@@ -463,7 +418,7 @@ class LmdbBackend implements HostBackend {
     return {
       writer: this.#writer,
       reader: this.#reader,
-      jobs: this.#jobs.on(this.#reader),
+      jobs: this.#exports.jobs.on(this.#reader),
       snapshots: this.#snapshots,
     };
   }
