@@ -1,5 +1,5 @@
 /** One put or deletion of one key. A write transaction reports its changes in this form, for the watchers. */
-import type { Revision } from "./revision.ts";
+import type { Revision } from "./rows/revision.ts";
 
 export type Change = {
   readonly key: string;

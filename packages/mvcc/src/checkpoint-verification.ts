@@ -7,7 +7,7 @@ import { MvccError } from "./errors.ts";
 import type { Page } from "./pages/page.ts";
 import { keyAt, type PageTree } from "./pages/page-tree.ts";
 import { readCount } from "./revision-list.ts";
-import { readRowHead } from "./row-head.ts";
+import { readRowHead } from "./rows/row-head.ts";
 import type { Store } from "./store.ts";
 
 /** The size of each sample that is compared with the backend: one sample of keys and one of lease attachments. */

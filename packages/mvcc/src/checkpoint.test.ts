@@ -8,8 +8,8 @@ import { verifyReceivedIndex } from "./checkpoint-verification.ts";
 import { emptyIndexes } from "./indexes.ts";
 import { keyRange } from "./key-range.ts";
 import { Restore } from "./restore.ts";
-import { encodeRevision } from "./revision.ts";
 import { RowCheck } from "./row-check.ts";
+import { encodeRevision } from "./rows/revision.ts";
 import type { Store } from "./store.ts";
 import { putKey } from "./testing/stores.ts";
 

@@ -17,8 +17,8 @@ import { Page } from "./pages/page.ts";
 import { PagePool } from "./pages/page-pool.ts";
 import { keyAt, PageTree } from "./pages/page-tree.ts";
 import { RowCheck } from "./row-check.ts";
-import { RowWalk } from "./row-walk.ts";
-import { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT, readCompaction } from "./schema.ts";
+import { RowWalk } from "./rows/row-walk.ts";
+import { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT, readCompaction } from "./rows/schema.ts";
 import type { Store } from "./store.ts";
 import { TreeIndex } from "./tree-index.ts";
 

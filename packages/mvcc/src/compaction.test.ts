@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { decodeKeyValue, encodeKeyValue } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
 import { openStore } from "./restore.ts";
-import { encodeRevision } from "./revision.ts";
+import { encodeRevision } from "./rows/revision.ts";
 import { CountingBackend, deleteKeys, putKey, scanAll } from "./testing/stores.ts";
 
 const DAY_MS = 86_400_000;

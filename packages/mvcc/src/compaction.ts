@@ -15,10 +15,10 @@ import { assert } from "@quorate/base";
 import type { Budget } from "./budget.ts";
 import { CompactionHashes, RowHasher } from "./hash.ts";
 import { ObsoleteRows } from "./obsolete-rows.ts";
-import { encodeRevision } from "./revision.ts";
-import { removeRow } from "./row.ts";
-import { rowCost } from "./row-walk.ts";
-import { META_FINISHED_COMPACT } from "./schema.ts";
+import { encodeRevision } from "./rows/revision.ts";
+import { removeRow } from "./rows/row.ts";
+import { rowCost } from "./rows/row-walk.ts";
+import { META_FINISHED_COMPACT } from "./rows/schema.ts";
 import type { StoreState } from "./store-state.ts";
 
 type Job = {

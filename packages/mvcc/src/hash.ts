@@ -10,8 +10,8 @@
  */
 import { assert } from "@quorate/base";
 import { BatchedCrc } from "./batched-crc.ts";
-import { isTombstone, mainOf, subOf } from "./revision.ts";
-import { RowWalk, revisionsOfRow } from "./row-walk.ts";
+import { isTombstone, mainOf, subOf } from "./rows/revision.ts";
+import { RowWalk, revisionsOfRow } from "./rows/row-walk.ts";
 import type { StoreState } from "./store-state.ts";
 import type { TreeIndex } from "./tree-index.ts";
 

@@ -1,6 +1,6 @@
 /** The types for a range request: its query, the state that it reads, and its result. */
 import type { RangeRequest } from "@quorate/proto";
-import type { RowReader } from "./row-reader.ts";
+import type { RowReader } from "./rows/row-reader.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
 /** The parts of a range request that the store reads. Linearizability is the caller's concern. */

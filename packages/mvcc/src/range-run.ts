@@ -15,8 +15,8 @@ import { compacted, futureRev } from "./errors.ts";
 import type { KeyIndex } from "./key-index.ts";
 import { type KeyRange, keyRange } from "./key-range.ts";
 import type { RangeQuery, ReadView } from "./range-query.ts";
-import { readRowHead } from "./row-head.ts";
-import { cacheBytes, RANGE_CACHE_BYTES } from "./row-reader.ts";
+import { readRowHead } from "./rows/row-head.ts";
+import { cacheBytes, RANGE_CACHE_BYTES } from "./rows/row-reader.ts";
 import { Selection } from "./selection.ts";
 
 /** Receives the encoded KeyValues of a range response, in order. A plain array will do. */

@@ -11,12 +11,12 @@ import { StoreDigest } from "./digest.ts";
 import { emptyIndexes, type Indexes } from "./indexes.ts";
 import { type LeaseAttachments, noLeases, setLeaseOfBytes } from "./lease-attachments.ts";
 import { ReadHolds } from "./read-holds.ts";
-import { isTombstone, mainOf, subOf } from "./revision.ts";
-import { newRowSlab } from "./row.ts";
-import { readRowHead } from "./row-head.ts";
-import { RowReader } from "./row-reader.ts";
-import { RowWalk } from "./row-walk.ts";
-import { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT, readCompaction } from "./schema.ts";
+import { isTombstone, mainOf, subOf } from "./rows/revision.ts";
+import { newRowSlab } from "./rows/row.ts";
+import { readRowHead } from "./rows/row-head.ts";
+import { RowReader } from "./rows/row-reader.ts";
+import { RowWalk } from "./rows/row-walk.ts";
+import { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT, readCompaction } from "./rows/schema.ts";
 import { Store } from "./store.ts";
 
 /** The revision of a store in which nothing has happened. */

@@ -5,9 +5,9 @@
 import type { BackendReader } from "@quorate/base";
 import { MvccError } from "./errors.ts";
 import type { Indexes } from "./indexes.ts";
-import { isTombstone, mainOf, subOf } from "./revision.ts";
-import { readRowHead } from "./row-head.ts";
-import { RowWalk } from "./row-walk.ts";
+import { isTombstone, mainOf, subOf } from "./rows/revision.ts";
+import { readRowHead } from "./rows/row-head.ts";
+import { RowWalk } from "./rows/row-walk.ts";
 
 const SAMPLES = 128;
 const SAMPLE_ROWS = 4;

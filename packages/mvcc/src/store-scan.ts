@@ -4,9 +4,9 @@
  * store's checksum (digest.ts). It does not write to the backend, and no other operation waits for it.
  */
 import { setLeaseOfBytes } from "./lease-attachments.ts";
-import { mainOf, subOf } from "./revision.ts";
 import { RowCheck } from "./row-check.ts";
-import { readRowHead } from "./row-head.ts";
+import { mainOf, subOf } from "./rows/revision.ts";
+import { readRowHead } from "./rows/row-head.ts";
 import type { StoreState } from "./store-state.ts";
 
 const DAY_MS = 24 * 60 * 60 * 1_000;

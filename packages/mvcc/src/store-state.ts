@@ -7,7 +7,7 @@ import type { Indexes } from "./indexes.ts";
 import type { LeaseAttachments } from "./lease-attachments.ts";
 import type { RangeUsage } from "./range-usage.ts";
 import type { ReadHolds } from "./read-holds.ts";
-import type { RowReader } from "./row-reader.ts";
+import type { RowReader } from "./rows/row-reader.ts";
 import type { TreeIndex } from "./tree-index.ts";
 
 /** A listener that is notified at the end of every transaction that changed something. */

@@ -6,8 +6,8 @@ import { withSeed } from "@quorate/testkit";
 import { keyRange } from "./key-range.ts";
 import type { LeaseAttachments } from "./lease-attachments.ts";
 import { openStore, Restore } from "./restore.ts";
-import { encodeRevision } from "./revision.ts";
-import { META_FINISHED_COMPACT } from "./schema.ts";
+import { encodeRevision } from "./rows/revision.ts";
+import { META_FINISHED_COMPACT } from "./rows/schema.ts";
 import type { Store } from "./store.ts";
 import { deleteKeys, putKey } from "./testing/stores.ts";
 

@@ -10,7 +10,7 @@ import { sizeId, sizeNumber, Writer } from "@quorate/proto";
 import type { KeyIndex } from "./key-index.ts";
 import type { LeaseIndex } from "./lease-index.ts";
 import { KeyBuffer } from "./pages/key-buffer.ts";
-import { newRowSlab, writeRowHead, writeRowLease } from "./row.ts";
+import { newRowSlab, writeRowHead, writeRowLease } from "./rows/row.ts";
 
 const KEY = new KeyBuffer();
 /** The bytes of the four protobuf tags, for `key`, `create_revision`, `mod_revision` and `version`. */

@@ -8,8 +8,8 @@
 import { assert, type Slab } from "@quorate/base";
 import type { Change, ChangeFilter } from "./change.ts";
 import { type EventBatch, type PreviousRows, WatchEvent } from "./event.ts";
-import { newRowSlab } from "./row.ts";
-import { readRowHead } from "./row-head.ts";
+import { newRowSlab } from "./rows/row.ts";
+import { readRowHead } from "./rows/row-head.ts";
 import type { Store } from "./store.ts";
 import type { CommitListener } from "./store-state.ts";
 import { CatchUp, type CatchUpLimits, DEFAULT_CATCH_UP_LIMITS } from "./watch-catch-up.ts";

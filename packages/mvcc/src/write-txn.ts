@@ -17,8 +17,8 @@ import { setLeaseOfBytes } from "./lease-attachments.ts";
 import { evaluateRange } from "./range.ts";
 import type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
 import { RangeRun, type RowSink } from "./range-run.ts";
-import { encodePlainRow, type PutSpans, putEncodedRow, putRow, putUnwatchedRow, type RowPlace } from "./row.ts";
-import type { RowReader } from "./row-reader.ts";
+import { encodePlainRow, type PutSpans, putEncodedRow, putRow, putUnwatchedRow, type RowPlace } from "./rows/row.ts";
+import type { RowReader } from "./rows/row-reader.ts";
 import type { StoreState } from "./store-state.ts";
 import type { TreeIndex } from "./tree-index.ts";
 

@@ -4,10 +4,10 @@
  * store with a new cache.
  */
 import { type Backend, SerialMap, Slab } from "@quorate/base";
-import { MvccError } from "./errors.ts";
-import type { LeaseIndex } from "./lease-index.ts";
+import { MvccError } from "../errors.ts";
+import type { LeaseIndex } from "../lease-index.ts";
+import { ValuelessRows } from "../valueless-rows.ts";
 import { REVISION_BYTES, writeRevision } from "./revision.ts";
-import { ValuelessRows } from "./valueless-rows.ts";
 
 /** The whole cache is cleared when it reaches this size. Rows that are still in use are soon cached again. */
 const MAX_BYTES = 8 * 1024 * 1024;

@@ -12,7 +12,7 @@ describe("mvcc/revision", () => {
   });
 
   it("comes back as it was, and orders as its bytes do", () => {
-    withSeed("mvcc/dist/revision", ({ seed }) => {
+    withSeed("mvcc/dist/rows/revision", ({ seed }) => {
       const revision = fc.record({ main: fc.maxSafeNat(), sub: fc.maxSafeNat() }, { noNullPrototype: true });
       fc.assert(
         fc.property(revision, revision, fc.boolean(), (a, b, tombstone) => {

@@ -1,6 +1,6 @@
 /** Reads what the index needs from a row, an encoded KeyValue, without touching the value or copying the key. */
 import { ProtoError, Reader } from "@quorate/proto";
-import { MvccError } from "./errors.ts";
+import { MvccError } from "../errors.ts";
 
 export type RowHead = { keyStart: number; keyEnd: number; created: number; version: number; lease: bigint };
 

@@ -1,9 +1,9 @@
 /** Reads the `key` bucket in revision order, in batches of limited size. The backend may change between batches. */
 import type { BackendReader, RowScan } from "@quorate/base";
-import type { KeyIndex } from "./key-index.ts";
+import type { KeyIndex } from "../key-index.ts";
+import type { TreeIndex } from "../tree-index.ts";
 import { encodeRevision, mainOf } from "./revision.ts";
 import { readRowHead } from "./row-head.ts";
-import type { TreeIndex } from "./tree-index.ts";
 
 /** In a budget that is measured in rows, a row costs one extra unit for every 4 KiB of its size. */
 const ROW_BYTES_LOG2 = 12;
