@@ -4,9 +4,9 @@
  */
 import { latin1FromBytes } from "@quorate/base";
 import { MvccError } from "./errors.ts";
+import { readCount } from "./indexes/revision-list.ts";
 import type { Page } from "./pages/page.ts";
 import { keyAt, type PageTree } from "./pages/page-tree.ts";
-import { readCount } from "./revision-list.ts";
 import { readRowHead } from "./rows/row-head.ts";
 import type { Store } from "./store.ts";
 

@@ -5,7 +5,7 @@ import { withSeed } from "@quorate/testkit";
 import { readCheckpoint, writeCheckpoint } from "./checkpoint.ts";
 import { CheckpointPolicy } from "./checkpoint-policy.ts";
 import { verifyReceivedIndex } from "./checkpoint-verification.ts";
-import { emptyIndexes } from "./indexes.ts";
+import { emptyIndexes } from "./indexes/indexes.ts";
 import { keyRange } from "./key-range.ts";
 import { Restore } from "./restore.ts";
 import { RowCheck } from "./row-check.ts";

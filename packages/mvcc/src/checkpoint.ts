@@ -11,8 +11,9 @@
  */
 import { type BackendReader, crc32c, viewOf } from "@quorate/base";
 import { MvccError } from "./errors.ts";
-import type { Indexes } from "./indexes.ts";
-import { LeaseIndex } from "./lease-index.ts";
+import type { Indexes } from "./indexes/indexes.ts";
+import { LeaseIndex } from "./indexes/lease-index.ts";
+import { TreeIndex } from "./indexes/tree-index.ts";
 import { Page } from "./pages/page.ts";
 import { PagePool } from "./pages/page-pool.ts";
 import { keyAt, PageTree } from "./pages/page-tree.ts";
@@ -20,7 +21,6 @@ import { RowCheck } from "./row-check.ts";
 import { RowWalk } from "./rows/row-walk.ts";
 import { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT, readCompaction } from "./rows/schema.ts";
 import type { Store } from "./store.ts";
-import { TreeIndex } from "./tree-index.ts";
 
 /** The version of the file format. It seeds the checksum, so a file of another version is rejected as damaged. */
 const VERSION = 1;

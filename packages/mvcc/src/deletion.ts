@@ -3,8 +3,8 @@
  * order. There are no other writes meanwhile, and readers see nothing before the transaction ends.
  */
 import { type Budget, LOOK_UNITS, WRITE_UNITS } from "./budget.ts";
+import type { TreeIndex } from "./indexes/tree-index.ts";
 import type { KeyRange } from "./key-range.ts";
-import type { TreeIndex } from "./tree-index.ts";
 
 /** The index must not change while it is iterated, so keys are collected in batches of this size and then deleted. */
 const MAX_FOUND = 256;

@@ -12,7 +12,7 @@ import { compareBytes, EMPTY_BYTES } from "@quorate/base";
 import { decodeKeyValue, encodeKeyValue, SortOrder, SortTarget, type Writer } from "@quorate/proto";
 import { type Budget, builtRowUnits, LOOK_UNITS, rowUnits } from "./budget.ts";
 import { compacted, futureRev } from "./errors.ts";
-import type { KeyIndex } from "./key-index.ts";
+import type { KeyIndex } from "./indexes/key-index.ts";
 import { type KeyRange, keyRange } from "./key-range.ts";
 import type { RangeQuery, ReadView } from "./range-query.ts";
 import { readRowHead } from "./rows/row-head.ts";

@@ -5,7 +5,7 @@
  */
 import { decodeKeyValue } from "@quorate/proto";
 import { type Budget, LOOK_UNITS, rowUnits } from "./budget.ts";
-import type { KeyIndex } from "./key-index.ts";
+import type { KeyIndex } from "./indexes/key-index.ts";
 import type { KeyRange } from "./key-range.ts";
 import type { ReadView } from "./range-query.ts";
 

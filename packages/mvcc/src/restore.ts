@@ -8,8 +8,8 @@
 import { assert, type Backend, type RowScan } from "@quorate/base";
 import { newStoreCounts, type StoreCounts } from "./counts.ts";
 import { StoreDigest } from "./digest.ts";
-import { emptyIndexes, type Indexes } from "./indexes.ts";
-import { type LeaseAttachments, noLeases, setLeaseOfBytes } from "./lease-attachments.ts";
+import { emptyIndexes, type Indexes } from "./indexes/indexes.ts";
+import { type LeaseAttachments, noLeases, setLeaseOfBytes } from "./indexes/lease-attachments.ts";
 import { ReadHolds } from "./read-holds.ts";
 import { isTombstone, mainOf, subOf } from "./rows/revision.ts";
 import { newRowSlab } from "./rows/row.ts";

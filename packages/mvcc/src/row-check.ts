@@ -4,7 +4,7 @@
  */
 import type { BackendReader } from "@quorate/base";
 import { MvccError } from "./errors.ts";
-import type { Indexes } from "./indexes.ts";
+import type { Indexes } from "./indexes/indexes.ts";
 import { isTombstone, mainOf, subOf } from "./rows/revision.ts";
 import { readRowHead } from "./rows/row-head.ts";
 import { RowWalk } from "./rows/row-walk.ts";

@@ -10,7 +10,8 @@ import { Compaction } from "./compaction.ts";
 import type { CompactionDigest } from "./digest.ts";
 import { compacted, futureRev } from "./errors.ts";
 import { type HashResult, HashRun } from "./hash.ts";
-import type { Indexes } from "./indexes.ts";
+import type { Indexes } from "./indexes/indexes.ts";
+import type { TreeIndex } from "./indexes/tree-index.ts";
 import type { KeyRange } from "./key-range.ts";
 import { evaluateRange } from "./range.ts";
 import type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
@@ -21,7 +22,6 @@ import type { RowReader } from "./rows/row-reader.ts";
 import { META_SCHEDULED_COMPACT } from "./rows/schema.ts";
 import { StoreScan } from "./store-scan.ts";
 import type { CommitListener, StoreState } from "./store-state.ts";
-import type { TreeIndex } from "./tree-index.ts";
 import { WriteTxn } from "./write-txn.ts";
 
 export class Store implements ReadView {

@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { EMPTY_BYTES } from "@quorate/base";
 import { decodeKeyValue, encodeKeyValue, newRangeRequest } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
-import { emptyIndexes } from "./indexes.ts";
+import { emptyIndexes } from "./indexes/indexes.ts";
 import { Restore } from "./restore.ts";
 import { CountingBackend, deleteKeys, putKey, scanAll } from "./testing/stores.ts";
 

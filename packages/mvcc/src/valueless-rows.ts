@@ -7,8 +7,8 @@
  */
 
 import { sizeId, sizeNumber, Writer } from "@quorate/proto";
-import type { KeyIndex } from "./key-index.ts";
-import type { LeaseIndex } from "./lease-index.ts";
+import type { KeyIndex } from "./indexes/key-index.ts";
+import type { LeaseIndex } from "./indexes/lease-index.ts";
 import { KeyBuffer } from "./pages/key-buffer.ts";
 import { newRowSlab, writeRowHead, writeRowLease } from "./rows/row.ts";
 

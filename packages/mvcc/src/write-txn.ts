@@ -11,16 +11,16 @@ import { endless } from "./budget.ts";
 import type { Change, ChangeFilter } from "./change.ts";
 import { Deletion } from "./deletion.ts";
 import { keyNotFound } from "./errors.ts";
-import type { KeyIndex } from "./key-index.ts";
+import type { KeyIndex } from "./indexes/key-index.ts";
+import { setLeaseOfBytes } from "./indexes/lease-attachments.ts";
+import type { TreeIndex } from "./indexes/tree-index.ts";
 import type { KeyRange } from "./key-range.ts";
-import { setLeaseOfBytes } from "./lease-attachments.ts";
 import { evaluateRange } from "./range.ts";
 import type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
 import { RangeRun, type RowSink } from "./range-run.ts";
 import { encodePlainRow, type PutSpans, putEncodedRow, putRow, putUnwatchedRow, type RowPlace } from "./rows/row.ts";
 import type { RowReader } from "./rows/row-reader.ts";
 import type { StoreState } from "./store-state.ts";
-import type { TreeIndex } from "./tree-index.ts";
 
 /**
  * After this many changes, a transaction reports only the changes of watched keys to the commit listener. Otherwise

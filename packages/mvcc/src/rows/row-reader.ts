@@ -5,7 +5,7 @@
  */
 import { type Backend, SerialMap, Slab } from "@quorate/base";
 import { MvccError } from "../errors.ts";
-import type { LeaseIndex } from "../lease-index.ts";
+import type { LeaseIndex } from "../indexes/lease-index.ts";
 import { ValuelessRows } from "../valueless-rows.ts";
 import { REVISION_BYTES, writeRevision } from "./revision.ts";
 

@@ -1,7 +1,7 @@
 /** Reads the `key` bucket in revision order, in batches of limited size. The backend may change between batches. */
 import type { BackendReader, RowScan } from "@quorate/base";
-import type { KeyIndex } from "../key-index.ts";
-import type { TreeIndex } from "../tree-index.ts";
+import type { KeyIndex } from "../indexes/key-index.ts";
+import type { TreeIndex } from "../indexes/tree-index.ts";
 import { encodeRevision, mainOf } from "./revision.ts";
 import { readRowHead } from "./row-head.ts";
 

@@ -203,7 +203,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "lease-not-detached",
     bug: "etcd's lease detach: a key that was put again under another lease was still deleted with its first one.",
     expects: "C1 a revocation deletes the keys of its lease and no others",
-    module: "mvcc/dist/lease-index.js",
+    module: "mvcc/dist/indexes/lease-index.js",
     find: "else if (this.#seekPair(before, bytes, start, end)) this.#byLease.remove();",
     replace: "",
     also: [

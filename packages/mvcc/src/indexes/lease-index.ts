@@ -4,12 +4,12 @@
  */
 
 import { Slab } from "@quorate/base";
-import { OPEN_END } from "./key-range.ts";
+import { OPEN_END } from "../key-range.ts";
+import { KeyBuffer } from "../pages/key-buffer.ts";
+import type { Page } from "../pages/page.ts";
+import { PagePool } from "../pages/page-pool.ts";
+import { keyAt, PageTree } from "../pages/page-tree.ts";
 import type { LeaseAttachments } from "./lease-attachments.ts";
-import { KeyBuffer } from "./pages/key-buffer.ts";
-import type { Page } from "./pages/page.ts";
-import { PagePool } from "./pages/page-pool.ts";
-import { keyAt, PageTree } from "./pages/page-tree.ts";
 
 const ID_BYTES = 8;
 /**

@@ -7,9 +7,9 @@
  * more bits, and then the whole list becomes f64 ("wide"). Checkpoints store this layout, so if you change it,
  * increment `VERSION` in checkpoint.ts.
  */
-import { copySpan } from "./pages/key-buffer.ts";
-import type { Page } from "./pages/page.ts";
-import type { PageTree } from "./pages/page-tree.ts";
+import { copySpan } from "../pages/key-buffer.ts";
+import type { Page } from "../pages/page.ts";
+import type { PageTree } from "../pages/page-tree.ts";
 
 /** The positions of the fields in a revision list, for `readField` and `writeField`. */
 export const CREATED = 0;

@@ -1,6 +1,7 @@
 /** The in-memory indexes with which a store is opened: empty, or loaded from a copy on disk (a checkpoint). */
+
+import { PagePool } from "../pages/page-pool.ts";
 import { LeaseIndex } from "./lease-index.ts";
-import { PagePool } from "./pages/page-pool.ts";
 import { TreeIndex } from "./tree-index.ts";
 
 export type Indexes = {

@@ -3,10 +3,10 @@
  * under their revision. A key is passed as a latin1 string or as a span of bytes.
  */
 import { assert, bytesFromLatin1 } from "@quorate/base";
+import { type KeyRange, OPEN_END } from "../key-range.ts";
+import { PagePool } from "../pages/page-pool.ts";
+import { keyAt, PageTree } from "../pages/page-tree.ts";
 import { KeyIndex } from "./key-index.ts";
-import { type KeyRange, OPEN_END } from "./key-range.ts";
-import { PagePool } from "./pages/page-pool.ts";
-import { keyAt, PageTree } from "./pages/page-tree.ts";
 import { appendRevision, insertList } from "./revision-list.ts";
 
 /** A key's metadata after a put, with the revision that the put replaced. `previousMain` is 0 for a new key. */

@@ -14,8 +14,8 @@
  * tombstone. A KeyIndex is a read-only view into a page (revision-list.ts), and is valid only until the index changes.
  */
 
-import type { KeyBuffer } from "./pages/key-buffer.ts";
-import type { Page } from "./pages/page.ts";
+import type { KeyBuffer } from "../pages/key-buffer.ts";
+import type { Page } from "../pages/page.ts";
 import { CREATED, mainField, markField, readCount, readField, VERSION } from "./revision-list.ts";
 
 export class KeyIndex {
