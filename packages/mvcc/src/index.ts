@@ -3,9 +3,9 @@
 export { prefixEnd } from "@quorate/base";
 export { type Budget, endless, entryUnits, LOOK_UNITS, rowUnits, WRITE_UNITS } from "./budget.ts";
 export type { Change } from "./change.ts";
-export { type CheckpointSource, readCheckpoint, writeCheckpoint } from "./checkpoint.ts";
-export { CheckpointPolicy } from "./checkpoint-policy.ts";
-export { SAMPLED_KEYS, verifyReceivedIndex } from "./checkpoint-verification.ts";
+export { type CheckpointSource, readCheckpoint, writeCheckpoint } from "./checkpoint/checkpoint.ts";
+export { CheckpointPolicy } from "./checkpoint/checkpoint-policy.ts";
+export { SAMPLED_KEYS, verifyReceivedIndex } from "./checkpoint/checkpoint-verification.ts";
 export { newStoreCounts, type StoreCounts } from "./counts.ts";
 export type { Deletion } from "./deletion.ts";
 export type { CompactionDigest } from "./digest.ts";

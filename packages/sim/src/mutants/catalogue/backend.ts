@@ -77,7 +77,7 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
     name: "received-leases-unverified",
     bug: "A snapshot's index checkpoint was used although it lacked lease attachments, so keys outlived their lease.",
     expects: "a member that stops by itself, because an accepted index equals a rebuilt one",
-    module: "mvcc/dist/checkpoint-verification.js",
+    module: "mvcc/dist/checkpoint/checkpoint-verification.js",
     find: "openedWith.leases.leaseOf(key) !== expectedLease",
     replace: "false",
     hint: { favour: ["isolate", "crash"], voters: 3, member: MANY_SNAPSHOTS, workload: { profile: "leaseStorm" } },

@@ -3,7 +3,7 @@
  * up a restart. A larger index costs more to write, so it is written less often: the changes since the previous
  * checkpoint must reach a fixed share of the index's size. The cost per change then stays constant as the store grows.
  */
-import type { Store } from "./store.ts";
+import type { Store } from "../store.ts";
 
 /** At startup, adding one backend row to the index takes about as long as reading this many bytes. */
 const ROW_COST_BYTES = 1024;

@@ -3,12 +3,12 @@
  * attachment in memory, but reads only a sample of the rows. `StoreScan` reads the remaining rows later.
  */
 import { latin1FromBytes } from "@quorate/base";
-import { MvccError } from "./errors.ts";
-import { readCount } from "./indexes/revision-list.ts";
-import type { Page } from "./pages/page.ts";
-import { keyAt, type PageTree } from "./pages/page-tree.ts";
-import { readRowHead } from "./rows/row-head.ts";
-import type { Store } from "./store.ts";
+import { MvccError } from "../errors.ts";
+import { readCount } from "../indexes/revision-list.ts";
+import type { Page } from "../pages/page.ts";
+import { keyAt, type PageTree } from "../pages/page-tree.ts";
+import { readRowHead } from "../rows/row-head.ts";
+import type { Store } from "../store.ts";
 
 /** The size of each sample that is compared with the backend: one sample of keys and one of lease attachments. */
 export const SAMPLED_KEYS = 1_024;

@@ -10,17 +10,17 @@
  * to complete the indexes. That works only if no compaction has removed any of those rows.
  */
 import { type BackendReader, crc32c, viewOf } from "@quorate/base";
-import { MvccError } from "./errors.ts";
-import type { Indexes } from "./indexes/indexes.ts";
-import { LeaseIndex } from "./indexes/lease-index.ts";
-import { TreeIndex } from "./indexes/tree-index.ts";
-import { Page } from "./pages/page.ts";
-import { PagePool } from "./pages/page-pool.ts";
-import { keyAt, PageTree } from "./pages/page-tree.ts";
-import { RowCheck } from "./row-check.ts";
-import { RowWalk } from "./rows/row-walk.ts";
-import { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT, readCompaction } from "./rows/schema.ts";
-import type { Store } from "./store.ts";
+import { MvccError } from "../errors.ts";
+import type { Indexes } from "../indexes/indexes.ts";
+import { LeaseIndex } from "../indexes/lease-index.ts";
+import { TreeIndex } from "../indexes/tree-index.ts";
+import { Page } from "../pages/page.ts";
+import { PagePool } from "../pages/page-pool.ts";
+import { keyAt, PageTree } from "../pages/page-tree.ts";
+import { RowCheck } from "../row-check.ts";
+import { RowWalk } from "../rows/row-walk.ts";
+import { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT, readCompaction } from "../rows/schema.ts";
+import type { Store } from "../store.ts";
 
 /** The version of the file format. It seeds the checksum, so a file of another version is rejected as damaged. */
 const VERSION = 1;

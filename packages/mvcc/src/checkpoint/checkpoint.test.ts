@@ -2,16 +2,16 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1, concatBytes, MemoryBackend, type Prng } from "@quorate/base";
 import { withSeed } from "@quorate/testkit";
+import { emptyIndexes } from "../indexes/indexes.ts";
+import { keyRange } from "../key-range.ts";
+import { Restore } from "../restore.ts";
+import { RowCheck } from "../row-check.ts";
+import { encodeRevision } from "../rows/revision.ts";
+import type { Store } from "../store.ts";
+import { putKey } from "../testing/stores.ts";
 import { readCheckpoint, writeCheckpoint } from "./checkpoint.ts";
 import { CheckpointPolicy } from "./checkpoint-policy.ts";
 import { verifyReceivedIndex } from "./checkpoint-verification.ts";
-import { emptyIndexes } from "./indexes/indexes.ts";
-import { keyRange } from "./key-range.ts";
-import { Restore } from "./restore.ts";
-import { RowCheck } from "./row-check.ts";
-import { encodeRevision } from "./rows/revision.ts";
-import type { Store } from "./store.ts";
-import { putKey } from "./testing/stores.ts";
 
 const LEASES = [1n, -1n, 2n ** 63n - 1n, -(2n ** 63n)];
 
@@ -92,7 +92,7 @@ function contents(store: Store) {
 
 describe("mvcc/checkpoint", () => {
   it("restores what a full rebuild does, although writes and a compaction ran while it was written", () => {
-    withSeed("mvcc/dist/checkpoint", ({ prng }) => {
+    withSeed("mvcc/dist/checkpoint/checkpoint", ({ prng }) => {
       let store = open();
       const work = () => {
         for (let i = prng.below(6); i > 0; i--) write(store, prng);
