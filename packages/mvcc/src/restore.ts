@@ -6,11 +6,11 @@
  * removed the newest rows, and their revisions must not be used again.
  */
 import { assert, type Backend, type RowScan } from "@quorate/base";
+import { ReadHolds } from "./compaction/read-holds.ts";
 import { newStoreCounts, type StoreCounts } from "./counts.ts";
 import { StoreDigest } from "./digest.ts";
 import { emptyIndexes, type Indexes } from "./indexes/indexes.ts";
 import { type LeaseAttachments, noLeases, setLeaseOfBytes } from "./indexes/lease-attachments.ts";
-import { ReadHolds } from "./read-holds.ts";
 import { isTombstone, mainOf, subOf } from "./rows/revision.ts";
 import { newRowSlab } from "./rows/row.ts";
 import { readRowHead } from "./rows/row-head.ts";

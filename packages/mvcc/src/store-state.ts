@@ -1,13 +1,13 @@
 /** The state that the parts of a store share, and the listeners for its changes. */
 import type { Backend, Slab } from "@quorate/base";
 import type { Change } from "./change.ts";
+import type { ReadHolds } from "./compaction/read-holds.ts";
 import type { StoreCounts } from "./counts.ts";
 import type { StoreDigest } from "./digest.ts";
 import type { Indexes } from "./indexes/indexes.ts";
 import type { LeaseAttachments } from "./indexes/lease-attachments.ts";
 import type { TreeIndex } from "./indexes/tree-index.ts";
 import type { RangeUsage } from "./range-usage.ts";
-import type { ReadHolds } from "./read-holds.ts";
 import type { RowReader } from "./rows/row-reader.ts";
 
 /** A listener that is notified at the end of every transaction that changed something. */

@@ -6,7 +6,7 @@
  */
 import { assert, type Backend } from "@quorate/base";
 import type { ChangeFilter } from "./change.ts";
-import { Compaction } from "./compaction.ts";
+import { Compaction } from "./compaction/compaction.ts";
 import type { CompactionDigest } from "./digest.ts";
 import { compacted, futureRev } from "./errors.ts";
 import { type HashResult, HashRun } from "./hash.ts";

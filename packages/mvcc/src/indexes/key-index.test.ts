@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { withSeed } from "@quorate/testkit";
-import { ObsoleteRows } from "../obsolete-rows.ts";
+import { ObsoleteRows } from "../compaction/obsolete-rows.ts";
 import { TreeIndex } from "./tree-index.ts";
 
 /** An index with a single key. */

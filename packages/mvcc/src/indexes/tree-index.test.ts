@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { Prng } from "@quorate/base";
 import { withSeed } from "@quorate/testkit";
+import { ObsoleteRows } from "../compaction/obsolete-rows.ts";
 import { type KeyRange, OPEN_END } from "../key-range.ts";
-import { ObsoleteRows } from "../obsolete-rows.ts";
 import { TreeIndex } from "./tree-index.ts";
 
 const KEYS = 400;

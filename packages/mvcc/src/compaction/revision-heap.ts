@@ -1,5 +1,5 @@
 /** A priority queue of rows that gives out the oldest revision first. It is a binary heap in one typed array. */
-import type { RowPlace } from "./rows/row.ts";
+import type { RowPlace } from "../rows/row.ts";
 
 export class RevisionHeap {
   /** Each heap entry takes two numbers: the main revision, and then `sub * 2`, plus 1 for a tombstone. */

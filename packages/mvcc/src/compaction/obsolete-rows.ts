@@ -7,12 +7,12 @@
  *
  * In this file a budget is measured in rows, and each operation on the index costs a fraction of a row.
  */
-import type { Budget } from "./budget.ts";
-import { KeyIndex } from "./indexes/key-index.ts";
-import { dropRevisions, hasHistory } from "./indexes/revision-list.ts";
-import type { TreeIndex } from "./indexes/tree-index.ts";
-import type { Page } from "./pages/page.ts";
-import { keyAt, type PageTree } from "./pages/page-tree.ts";
+import type { Budget } from "../budget.ts";
+import { KeyIndex } from "../indexes/key-index.ts";
+import { dropRevisions, hasHistory } from "../indexes/revision-list.ts";
+import type { TreeIndex } from "../indexes/tree-index.ts";
+import type { Page } from "../pages/page.ts";
+import { keyAt, type PageTree } from "../pages/page-tree.ts";
 import { RevisionHeap } from "./revision-heap.ts";
 
 const COST = { leaf: 1 / 128, key: 1 / 256, history: 1 / 16, revision: 1 / 64 } as const;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { withSeed } from "@quorate/testkit";
-import { TreeIndex } from "./indexes/tree-index.ts";
+import { TreeIndex } from "../indexes/tree-index.ts";
 import { ObsoleteRows } from "./obsolete-rows.ts";
 
 const byRevision = (a, b) => a.main - b.main || a.sub - b.sub;

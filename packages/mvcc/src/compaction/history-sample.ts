@@ -1,7 +1,7 @@
 /** Estimates how much of a store a compaction would remove, from the rows of a few revisions. */
-import { mainOf } from "./rows/revision.ts";
-import { RowWalk, revisionsOfRow } from "./rows/row-walk.ts";
-import type { Store } from "./store.ts";
+import { mainOf } from "../rows/revision.ts";
+import { RowWalk, revisionsOfRow } from "../rows/row-walk.ts";
+import type { Store } from "../store.ts";
 
 /** The estimated bytes written since the last compaction, split into old revisions and the keys' current values. */
 export type HistoryEstimate = { readonly obsoleteBytes: number; readonly currentBytes: number };

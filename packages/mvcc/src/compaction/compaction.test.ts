@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { decodeKeyValue, encodeKeyValue } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
-import { openStore } from "./restore.ts";
-import { encodeRevision } from "./rows/revision.ts";
-import { CountingBackend, deleteKeys, putKey, scanAll } from "./testing/stores.ts";
+import { openStore } from "../restore.ts";
+import { encodeRevision } from "../rows/revision.ts";
+import { CountingBackend, deleteKeys, putKey, scanAll } from "../testing/stores.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -64,7 +64,7 @@ describe("mvcc/compaction", () => {
   });
 
   it("has the same digests and rows whatever the pace of compactions, scans and restarts", () => {
-    withSeed("mvcc/dist/compaction", ({ prng }) => {
+    withSeed("mvcc/dist/compaction/compaction", ({ prng }) => {
       const quick = open();
       let slow = open();
       const digests = new Map();

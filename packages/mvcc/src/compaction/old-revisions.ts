@@ -2,8 +2,8 @@
  * Finds out whether a compaction would free almost nothing. An estimate could miss one large deleted value, and then
  * advise against the compaction that helps. So this file adds up the old rows, and gives up if that takes long.
  */
-import { encodeRevision } from "./rows/revision.ts";
-import type { Store } from "./store.ts";
+import { encodeRevision } from "../rows/revision.ts";
+import type { Store } from "../store.ts";
 
 const MAX_KEYS = 20_000;
 const MAX_ROWS = 256;

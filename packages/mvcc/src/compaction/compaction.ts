@@ -12,14 +12,14 @@
  *                 --> finishedCompactRev = R --> next R, if one is scheduled
  */
 import { assert } from "@quorate/base";
-import type { Budget } from "./budget.ts";
-import { CompactionHashes, RowHasher } from "./hash.ts";
+import type { Budget } from "../budget.ts";
+import { CompactionHashes, RowHasher } from "../hash.ts";
+import { encodeRevision } from "../rows/revision.ts";
+import { removeRow } from "../rows/row.ts";
+import { rowCost } from "../rows/row-walk.ts";
+import { META_FINISHED_COMPACT } from "../rows/schema.ts";
+import type { StoreState } from "../store-state.ts";
 import { ObsoleteRows } from "./obsolete-rows.ts";
-import { encodeRevision } from "./rows/revision.ts";
-import { removeRow } from "./rows/row.ts";
-import { rowCost } from "./rows/row-walk.ts";
-import { META_FINISHED_COMPACT } from "./rows/schema.ts";
-import type { StoreState } from "./store-state.ts";
 
 type Job = {
   readonly rev: number;
