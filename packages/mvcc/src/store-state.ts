@@ -7,7 +7,7 @@ import type { StoreDigest } from "./digest.ts";
 import type { Indexes } from "./indexes/indexes.ts";
 import type { LeaseAttachments } from "./indexes/lease-attachments.ts";
 import type { TreeIndex } from "./indexes/tree-index.ts";
-import type { RangeUsage } from "./range-usage.ts";
+import type { RangeUsage } from "./range/range-usage.ts";
 import type { RowReader } from "./rows/row-reader.ts";
 
 /** A listener that is notified at the end of every transaction that changed something. */

@@ -6,7 +6,7 @@
 import { type Backend, SerialMap, Slab } from "@quorate/base";
 import { MvccError } from "../errors.ts";
 import type { LeaseIndex } from "../indexes/lease-index.ts";
-import { ValuelessRows } from "../valueless-rows.ts";
+import { ValuelessRows } from "../range/valueless-rows.ts";
 import { REVISION_BYTES, writeRevision } from "./revision.ts";
 
 /** The whole cache is cleared when it reaches this size. Rows that are still in use are soon cached again. */

@@ -40,7 +40,7 @@ export const READ_MUTANTS: readonly Mutant[] = [
     name: "slices-of-many-revisions",
     bug: "Long ranges are read in slices: each slice read the newest revision, so the response mixed several.",
     expects: "C1 every response matches the model",
-    module: "mvcc/dist/range-run.js",
+    module: "mvcc/dist/range/range-run.js",
     find: "const at = key.find(this.#rev);",
     replace: "const at = key.find(this.#query.revision > 0 ? this.#rev : key.modMain);",
     hint: {

@@ -4,9 +4,9 @@
  * is ignored, because the count will still reach that key.
  */
 import { decodeKeyValue } from "@quorate/proto";
-import { type Budget, LOOK_UNITS, rowUnits } from "./budget.ts";
-import type { KeyIndex } from "./indexes/key-index.ts";
-import type { KeyRange } from "./key-range.ts";
+import { type Budget, LOOK_UNITS, rowUnits } from "../budget.ts";
+import type { KeyIndex } from "../indexes/key-index.ts";
+import type { KeyRange } from "../key-range.ts";
 import type { ReadView } from "./range-query.ts";
 
 type Source = Pick<ReadView, "index" | "rows">;

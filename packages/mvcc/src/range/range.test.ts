@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1 as bytes, MemoryBackend } from "@quorate/base";
 import { decodeKeyValue, newRangeRequest, type RangeRequest, SortOrder, SortTarget } from "@quorate/proto";
-import { openStore } from "./restore.ts";
-import type { Store } from "./store.ts";
-import { putKey } from "./testing/stores.ts";
+import { openStore } from "../restore.ts";
+import type { Store } from "../store.ts";
+import { putKey } from "../testing/stores.ts";
 
 /** a..e, created in this order at revisions 2 to 6; then b at 7 and a at 8 are put again. Values fall as keys rise. */
 function filled(): Store {

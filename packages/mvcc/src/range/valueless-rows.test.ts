@@ -3,9 +3,9 @@ import { describe, it } from "node:test";
 import { EMPTY_BYTES } from "@quorate/base";
 import { decodeKeyValue, encodeKeyValue, newRangeRequest } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
-import { emptyIndexes } from "./indexes/indexes.ts";
-import { Restore } from "./restore.ts";
-import { CountingBackend, deleteKeys, putKey, scanAll } from "./testing/stores.ts";
+import { emptyIndexes } from "../indexes/indexes.ts";
+import { Restore } from "../restore.ts";
+import { CountingBackend, deleteKeys, putKey, scanAll } from "../testing/stores.ts";
 
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 /** The store caches shorter rows, which would hide a read. */

@@ -3,11 +3,11 @@ import { describe, it } from "node:test";
 import { bytesFromLatin1, compareBytes, MemoryBackend, type Prng } from "@quorate/base";
 import { decodeKeyValue, type KeyValue, newRangeRequest, SortOrder, SortTarget } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
-import { endless } from "./budget.ts";
+import { endless } from "../budget.ts";
+import { openStore } from "../restore.ts";
+import type { Store } from "../store.ts";
+import { CountingBackend, putKey } from "../testing/stores.ts";
 import type { RangeQuery } from "./range-query.ts";
-import { openStore } from "./restore.ts";
-import type { Store } from "./store.ts";
-import { CountingBackend, putKey } from "./testing/stores.ts";
 
 const KEYS = 60;
 const NO_END = bytesFromLatin1("\0");

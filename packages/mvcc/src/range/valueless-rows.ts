@@ -7,10 +7,10 @@
  */
 
 import { sizeId, sizeNumber, Writer } from "@quorate/proto";
-import type { KeyIndex } from "./indexes/key-index.ts";
-import type { LeaseIndex } from "./indexes/lease-index.ts";
-import { KeyBuffer } from "./pages/key-buffer.ts";
-import { newRowSlab, writeRowHead, writeRowLease } from "./rows/row.ts";
+import type { KeyIndex } from "../indexes/key-index.ts";
+import type { LeaseIndex } from "../indexes/lease-index.ts";
+import { KeyBuffer } from "../pages/key-buffer.ts";
+import { newRowSlab, writeRowHead, writeRowLease } from "../rows/row.ts";
 
 const KEY = new KeyBuffer();
 /** The bytes of the four protobuf tags, for `key`, `create_revision`, `mod_revision` and `version`. */

@@ -1,7 +1,7 @@
 /** The types for a range request: its query, the state that it reads, and its result. */
 import type { RangeRequest } from "@quorate/proto";
-import type { TreeIndex } from "./indexes/tree-index.ts";
-import type { RowReader } from "./rows/row-reader.ts";
+import type { TreeIndex } from "../indexes/tree-index.ts";
+import type { RowReader } from "../rows/row-reader.ts";
 
 /** The parts of a range request that the store reads. Linearizability is the caller's concern. */
 export type RangeQuery = Omit<RangeRequest, "serializable"> & {

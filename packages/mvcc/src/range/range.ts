@@ -3,7 +3,7 @@
  * each chunk of a streamed range. The results are rows, which are encoded KeyValues that can be copied into a response
  * unchanged.
  */
-import { endless } from "./budget.ts";
+import { endless } from "../budget.ts";
 import type { RangeQuery, RangeResult, ReadView } from "./range-query.ts";
 import { hasFilter, RangeRun, readableRevision } from "./range-run.ts";
 

@@ -10,13 +10,13 @@
  */
 import { compareBytes, EMPTY_BYTES } from "@quorate/base";
 import { decodeKeyValue, encodeKeyValue, SortOrder, SortTarget, type Writer } from "@quorate/proto";
-import { type Budget, builtRowUnits, LOOK_UNITS, rowUnits } from "./budget.ts";
-import { compacted, futureRev } from "./errors.ts";
-import type { KeyIndex } from "./indexes/key-index.ts";
-import { type KeyRange, keyRange } from "./key-range.ts";
+import { type Budget, builtRowUnits, LOOK_UNITS, rowUnits } from "../budget.ts";
+import { compacted, futureRev } from "../errors.ts";
+import type { KeyIndex } from "../indexes/key-index.ts";
+import { type KeyRange, keyRange } from "../key-range.ts";
+import { readRowHead } from "../rows/row-head.ts";
+import { cacheBytes, RANGE_CACHE_BYTES } from "../rows/row-reader.ts";
 import type { RangeQuery, ReadView } from "./range-query.ts";
-import { readRowHead } from "./rows/row-head.ts";
-import { cacheBytes, RANGE_CACHE_BYTES } from "./rows/row-reader.ts";
 import { Selection } from "./selection.ts";
 
 /** Receives the encoded KeyValues of a range response, in order. A plain array will do. */

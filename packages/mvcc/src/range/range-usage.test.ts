@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1, MemoryBackend, Prng } from "@quorate/base";
 import { withSeed } from "@quorate/testkit";
-import { contains, type KeyRange } from "./key-range.ts";
-import { openStore } from "./restore.ts";
-import type { WriteTxn } from "./write-txn.ts";
+import { contains, type KeyRange } from "../key-range.ts";
+import { openStore } from "../restore.ts";
+import type { WriteTxn } from "../write-txn.ts";
 
 const RANGE: KeyRange = { from: "2", to: "7", single: false };
 
