@@ -8,9 +8,9 @@
 import { assert, type Backend, type RowScan } from "@quorate/base";
 import { ReadHolds } from "./compaction/read-holds.ts";
 import { newStoreCounts, type StoreCounts } from "./counts.ts";
-import { StoreDigest } from "./digest.ts";
 import { emptyIndexes, type Indexes } from "./indexes/indexes.ts";
 import { type LeaseAttachments, noLeases, setLeaseOfBytes } from "./indexes/lease-attachments.ts";
+import { StoreDigest } from "./integrity/digest.ts";
 import { isTombstone, mainOf, subOf } from "./rows/revision.ts";
 import { newRowSlab } from "./rows/row.ts";
 import { readRowHead } from "./rows/row-head.ts";

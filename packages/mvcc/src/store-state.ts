@@ -3,10 +3,10 @@ import type { Backend, Slab } from "@quorate/base";
 import type { Change } from "./change.ts";
 import type { ReadHolds } from "./compaction/read-holds.ts";
 import type { StoreCounts } from "./counts.ts";
-import type { StoreDigest } from "./digest.ts";
 import type { Indexes } from "./indexes/indexes.ts";
 import type { LeaseAttachments } from "./indexes/lease-attachments.ts";
 import type { TreeIndex } from "./indexes/tree-index.ts";
+import type { StoreDigest } from "./integrity/digest.ts";
 import type { RangeUsage } from "./range/range-usage.ts";
 import type { RowReader } from "./rows/row-reader.ts";
 

@@ -7,11 +7,12 @@
 import { assert, type Backend } from "@quorate/base";
 import type { ChangeFilter } from "./change.ts";
 import { Compaction } from "./compaction/compaction.ts";
-import type { CompactionDigest } from "./digest.ts";
 import { compacted, futureRev } from "./errors.ts";
-import { type HashResult, HashRun } from "./hash.ts";
 import type { Indexes } from "./indexes/indexes.ts";
 import type { TreeIndex } from "./indexes/tree-index.ts";
+import type { CompactionDigest } from "./integrity/digest.ts";
+import { type HashResult, HashRun } from "./integrity/hash.ts";
+import { StoreScan } from "./integrity/store-scan.ts";
 import type { KeyRange } from "./key-range.ts";
 import { evaluateRange } from "./range/range.ts";
 import type { RangeQuery, RangeResult, ReadView } from "./range/range-query.ts";
@@ -20,7 +21,6 @@ import { RangeUsage } from "./range/range-usage.ts";
 import { encodeRevision } from "./rows/revision.ts";
 import type { RowReader } from "./rows/row-reader.ts";
 import { META_SCHEDULED_COMPACT } from "./rows/schema.ts";
-import { StoreScan } from "./store-scan.ts";
 import type { CommitListener, StoreState } from "./store-state.ts";
 import { WriteTxn } from "./write-txn.ts";
 

@@ -13,7 +13,7 @@
  */
 import { assert } from "@quorate/base";
 import type { Budget } from "../budget.ts";
-import { CompactionHashes, RowHasher } from "../hash.ts";
+import { CompactionHashes, RowHasher } from "../integrity/hash.ts";
 import { encodeRevision } from "../rows/revision.ts";
 import { removeRow } from "../rows/row.ts";
 import { rowCost } from "../rows/row-walk.ts";

@@ -4,7 +4,7 @@
  */
 import { type Backend, latin1FromBytes, Slab } from "@quorate/base";
 import { type KeyValue, sizeId, sizeKeyValue, sizeNumber, Writer, writeKeyValue } from "@quorate/proto";
-import { rowDigest, type StoreDigest } from "../digest.ts";
+import { rowDigest, type StoreDigest } from "../integrity/digest.ts";
 import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
 import { type RowHead, readRowHead } from "./row-head.ts";
 

@@ -1,9 +1,9 @@
 /** Shorthands for tests that write to a store and watch it. Keys and values are latin1 strings. */
 import { type BucketName, bytesFromLatin1, MemoryBackend } from "@quorate/base";
+import type { ScanStep } from "../integrity/store-scan.ts";
 import { keyRange } from "../key-range.ts";
 import { openStore } from "../restore.ts";
 import type { Store } from "../store.ts";
-import type { ScanStep } from "../store-scan.ts";
 import type { WatchCreate, WatchReply, WatchStream } from "../watch-stream.ts";
 import { WatchableStore } from "../watchable-store.ts";
 

@@ -30,7 +30,7 @@ export const CORRUPTION_AND_FULL_DISK_MUTANTS: readonly Mutant[] = [
     name: "digest-depends-on-progress",
     bug: "A compaction's digest included the writes that the member applied while it compacted.",
     expects: "C6 equal digests",
-    module: "mvcc/dist/digest.js",
+    module: "mvcc/dist/integrity/digest.js",
     find: "digest: written - this.#removed",
     replace: "digest: this.#written - this.#removed",
     hint: { voters: 3, member: { autoCompactionMs: 2_000 } },

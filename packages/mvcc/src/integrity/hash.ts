@@ -9,11 +9,11 @@
  * - it is a tombstone at the compacted revision.
  */
 import { assert } from "@quorate/base";
+import type { TreeIndex } from "../indexes/tree-index.ts";
+import { isTombstone, mainOf, subOf } from "../rows/revision.ts";
+import { RowWalk, revisionsOfRow } from "../rows/row-walk.ts";
+import type { StoreState } from "../store-state.ts";
 import { BatchedCrc } from "./batched-crc.ts";
-import type { TreeIndex } from "./indexes/tree-index.ts";
-import { isTombstone, mainOf, subOf } from "./rows/revision.ts";
-import { RowWalk, revisionsOfRow } from "./rows/row-walk.ts";
-import type { StoreState } from "./store-state.ts";
 
 const BUCKET_NAME = Uint8Array.of(0x6b, 0x65, 0x79);
 

@@ -3,11 +3,11 @@
  * used, and all rows are checked later in the background. The backend verifies each row's checksum as it is read.
  */
 import type { BackendReader } from "@quorate/base";
-import { MvccError } from "./errors.ts";
-import type { Indexes } from "./indexes/indexes.ts";
-import { isTombstone, mainOf, subOf } from "./rows/revision.ts";
-import { readRowHead } from "./rows/row-head.ts";
-import { RowWalk } from "./rows/row-walk.ts";
+import { MvccError } from "../errors.ts";
+import type { Indexes } from "../indexes/indexes.ts";
+import { isTombstone, mainOf, subOf } from "../rows/revision.ts";
+import { readRowHead } from "../rows/row-head.ts";
+import { RowWalk } from "../rows/row-walk.ts";
 
 const SAMPLES = 128;
 const SAMPLE_ROWS = 4;

@@ -3,11 +3,11 @@
  * scan runs after the store is opened, and then once a day. It compares each row with the index, and recomputes the
  * store's checksum (digest.ts). It does not write to the backend, and no other operation waits for it.
  */
-import { setLeaseOfBytes } from "./indexes/lease-attachments.ts";
+import { setLeaseOfBytes } from "../indexes/lease-attachments.ts";
+import { mainOf, subOf } from "../rows/revision.ts";
+import { readRowHead } from "../rows/row-head.ts";
+import type { StoreState } from "../store-state.ts";
 import { RowCheck } from "./row-check.ts";
-import { mainOf, subOf } from "./rows/revision.ts";
-import { readRowHead } from "./rows/row-head.ts";
-import type { StoreState } from "./store-state.ts";
 
 const DAY_MS = 24 * 60 * 60 * 1_000;
 

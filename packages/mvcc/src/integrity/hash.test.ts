@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { MemoryBackend } from "@quorate/base";
-import { keyRange } from "./key-range.ts";
-import { openStore } from "./restore.ts";
-import type { Store } from "./store.ts";
-import { deleteKeys, putKey } from "./testing/stores.ts";
-import type { WriteTxn } from "./write-txn.ts";
+import { keyRange } from "../key-range.ts";
+import { openStore } from "../restore.ts";
+import type { Store } from "../store.ts";
+import { deleteKeys, putKey } from "../testing/stores.ts";
+import type { WriteTxn } from "../write-txn.ts";
 
 /** Requests to etcd 3.5.30 and its responses, one per line. */
 type Write =
@@ -25,7 +25,7 @@ type Line =
       readonly current: number;
     };
 
-const RECORDED = new URL("../testdata/hashkv-etcd-3.5.30.jsonl", import.meta.url);
+const RECORDED = new URL("../../testdata/hashkv-etcd-3.5.30.jsonl", import.meta.url);
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 function apply(txn: WriteTxn, write: Write): void {
