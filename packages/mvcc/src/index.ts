@@ -11,7 +11,6 @@ export { hasFewOldRevisions } from "./compaction/old-revisions.ts";
 export { newStoreCounts, type StoreCounts } from "./counts.ts";
 export type { Deletion } from "./deletion.ts";
 export { MvccError, type MvccErrorCode } from "./errors.ts";
-export { EventBatch, WatchEvent } from "./event.ts";
 export { emptyIndexes, type Indexes } from "./indexes/indexes.ts";
 export type { KeyIndex } from "./indexes/key-index.ts";
 export { type LeaseAttachments, noLeases } from "./indexes/lease-attachments.ts";
@@ -19,7 +18,6 @@ export { LeaseIndex, type SortedKeys } from "./indexes/lease-index.ts";
 export type { CompactionDigest } from "./integrity/digest.ts";
 export { type HashResult, HashRun } from "./integrity/hash.ts";
 export type { ScanStep } from "./integrity/store-scan.ts";
-export { IntervalTree } from "./interval-tree.ts";
 export { contains, isEmptyRange, type KeyRange, keyRange, OPEN_END, singleKeyRange } from "./key-range.ts";
 export { evaluateRange } from "./range/range.ts";
 export type { RangeQuery, RangeResult, ReadView } from "./range/range-query.ts";
@@ -31,7 +29,9 @@ export { decodeRevision, encodeRevision, isTombstone, type Revision } from "./ro
 export { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT } from "./rows/schema.ts";
 export type { Store } from "./store.ts";
 export type { CommitListener } from "./store-state.ts";
-export { type CatchUpLimits, DEFAULT_CATCH_UP_LIMITS } from "./watch-catch-up.ts";
+export { EventBatch, WatchEvent } from "./watch/event.ts";
+export { IntervalTree } from "./watch/interval-tree.ts";
+export { type CatchUpLimits, DEFAULT_CATCH_UP_LIMITS } from "./watch/watch-catch-up.ts";
 export {
   DEFAULT_WATCH_STREAM_OPTIONS,
   NO_WATCH_ID,
@@ -40,6 +40,6 @@ export {
   WatchStream,
   type WatchStreamOptions,
   watchedRange,
-} from "./watch-stream.ts";
-export { WatchableStore } from "./watchable-store.ts";
+} from "./watch/watch-stream.ts";
+export { WatchableStore } from "./watch/watchable-store.ts";
 export type { Deleted, Put, WriteTxn } from "./write-txn.ts";

@@ -4,8 +4,8 @@ import type { ScanStep } from "../integrity/store-scan.ts";
 import { keyRange } from "../key-range.ts";
 import { openStore } from "../restore.ts";
 import type { Store } from "../store.ts";
-import type { WatchCreate, WatchReply, WatchStream } from "../watch-stream.ts";
-import { WatchableStore } from "../watchable-store.ts";
+import type { WatchCreate, WatchReply, WatchStream } from "../watch/watch-stream.ts";
+import { WatchableStore } from "../watch/watchable-store.ts";
 
 /** Counts the rows that are read from the bucket `key`. */
 export class CountingBackend extends MemoryBackend {

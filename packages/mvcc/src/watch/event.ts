@@ -7,7 +7,7 @@
  */
 import type { Slab } from "@quorate/base";
 import { decodeEvent, type Event, Reader, sizeNumber, Writer } from "@quorate/proto";
-import type { Change } from "./change.ts";
+import type { Change } from "../change.ts";
 
 const TAG_EVENTS = 0x5a;
 const TAG_TYPE = 0x08;

@@ -5,12 +5,12 @@
  */
 import type { Slab } from "@quorate/base";
 import { KeyMap } from "@quorate/base";
-import type { Change } from "./change.ts";
+import type { Change } from "../change.ts";
+import type { KeyRange } from "../key-range.ts";
+import { encodeRevision, isTombstone, mainOf, subOf } from "../rows/revision.ts";
+import { rowKey } from "../rows/row.ts";
+import type { Store } from "../store.ts";
 import { type EventBatch, type PreviousRows, WatchEvent } from "./event.ts";
-import type { KeyRange } from "./key-range.ts";
-import { encodeRevision, isTombstone, mainOf, subOf } from "./rows/revision.ts";
-import { rowKey } from "./rows/row.ts";
-import type { Store } from "./store.ts";
 import { SharedResponses } from "./watch-responses.ts";
 import type { Watcher } from "./watcher.ts";
 

@@ -10,7 +10,7 @@ import {
   newWatchResponse,
 } from "@quorate/proto";
 import { checkLongKey } from "@quorate/testkit";
-import { deleteKeys, newWatchable, takeAll, watchOn } from "./testing/stores.ts";
+import { deleteKeys, newWatchable, takeAll, watchOn } from "../testing/stores.ts";
 import { DEFAULT_CATCH_UP_LIMITS } from "./watch-catch-up.ts";
 import type { WatchCreate, WatchStream } from "./watch-stream.ts";
 import type { WatchableStore } from "./watchable-store.ts";

@@ -6,12 +6,12 @@
  * A watcher receives every change of its keys once and in order, or is notified that its history has been compacted.
  */
 import { assert, type Slab } from "@quorate/base";
-import type { Change, ChangeFilter } from "./change.ts";
+import type { Change, ChangeFilter } from "../change.ts";
+import { newRowSlab } from "../rows/row.ts";
+import { readRowHead } from "../rows/row-head.ts";
+import type { Store } from "../store.ts";
+import type { CommitListener } from "../store-state.ts";
 import { type EventBatch, type PreviousRows, WatchEvent } from "./event.ts";
-import { newRowSlab } from "./rows/row.ts";
-import { readRowHead } from "./rows/row-head.ts";
-import type { Store } from "./store.ts";
-import type { CommitListener } from "./store-state.ts";
 import { CatchUp, type CatchUpLimits, DEFAULT_CATCH_UP_LIMITS } from "./watch-catch-up.ts";
 import { distribute } from "./watch-distribution.ts";
 import { MAX_JOINED_BYTES } from "./watch-responses.ts";

@@ -5,8 +5,8 @@
  * queues.
  */
 import type { Slab } from "@quorate/base";
+import type { Store } from "../store.ts";
 import type { PreviousRows } from "./event.ts";
-import type { Store } from "./store.ts";
 import { type HistoryPage, hasMoreChanges, type PageLimits, WatchHistory } from "./watch-history.ts";
 import type { Watcher } from "./watcher.ts";
 

@@ -6,8 +6,8 @@
  * `congested` is true.
  */
 import { RingQueue } from "@quorate/base";
+import { isEmptyRange, type KeyRange, keyRange } from "../key-range.ts";
 import type { EventBatch } from "./event.ts";
-import { isEmptyRange, type KeyRange, keyRange } from "./key-range.ts";
 import type { Watcher, WatcherQueue } from "./watcher.ts";
 
 /** The watch id of a response that belongs to no watcher: a refused create request, or progress of the whole stream. */

@@ -5,8 +5,9 @@
  * - An unsynced watcher reads past events from the backend, and becomes synced when it reaches the current revision.
  *   It is cancelled if the revisions that it needs are compacted.
  */
+
+import type { KeyRange } from "../key-range.ts";
 import type { EventBatch } from "./event.ts";
-import type { KeyRange } from "./key-range.ts";
 
 /** The interface through which the store queues responses for a watcher's client. */
 export interface WatcherQueue {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { withSeed } from "@quorate/testkit";
+import { contains, type KeyRange, OPEN_END } from "../key-range.ts";
 import { IntervalTree } from "./interval-tree.ts";
-import { contains, type KeyRange, OPEN_END } from "./key-range.ts";
 
 describe("mvcc/interval-tree", () => {
   it("finds exactly the intervals that hold a key, while they come and go", () => {

@@ -3,9 +3,9 @@ import { describe, it } from "node:test";
 import { bytesFromLatin1 as bytes, type Prng } from "@quorate/base";
 import { decodeKeyValue, EventType, newRangeRequest } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
-import { contains, type KeyRange, keyRange } from "./key-range.ts";
-import { openStore } from "./restore.ts";
-import { deleteKeys, newWatchable, putKey, takeAll, watchOn } from "./testing/stores.ts";
+import { contains, type KeyRange, keyRange } from "../key-range.ts";
+import { openStore } from "../restore.ts";
+import { deleteKeys, newWatchable, putKey, takeAll, watchOn } from "../testing/stores.ts";
 import type { WatchCreate, WatchReply, WatchStream } from "./watch-stream.ts";
 import type { WatchableStore } from "./watchable-store.ts";
 

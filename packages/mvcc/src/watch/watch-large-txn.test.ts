@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1, EMPTY_BYTES, latin1FromBytes, MemoryBackend } from "@quorate/base";
-import { openStore } from "./restore.ts";
-import { takeAll, watchOn } from "./testing/stores.ts";
+import { openStore } from "../restore.ts";
+import { takeAll, watchOn } from "../testing/stores.ts";
 import type { WatchStream } from "./watch-stream.ts";
 import { WatchableStore } from "./watchable-store.ts";
 

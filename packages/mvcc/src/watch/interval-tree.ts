@@ -3,7 +3,7 @@
  * a treap ordered by (from, to). Each node stores the highest `to` in its subtree, so a search can skip a subtree whose
  * intervals all end before the key. The priorities are pseudo-random with a fixed seed, so the tree is deterministic.
  */
-import type { KeyRange } from "./key-range.ts";
+import type { KeyRange } from "../key-range.ts";
 
 type Node<V> = {
   readonly from: string;
