@@ -3,7 +3,6 @@
 export { rowsOf } from "./backend-rows.ts";
 export { type SampleBucket, sampleBuckets, samplePairs, sizesOf, textBytes } from "./bbolt-samples.ts";
 export { parseDataDriven, rewriteDataDriven, runDataDriven } from "./datadriven.ts";
-export { forwardConfChange } from "./forward-conf-change.ts";
 export { Interaction } from "./interaction.ts";
 export { handleInteraction } from "./interaction-commands.ts";
 export { checkLongKey } from "./long-keys.ts";
@@ -62,16 +61,24 @@ export { type Exit, endWithTest, type Spawned, spawnLogged, spawnNode } from "./
 export { removeFolder, tempFolder } from "./node-temp-folder.ts";
 export { collectWarnings, promiseState, until, warningOf } from "./node-wait.ts";
 export { WriteLoad, type Writer } from "./node-write-load.ts";
+export { forwardConfChange } from "./raft/forward-conf-change.ts";
+export { changeV2, DEFAULT_RAFT_CONFIG, raftError, snapshotAt } from "./raft/raft-fixtures.ts";
+export { RaftNetwork } from "./raft/raft-network.ts";
+export {
+  describeMessages,
+  electedLeader,
+  newCandidate,
+  type PeerOptions,
+  RaftPeer,
+  raftConfig,
+} from "./raft/raft-peer.ts";
+export { RawMember, type RawMemberInit, storageWith } from "./raft/raw-member.ts";
+export { TurnHost } from "./raft/turn-host.ts";
 export { RaftCluster } from "./raft-cluster.ts";
 export { termIn as raftTermIn } from "./raft-cluster-disk.ts";
 export { Member as RaftMember } from "./raft-cluster-member.ts";
 export { drawOptions, type ScheduleOptions } from "./raft-cluster-options.ts";
 export { Oracle as RaftOracle } from "./raft-cluster-oracle.ts";
-export { changeV2, DEFAULT_RAFT_CONFIG, raftError, snapshotAt } from "./raft-fixtures.ts";
-export { RaftNetwork } from "./raft-network.ts";
-export { describeMessages, electedLeader, newCandidate, type PeerOptions, RaftPeer, raftConfig } from "./raft-peer.ts";
-export { RawMember, type RawMemberInit, storageWith } from "./raw-member.ts";
 export { drawSeed, rerun, withSeed, withSeedAsync } from "./seed.ts";
 export { entryIds, sampleEntries, sampleEntry, sampleSnapshot, sampleState } from "./storage-samples.ts";
-export { TurnHost } from "./turn-host.ts";
 export { WatchedAnswers } from "./watched-answers.ts";

@@ -22,9 +22,9 @@ import {
   stateTypeName,
 } from "@quorate/raft";
 import { argValue, type Directive, idArgs, scanBoolean, scanId, scanNumber } from "./datadriven.ts";
-import { forwardConfChange } from "./forward-conf-change.ts";
 import { describeError, type Interaction, InteractionError } from "./interaction.ts";
 import { InteractionNode } from "./interaction-node.ts";
+import { forwardConfChange } from "./raft/forward-conf-change.ts";
 
 const ELECTION_TICK = 3;
 const HEARTBEAT_TICK = 1;
