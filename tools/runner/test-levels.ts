@@ -53,7 +53,7 @@ export const NOT_SAMPLED: readonly string[] = [
   "packages/sim/src/world/sim-disk.test.ts",
   "packages/storage/src/bbolt/writer.test.ts",
   "packages/storage/src/wal/wal-damage.test.ts",
-  "packages/testkit/src/raft-cluster.test.ts",
+  "packages/testkit/src/schedules/raft-cluster.test.ts",
 ];
 
 export function isInLevel(file: string, level: Level): boolean {

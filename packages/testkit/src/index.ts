@@ -74,11 +74,11 @@ export {
 } from "./raft/raft-peer.ts";
 export { RawMember, type RawMemberInit, storageWith } from "./raft/raw-member.ts";
 export { TurnHost } from "./raft/turn-host.ts";
-export { RaftCluster } from "./raft-cluster.ts";
-export { termIn as raftTermIn } from "./raft-cluster-disk.ts";
-export { Member as RaftMember } from "./raft-cluster-member.ts";
-export { drawOptions, type ScheduleOptions } from "./raft-cluster-options.ts";
-export { Oracle as RaftOracle } from "./raft-cluster-oracle.ts";
+export { RaftCluster } from "./schedules/raft-cluster.ts";
+export { termIn as raftTermIn } from "./schedules/raft-cluster-disk.ts";
+export { Member as RaftMember } from "./schedules/raft-cluster-member.ts";
+export { drawOptions, type ScheduleOptions } from "./schedules/raft-cluster-options.ts";
+export { Oracle as RaftOracle } from "./schedules/raft-cluster-oracle.ts";
 export { drawSeed, rerun, withSeed, withSeedAsync } from "./seed.ts";
 export { entryIds, sampleEntries, sampleEntry, sampleSnapshot, sampleState } from "./storage-samples.ts";
 export { WatchedAnswers } from "./watched-answers.ts";

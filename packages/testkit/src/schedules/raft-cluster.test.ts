@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Prng } from "@quorate/base";
+import { drawSeed, rerun } from "../seed.ts";
 import { runSchedule, type ScheduleReport } from "./raft-cluster.ts";
-import { drawSeed, rerun } from "./seed.ts";
 
 /** How many schedules `npm test` runs; SCHEDULES=N overrides it, for one that failed (1) or for a long campaign. */
 const SCHEDULES = 600;

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Prng } from "@quorate/base";
+import { drawSeed, rerun } from "../seed.ts";
 import { runSchedule } from "./raft-cluster.ts";
 import { drawAsyncOptions, type ScheduleOptions } from "./raft-cluster-options.ts";
 import { SafetyViolation } from "./raft-cluster-oracle.ts";
-import { drawSeed, rerun } from "./seed.ts";
 
 /**
  * How many schedules `npm test` runs. The run before a release takes minutes, longer than the timeout of a test file:
  *
- *     SCHEDULES=10000 node --test packages/testkit/dist/raft-cluster-async.test.js
+ *     SCHEDULES=10000 node --test packages/testkit/dist/schedules/raft-cluster-async.test.js
  */
 const SCHEDULES = 150;
 /** Enough schedules to catch vote requests that are sent too early; about one in forty does. */
