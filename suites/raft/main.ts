@@ -88,7 +88,7 @@ function checkSubjects(folder: string): void {
 
 async function findMutants(folder: string): Promise<void> {
   const register = pathToFileURL(join(ROOT, "packages/sim/dist/mutants/node-register-mutant.js")).href;
-  const args = ["--import", register, join(ROOT, "packages/testkit/dist/corpus-main.js")];
+  const args = ["--import", register, join(ROOT, "packages/testkit/dist/transcripts/corpus-main.js")];
   const differences = replayCorpus(folder).filter(({ failure }) => failure !== undefined).length;
   report(differences === 0, `${differences} of ${CONTROL_SCRIPTS} scripts differ without a mutant`);
   for (const mutant of MUTANTS) {

@@ -28,7 +28,7 @@ export type Job = {
 
 /** A test file is fixed if its path contains one of these texts. */
 export const FIXED_FILES: Readonly<Record<string, readonly string[]>> = {
-  "raft's transcripts": ["testkit/src/node-corpus."],
+  "raft's transcripts": ["testkit/src/transcripts/node-corpus."],
   durability: ["packages/storage/", "packages/files/", "/process-forgetful.", "/process-full-disk."],
   membership: ["server/src/tests/process-membership."],
   TLS: ["packages/tls/", "/node-tls.", "/node-revocation.", "/node-renewed-tls."],

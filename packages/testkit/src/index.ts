@@ -2,9 +2,6 @@
 
 export { rowsOf } from "./backend-rows.ts";
 export { type SampleBucket, sampleBuckets, samplePairs, sizesOf, textBytes } from "./bbolt-samples.ts";
-export { parseDataDriven, rewriteDataDriven, runDataDriven } from "./datadriven.ts";
-export { Interaction } from "./interaction.ts";
-export { handleInteraction } from "./interaction-commands.ts";
 export { checkLongKey } from "./long-keys.ts";
 export { type DiskOperation, MemoryDisk, PowerLoss } from "./memory-disk.ts";
 export { type PowerLossOptions, SECTOR_BYTES } from "./memory-file.ts";
@@ -21,7 +18,6 @@ export {
   runCommand,
   startCommand,
 } from "./node-command.ts";
-export { replayCorpus } from "./node-corpus.ts";
 export { cpuSeconds } from "./node-cpu-time.ts";
 export { DnsServer } from "./node-dns-server.ts";
 export {
@@ -81,4 +77,8 @@ export { drawOptions, type ScheduleOptions } from "./schedules/raft-cluster-opti
 export { Oracle as RaftOracle } from "./schedules/raft-cluster-oracle.ts";
 export { drawSeed, rerun, withSeed, withSeedAsync } from "./seed.ts";
 export { entryIds, sampleEntries, sampleEntry, sampleSnapshot, sampleState } from "./storage-samples.ts";
+export { parseDataDriven, rewriteDataDriven, runDataDriven } from "./transcripts/datadriven.ts";
+export { Interaction } from "./transcripts/interaction.ts";
+export { handleInteraction } from "./transcripts/interaction-commands.ts";
+export { replayCorpus } from "./transcripts/node-corpus.ts";
 export { WatchedAnswers } from "./watched-answers.ts";

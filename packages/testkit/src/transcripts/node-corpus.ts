@@ -4,11 +4,11 @@
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { findInstalled } from "../node-programs.ts";
 import { createConfChangeHandler } from "./confchange-script.ts";
 import { type Difference, type Directive, parseDataDriven, runDataDriven } from "./datadriven.ts";
 import { Interaction } from "./interaction.ts";
 import { handleInteraction } from "./interaction-commands.ts";
-import { findInstalled } from "./node-programs.ts";
 import { handleQuorum } from "./quorum-script.ts";
 
 /** The result of one file. */
@@ -26,7 +26,7 @@ const KINDS: Readonly<Record<string, () => (d: Directive) => string>> = {
 
 /** Finds the transcripts: in RAFT_CORPUS, beside the checkout, or where `.ci/install` put them. */
 export function corpusFolder(): string | undefined {
-  const folder = process.env["RAFT_CORPUS"] ?? join(import.meta.dirname, "../../../../shared/raft-corpus");
+  const folder = process.env["RAFT_CORPUS"] ?? join(import.meta.dirname, "../../../../../shared/raft-corpus");
   return existsSync(folder) ? folder : findInstalled("raft");
 }
 

@@ -21,10 +21,10 @@ import {
   setRandomizedElectionTimeout,
   stateTypeName,
 } from "@quorate/raft";
+import { forwardConfChange } from "../raft/forward-conf-change.ts";
 import { argValue, type Directive, idArgs, scanBoolean, scanId, scanNumber } from "./datadriven.ts";
 import { describeError, type Interaction, InteractionError } from "./interaction.ts";
 import { InteractionNode } from "./interaction-node.ts";
-import { forwardConfChange } from "./raft/forward-conf-change.ts";
 
 const ELECTION_TICK = 3;
 const HEARTBEAT_TICK = 1;
