@@ -1,10 +1,6 @@
 /** Public surface of testkit: what tests share. Never imported by anything but tests and development tools. */
 
-export { rowsOf } from "./backend-rows.ts";
-export { type SampleBucket, sampleBuckets, samplePairs, sizesOf, textBytes } from "./bbolt-samples.ts";
 export { checkLongKey } from "./long-keys.ts";
-export { type DiskOperation, MemoryDisk, PowerLoss } from "./memory-disk.ts";
-export { type PowerLossOptions, SECTOR_BYTES } from "./memory-file.ts";
 export { repeated } from "./mutations.ts";
 export { type Catalogue, runFromCatalogue } from "./node-catalogue.ts";
 export { type Certificate, type CertificateAuthority, createCertificateAuthority } from "./node-certificates.ts";
@@ -51,7 +47,6 @@ export { MEMBER_MAIN, ProcessCluster } from "./node-process-cluster.ts";
 export { findInstalled, findProgram, notInstalled, PROGRAMS_FOLDER } from "./node-programs.ts";
 export { rounds } from "./node-rounds.ts";
 export { type S3Server, skipWithoutS3, startS3 } from "./node-s3-server.ts";
-export { fixturePath, readFixture, releasedProgram, releasedVersions, unpackReleased } from "./node-samples.ts";
 export { SlowLink } from "./node-slow-link.ts";
 export { type Exit, endWithTest, type Spawned, spawnLogged, spawnNode } from "./node-spawn.ts";
 export { removeFolder, tempFolder } from "./node-temp-folder.ts";
@@ -76,7 +71,12 @@ export { Member as RaftMember } from "./schedules/raft-cluster-member.ts";
 export { drawOptions, type ScheduleOptions } from "./schedules/raft-cluster-options.ts";
 export { Oracle as RaftOracle } from "./schedules/raft-cluster-oracle.ts";
 export { drawSeed, rerun, withSeed, withSeedAsync } from "./seed.ts";
-export { entryIds, sampleEntries, sampleEntry, sampleSnapshot, sampleState } from "./storage-samples.ts";
+export { rowsOf } from "./storage/backend-rows.ts";
+export { type SampleBucket, sampleBuckets, samplePairs, sizesOf, textBytes } from "./storage/bbolt-samples.ts";
+export { type DiskOperation, MemoryDisk, PowerLoss } from "./storage/memory-disk.ts";
+export { type PowerLossOptions, SECTOR_BYTES } from "./storage/memory-file.ts";
+export { fixturePath, readFixture, releasedProgram, releasedVersions, unpackReleased } from "./storage/node-samples.ts";
+export { entryIds, sampleEntries, sampleEntry, sampleSnapshot, sampleState } from "./storage/storage-samples.ts";
 export { parseDataDriven, rewriteDataDriven, runDataDriven } from "./transcripts/datadriven.ts";
 export { Interaction } from "./transcripts/interaction.ts";
 export { handleInteraction } from "./transcripts/interaction-commands.ts";

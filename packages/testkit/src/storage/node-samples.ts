@@ -3,8 +3,8 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-const FIXTURES = join(import.meta.dirname, "../../../testdata/etcd");
-const RELEASED = join(import.meta.dirname, "../../../testdata/released");
+const FIXTURES = join(import.meta.dirname, "../../../../testdata/etcd");
+const RELEASED = join(import.meta.dirname, "../../../../testdata/released");
 
 /** What an archive holds: the data of a member, of the example or of a replica, or the files of `deploy`. */
 type ReleasedKind = "data" | "example" | "replica" | "deploy";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { concatBytes, hasCode, Prng, type Random } from "@quorate/base";
+import { withSeed } from "../seed.ts";
 import { MemoryDisk, PowerLoss } from "./memory-disk.ts";
-import { withSeed } from "./seed.ts";
 
 const keepNothing: Random = { below: (bound) => bound - 1 };
 const keepAll: Random = { below: () => 0 };
