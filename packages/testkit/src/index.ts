@@ -1,11 +1,12 @@
 /** Public surface of testkit: what tests share. Never imported by anything but tests and development tools. */
 
-export { checkLongKey } from "./long-keys.ts";
-export { repeated } from "./mutations.ts";
+export { checkLongKey } from "./inputs/long-keys.ts";
+export { repeated } from "./inputs/mutations.ts";
+export { checkChunking } from "./inputs/node-chunking.ts";
+export { fuzz } from "./inputs/node-fuzz.ts";
 export { type Catalogue, runFromCatalogue } from "./node-catalogue.ts";
 export { type Certificate, type CertificateAuthority, createCertificateAuthority } from "./node-certificates.ts";
 export { findChromium, NO_CHROMIUM } from "./node-chromium.ts";
-export { checkChunking } from "./node-chunking.ts";
 export {
   type Command,
   type CommandResult,
@@ -26,7 +27,6 @@ export {
 } from "./node-etcd-lines.ts";
 export { hideExtraCas } from "./node-extra-cas.ts";
 export { canListen, freePort, freePortRange } from "./node-free-port.ts";
-export { fuzz } from "./node-fuzz.ts";
 export { type Reply, request, waitUntil } from "./node-http-probe.ts";
 export { skipWithoutLinux } from "./node-linux.ts";
 export { listenOnLoopback } from "./node-listen.ts";

@@ -12,8 +12,8 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { EMPTY_BYTES, equalBytes, type Prng } from "@quorate/base";
-import { until } from "./node-wait.ts";
-import { withSeedAsync } from "./seed.ts";
+import { until } from "../node-wait.ts";
+import { withSeedAsync } from "../seed.ts";
 
 /** An array costs at least 96 bytes, so keeping one for each of these bytes takes over 3 MiB. */
 const PAYLOAD_BYTES = 32 * 1024;

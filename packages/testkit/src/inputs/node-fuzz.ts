@@ -5,8 +5,8 @@
  */
 import { getHeapStatistics } from "node:v8";
 import { type Prng, toHex } from "@quorate/base";
+import { withSeed } from "../seed.ts";
 import { mutate, stretcher } from "./mutations.ts";
-import { withSeed } from "./seed.ts";
 
 export type FuzzTarget = {
   /** Valid inputs. */
