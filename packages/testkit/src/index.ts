@@ -4,34 +4,15 @@ export { checkLongKey } from "./inputs/long-keys.ts";
 export { repeated } from "./inputs/mutations.ts";
 export { checkChunking } from "./inputs/node-chunking.ts";
 export { fuzz } from "./inputs/node-fuzz.ts";
-export { type Catalogue, runFromCatalogue } from "./node-catalogue.ts";
-export { type Certificate, type CertificateAuthority, createCertificateAuthority } from "./node-certificates.ts";
-export { findChromium, NO_CHROMIUM } from "./node-chromium.ts";
 export {
-  type Command,
-  type CommandResult,
-  commandOutput,
-  findOnPath,
-  runCommand,
-  startCommand,
-} from "./node-command.ts";
-export { cpuSeconds } from "./node-cpu-time.ts";
-export { DnsServer } from "./node-dns-server.ts";
-export {
-  ETCD_RELEASES,
-  etcdBinary,
-  etcdRelease,
-  etcdVersion,
-  findEtcdProgram,
-  skipWithoutEtcd,
-} from "./node-etcd-lines.ts";
-export { hideExtraCas } from "./node-extra-cas.ts";
-export { canListen, freePort, freePortRange } from "./node-free-port.ts";
-export { type Reply, request, waitUntil } from "./node-http-probe.ts";
-export { skipWithoutLinux } from "./node-linux.ts";
-export { listenOnLoopback } from "./node-listen.ts";
-export { type CodeBlock, codeBlocksOf, examplesRunBy, manualBlocks } from "./node-manual.ts";
-export { environment, npm, ownToolchain, type Packed, packBuilt, QUIETLY, type Toolchain } from "./node-npm.ts";
+  type Certificate,
+  type CertificateAuthority,
+  createCertificateAuthority,
+} from "./network/node-certificates.ts";
+export { DnsServer } from "./network/node-dns-server.ts";
+export { canListen, freePort, freePortRange } from "./network/node-free-port.ts";
+export { type Reply, request, waitUntil } from "./network/node-http-probe.ts";
+export { listenOnLoopback } from "./network/node-listen.ts";
 export {
   type FakePeer,
   type MemberOptions,
@@ -42,12 +23,36 @@ export {
   peerHeaders,
   type RawStream,
   responseStatus,
-} from "./node-peer-lab.ts";
+} from "./network/node-peer-lab.ts";
+export { type S3Server, skipWithoutS3, startS3 } from "./network/node-s3-server.ts";
+export { SlowLink } from "./network/node-slow-link.ts";
+export { WatchedAnswers } from "./network/watched-answers.ts";
+export { type Catalogue, runFromCatalogue } from "./node-catalogue.ts";
+export { findChromium, NO_CHROMIUM } from "./node-chromium.ts";
+export {
+  type Command,
+  type CommandResult,
+  commandOutput,
+  findOnPath,
+  runCommand,
+  startCommand,
+} from "./node-command.ts";
+export { cpuSeconds } from "./node-cpu-time.ts";
+export {
+  ETCD_RELEASES,
+  etcdBinary,
+  etcdRelease,
+  etcdVersion,
+  findEtcdProgram,
+  skipWithoutEtcd,
+} from "./node-etcd-lines.ts";
+export { hideExtraCas } from "./node-extra-cas.ts";
+export { skipWithoutLinux } from "./node-linux.ts";
+export { type CodeBlock, codeBlocksOf, examplesRunBy, manualBlocks } from "./node-manual.ts";
+export { environment, npm, ownToolchain, type Packed, packBuilt, QUIETLY, type Toolchain } from "./node-npm.ts";
 export { MEMBER_MAIN, ProcessCluster } from "./node-process-cluster.ts";
 export { findInstalled, findProgram, notInstalled, PROGRAMS_FOLDER } from "./node-programs.ts";
 export { rounds } from "./node-rounds.ts";
-export { type S3Server, skipWithoutS3, startS3 } from "./node-s3-server.ts";
-export { SlowLink } from "./node-slow-link.ts";
 export { type Exit, endWithTest, type Spawned, spawnLogged, spawnNode } from "./node-spawn.ts";
 export { removeFolder, tempFolder } from "./node-temp-folder.ts";
 export { collectWarnings, promiseState, until, warningOf } from "./node-wait.ts";
@@ -81,4 +86,3 @@ export { parseDataDriven, rewriteDataDriven, runDataDriven } from "./transcripts
 export { Interaction } from "./transcripts/interaction.ts";
 export { handleInteraction } from "./transcripts/interaction-commands.ts";
 export { replayCorpus } from "./transcripts/node-corpus.ts";
-export { WatchedAnswers } from "./watched-answers.ts";

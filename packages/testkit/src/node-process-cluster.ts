@@ -7,8 +7,8 @@ import { Agent } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { messageOf } from "@quorate/base";
-import { freePort } from "./node-free-port.ts";
-import { type RequestOptions, request, waitUntil } from "./node-http-probe.ts";
+import { freePort } from "./network/node-free-port.ts";
+import { type RequestOptions, request, waitUntil } from "./network/node-http-probe.ts";
 import { type Exit, type Spawned, spawnNode } from "./node-spawn.ts";
 import { WriteLoad, type Writer } from "./node-write-load.ts";
 

@@ -18,10 +18,10 @@ import {
   type TlsOptions,
   Transport,
 } from "@quorate/rafthttp";
+import { until } from "../node-wait.ts";
+import { recordingLogger } from "../raft/raft-fixtures.ts";
 import { type Reply, type RequestOptions, request } from "./node-http-probe.ts";
 import { listenOnLoopback } from "./node-listen.ts";
-import { until } from "./node-wait.ts";
-import { recordingLogger } from "./raft/raft-fixtures.ts";
 
 /** The cluster that members of the lab belong to. */
 const LAB_CLUSTER_ID = 0xcdf818194e3a8c32n;
