@@ -28,7 +28,11 @@ export { type S3Server, skipWithoutS3, startS3 } from "./network/node-s3-server.
 export { SlowLink } from "./network/node-slow-link.ts";
 export { WatchedAnswers } from "./network/watched-answers.ts";
 export { type Catalogue, runFromCatalogue } from "./node-catalogue.ts";
-export { findChromium, NO_CHROMIUM } from "./node-chromium.ts";
+export { type CodeBlock, codeBlocksOf, examplesRunBy, manualBlocks } from "./node-manual.ts";
+export { rounds } from "./node-rounds.ts";
+export { removeFolder, tempFolder } from "./node-temp-folder.ts";
+export { collectWarnings, promiseState, until, warningOf } from "./node-wait.ts";
+export { findChromium, NO_CHROMIUM } from "./programs/node-chromium.ts";
 export {
   type Command,
   type CommandResult,
@@ -36,8 +40,8 @@ export {
   findOnPath,
   runCommand,
   startCommand,
-} from "./node-command.ts";
-export { cpuSeconds } from "./node-cpu-time.ts";
+} from "./programs/node-command.ts";
+export { cpuSeconds } from "./programs/node-cpu-time.ts";
 export {
   ETCD_RELEASES,
   etcdBinary,
@@ -45,18 +49,22 @@ export {
   etcdVersion,
   findEtcdProgram,
   skipWithoutEtcd,
-} from "./node-etcd-lines.ts";
-export { hideExtraCas } from "./node-extra-cas.ts";
-export { skipWithoutLinux } from "./node-linux.ts";
-export { type CodeBlock, codeBlocksOf, examplesRunBy, manualBlocks } from "./node-manual.ts";
-export { environment, npm, ownToolchain, type Packed, packBuilt, QUIETLY, type Toolchain } from "./node-npm.ts";
-export { MEMBER_MAIN, ProcessCluster } from "./node-process-cluster.ts";
-export { findInstalled, findProgram, notInstalled, PROGRAMS_FOLDER } from "./node-programs.ts";
-export { rounds } from "./node-rounds.ts";
-export { type Exit, endWithTest, type Spawned, spawnLogged, spawnNode } from "./node-spawn.ts";
-export { removeFolder, tempFolder } from "./node-temp-folder.ts";
-export { collectWarnings, promiseState, until, warningOf } from "./node-wait.ts";
-export { WriteLoad, type Writer } from "./node-write-load.ts";
+} from "./programs/node-etcd-lines.ts";
+export { hideExtraCas } from "./programs/node-extra-cas.ts";
+export { skipWithoutLinux } from "./programs/node-linux.ts";
+export {
+  environment,
+  npm,
+  ownToolchain,
+  type Packed,
+  packBuilt,
+  QUIETLY,
+  type Toolchain,
+} from "./programs/node-npm.ts";
+export { MEMBER_MAIN, ProcessCluster } from "./programs/node-process-cluster.ts";
+export { findInstalled, findProgram, notInstalled, PROGRAMS_FOLDER } from "./programs/node-programs.ts";
+export { type Exit, endWithTest, type Spawned, spawnLogged, spawnNode } from "./programs/node-spawn.ts";
+export { WriteLoad, type Writer } from "./programs/node-write-load.ts";
 export { forwardConfChange } from "./raft/forward-conf-change.ts";
 export { changeV2, DEFAULT_RAFT_CONFIG, raftError, snapshotAt } from "./raft/raft-fixtures.ts";
 export { RaftNetwork } from "./raft/raft-network.ts";

@@ -4,9 +4,9 @@ import { randomBytes } from "node:crypto";
 import { mkdirSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
-import { findProgram, notInstalled } from "../node-programs.ts";
-import { spawnLogged } from "../node-spawn.ts";
 import { tempFolder } from "../node-temp-folder.ts";
+import { findProgram, notInstalled } from "../programs/node-programs.ts";
+import { spawnLogged } from "../programs/node-spawn.ts";
 import { freePort } from "./node-free-port.ts";
 import { waitUntil } from "./node-http-probe.ts";
 

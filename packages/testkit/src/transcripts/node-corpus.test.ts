@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { notInstalled } from "../node-programs.ts";
 import { tempFolder } from "../node-temp-folder.ts";
+import { notInstalled } from "../programs/node-programs.ts";
 import { corpusFolder, replayCorpus } from "./node-corpus.ts";
 
 const folder = corpusFolder();

@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { findInstalled } from "../node-programs.ts";
+import { findInstalled } from "../programs/node-programs.ts";
 import { createConfChangeHandler } from "./confchange-script.ts";
 import { type Difference, type Directive, parseDataDriven, runDataDriven } from "./datadriven.ts";
 import { Interaction } from "./interaction.ts";

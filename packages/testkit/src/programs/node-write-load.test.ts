@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { until } from "./node-wait.ts";
+import { until } from "../node-wait.ts";
 import { WriteLoad } from "./node-write-load.ts";
 
 describe("testkit/write-load", () => {

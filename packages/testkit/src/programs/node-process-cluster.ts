@@ -7,13 +7,13 @@ import { Agent } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { messageOf } from "@quorate/base";
-import { freePort } from "./network/node-free-port.ts";
-import { type RequestOptions, request, waitUntil } from "./network/node-http-probe.ts";
+import { freePort } from "../network/node-free-port.ts";
+import { type RequestOptions, request, waitUntil } from "../network/node-http-probe.ts";
 import { type Exit, type Spawned, spawnNode } from "./node-spawn.ts";
 import { WriteLoad, type Writer } from "./node-write-load.ts";
 
 /** What `bin/raftexample` runs. */
-export const MEMBER_MAIN: string = join(import.meta.dirname, "../../../dist/raftexample.js");
+export const MEMBER_MAIN: string = join(import.meta.dirname, "../../../../dist/raftexample.js");
 
 /** The deadline of every wait. A busy machine can take 15 seconds to start three processes. */
 const WITHIN_MS = 60_000;
