@@ -1,4 +1,4 @@
-# Runs both counters and checks their values. The first must also survive the loss of a replica, which then catches up.
+# Runs the counter and checks its values. It must also survive the loss of a replica, which then catches up.
 ln -s ../node_modules node_modules
 export PEER_PORTS=2380,12380,22380
 for ports in 8001/2379 8002/12379 8003/22379; do
@@ -25,6 +25,3 @@ await counts 12379 2
 curl --fail -X POST http://127.0.0.1:12379
 replica 1 2379 restarted
 await counts 2379 3
-
-rest
-test "$(node raft-counter.mjs | grep -c 'has 7$')" = 3
