@@ -51,19 +51,21 @@ function parse(section: string): Results {
   return results;
 }
 
-/** Returns the paragraphs of the section: a heading and a table for each group, and the notes. */
+/** Returns the paragraphs of the section: one table, with a title row for each group, and the notes. */
 function render(results: Results): string[] {
-  const tables = GROUPS.map(({ name, title, rows }) => ({
-    heading: `### ${title} (\`${name}\`)`,
+  const groups = GROUPS.map(({ name, title, rows }) => ({
+    heading: `**${title}**`,
+    name: `**${name}**`,
     rows: rows.flatMap((row) => results.get(row.name) ?? []),
   })).filter(({ rows }) => rows.length > 0);
-  const notes = [...new Set(tables.flatMap(({ rows }) => rows.map(({ note }) => note)))];
+  const notes = [...new Set(groups.flatMap(({ rows }) => rows.map(({ note }) => note)))];
   const withRun = (cells: Cells, run: string): Cells => (notes.length > 1 ? [...cells, run] : cells);
   const head = withRun(COLUMNS, "run");
-  const paragraphs = tables.flatMap(({ heading, rows }) => {
-    const body = rows.map(({ cells, note }) => withRun(cells, `${notes.indexOf(note) + 1}`));
-    const lineOf = (cells: Cells): string => `| ${cells.join(" | ")} |`;
-    return [heading, [lineOf(head), `|${"---|".repeat(head.length)}`, ...body.map(lineOf)].join("\n")];
-  });
-  return [...paragraphs, "### How they were measured", notes.map((note, i) => `${i + 1}. ${note}`).join("\n")];
+  const body = groups.flatMap(({ name, heading, rows }) => [
+    [name, heading],
+    ...rows.map(({ cells, note }) => withRun(cells, `${notes.indexOf(note) + 1}`)),
+  ]);
+  const lineOf = (cells: Cells): string => `| ${cells.join(" | ")} |`;
+  const table = [lineOf(head), `|${"---|".repeat(head.length)}`, ...body.map(lineOf)].join("\n");
+  return [table, "### How they were measured", notes.map((note, i) => `${i + 1}. ${note}`).join("\n")];
 }

@@ -1,4 +1,4 @@
-/** The rows of the benchmark: their names, units and goals, and the tables that they are in. */
+/** The rows of the benchmark: their names, units and goals, and the groups that they are in. */
 import type { Scale } from "./scale.ts";
 
 type ScaleRowName = `${"many" | "big"}-${"fill" | "anon" | "restart" | "loop"}`;
@@ -89,7 +89,7 @@ export type Row = {
   readonly size?: keyof Scale;
 };
 
-/** One table of the results. `--rows` accepts its name. */
+/** One group of the results. `--rows` accepts its name. */
 export type Group = {
   readonly name: string;
   readonly title: string;
