@@ -51,7 +51,10 @@ export const END_TO_END: Readonly<Record<string, readonly string[]>> = {
     "packages/server/src/node-v8.ts",
   ],
   "packages/server/src/tests/process-join.test.ts": [],
-  "packages/server/src/tests/process-memory.test.ts": ["packages/control/src/memory/memory-guard.ts"],
+  "packages/server/src/tests/process-memory.test.ts": [
+    "packages/control/src/memory/memory-guard.ts",
+    "packages/telemetry/src/process/node-memory-limits.ts",
+  ],
   "packages/server/src/tests/process-overload.test.ts": [],
   "suites/install/node-install.test.ts": [],
 };
