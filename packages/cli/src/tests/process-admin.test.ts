@@ -1,7 +1,10 @@
 /** The administration commands and `status`, against Quorate and etcd. The tests of a cluster build on each other. */
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { existsSync, readdirSync } from "node:fs";
+import { connect, createServer } from "node:net";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
 import { describe, it } from "node:test";
 import {
   ETCD_RELEASES,
@@ -59,6 +62,19 @@ for (const { title, program, skip } of SERVERS) {
       const report = JSON.parse(expect(await quorate("status --json"), 0));
       assert.deepEqual([report.members.length, report.members[2].quota, report.problems], [3, QUOTA, []]);
       expect(await quorate("member list -w table"), 0, /^ID +NAME/, /^\w+ +m2 +started +voter +http/m);
+    });
+
+    it("shows every member even if its first request for the list has timed out", async (t) => {
+      let connections = 0;
+      const relay = createServer((socket) => {
+        socket.on("error", () => {});
+        if (connections++ === 0) socket.resume();
+        else pipeline(socket, connect(cluster.members[0]!.place.clientPort, "127.0.0.1"), socket, () => {});
+      }).listen(0, "127.0.0.1");
+      t.after(() => relay.close());
+      await once(relay, "listening");
+      const flags = [`--endpoints=127.0.0.1:${relay.address().port}`, "--command-timeout=4s", "--dial-timeout=1m"];
+      assert.match((await run(["status", ...flags])).out, /^m3\t/m);
     });
 
     it("moves the leadership from a follower's endpoint", async () => {

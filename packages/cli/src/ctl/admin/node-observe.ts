@@ -155,7 +155,7 @@ async function survey(
 /**
  * Surveys the cluster. After a restore, some members may still run with their old data, and `members` may have come
  * from one of them. If the survey finds such a member, it fetches the member list from a current member that has a
- * leader, and runs again.
+ * leader, and runs again. It does the same if `members` is missing, as when the first request met a short stall.
  */
 async function surveyCurrent(db: Client, members: Survey["members"], dialing: Dialing): Promise<Survey> {
   const first = await survey(db, members, dialing);
@@ -169,7 +169,7 @@ async function surveyCurrent(db: Client, members: Survey["members"], dialing: Di
       differ(identity, current.identity) &&
       (isSupersededIn(metrics) || identity.clusterId === current.identity.clusterId),
   );
-  if (superseded.length === 0) return first;
+  if (superseded.length === 0 && members !== undefined) return first;
   const list = await current.connection.client.cluster.members({ serializable: true }).catch(() => undefined);
   const second = await survey(db, list?.sort(byName), dialing, first.probes);
   return { ...second, probes: second.probes.filter((one) => !superseded.includes(one)), superseded };
