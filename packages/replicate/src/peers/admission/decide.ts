@@ -3,34 +3,41 @@
  *
  * Raft assumes that all logs began with the same data, and that no replica forgets a vote or an acknowledgement. So a
  * cluster is identified by its founding: its first members, or the restore that began it. (The transport and the
- * storage check its name.) After each start of a replica, every peer checks that the replica has lost nothing.
+ * storage check its name.) Replicas send each other a status (../status.ts) with their founding, and with the random id
+ * of their storage. After each start of a replica, each peer of the same founding checks it against what it remembers.
  *
- * A replica is "founding" until it may write the first members to its empty log, and "blank" while it joins without
- * data. A blank replica fits any restore, and unknown first members fit any others.
+ * A replica "is founding" until it may write the first members to its empty log, and "blank" while it joins without
+ * data. A blank replica differs from no restore, and unknown first members differ from no others.
  *
- * The replica ENDS if:
+ * The replica ENDS, with an error from explain.ts, if:
  * - wiped: it began empty, and the peer knows it by another storage id.
  * - old-copy: the peer holds a vote, an acknowledgement or a commit of this replica that its log lacks.
  * - not-restored: it is founding, and the peer was restored.
- * - outnumbered: most of its voters have another restore than it has, or none, and none of those is founding.
+ * - outnumbered: most of its voters differ from it in their restore, and none of those is founding.
  * - must-join: it is founding, and the peer's cluster does not have it as a voter.
- * - late-founder: it is founding, and the peer has begun with other first members.
- * - cannot-follow: a leader began with other first members, and this log has only its own first members, or has one
- *   where the leader has a later entry.
+ * - late-founder: it is founding, and the peer has already written other first members.
+ * - cannot-follow: a leader began with other first members, and this log has nothing but its own first members, or
+ *   lists one at an index where the leader has an entry of a later term.
  *
- * Otherwise it IGNORES the peer if:
- * - other-restore: they were restored from different backups, or only one was restored.
+ * It IGNORES the peer if:
+ * - other-restore: they were not restored from the same backup with the same members, or only one was restored.
  * - wiped-peer: their foundings differ because the peer was wiped. The peer ends when it gets this replica's status.
- * - other-first-members: they have different first members.
+ * - other-first-members: they have different first members. For a status, that counts once both have written them.
  * - founding-apart: they have different first members and both are founding, so they cannot start a cluster together.
- * - only-voter: it is the only voter, and the peer is a stranger, or a learner that acts as a leader.
+ * - only-voter: its log proves that it is the only voter, and the peer was never a member, or is a learner that acts
+ *   as a leader.
  *
  * It WAITS, and drops the peer's message, if:
- * - unchecked: the peer has not checked this start yet. A peer that has lost data is silent for the same reason: it
- *   waits for `checkPeerStart` of this replica, and then ends.
+ * - unchecked: the peer has not checked this start yet. For a message, only cannot-follow is tested before this.
  * - stale-status: the peer sends entries or a snapshot, but its last status was blank, so its founding is unknown.
  *
- * In all other cases it ACCEPTS the peer.
+ * In all other cases it ACCEPTS the peer. It need not block a peer that has lost data, because that peer waits for
+ * this replica's `checkPeerStart`, and then ends.
+ *
+ * Three cases do not depend on the peer's identity, and are decided elsewhere:
+ * - ../../running/receiver.ts rejects a removed peer, and ends this replica when a peer reports its removal.
+ * - ../../running/raft-member.ts ends it if a leader's commit index is beyond its log.
+ * - ../peer-view.ts drops a sender that has this replica's id, or that is one more than it can track.
  */
 import { type Message, MessageType } from "@quorate/proto";
 import { type Members, votersOf } from "../../members.ts";
