@@ -75,6 +75,8 @@ export const run: Command = command({
     let backup: RunningBackup | undefined;
     let server: Server | undefined;
     try {
+      // Examining the folder and the cluster can take longer than a liveness probe waits.
+      if (flags.listenMetrics !== undefined) server = await serveMetrics(flags.listenMetrics, () => backup);
       backup = await startBackup({
         client,
         dir,
@@ -89,7 +91,6 @@ export const run: Command = command({
         report,
         progress: (message) => out.progress(message),
       });
-      if (flags.listenMetrics !== undefined) server = await serveMetrics(flags.listenMetrics, backup);
       report(`Connecting to ${options.endpoints.join(", ")}`);
       if (!signal.aborted) await Promise.race([backup.done, once(signal, "abort")]);
     } finally {
@@ -136,12 +137,11 @@ function renewing(first: TlsOptions, read: () => TlsOptions | undefined): () => 
   };
 }
 
-async function serveMetrics({ host, port }: Address, backup: RunningBackup): Promise<Server> {
+async function serveMetrics({ host, port }: Address, started: () => RunningBackup | undefined): Promise<Server> {
   const server = createServer(({ url = "" }, response) => {
-    const [path] = url.split("?");
-    const body = path === "/metrics" ? renderBackupMetrics(backup.status()) : path === "/livez" ? "ok\n" : undefined;
-    response.writeHead(body === undefined ? 404 : 200, { "content-type": EXPOSITION_CONTENT_TYPE });
-    response.end(body ?? "404 page not found\n");
+    const [status, body] = responseTo(url.split("?")[0], started());
+    response.writeHead(status, { "content-type": EXPOSITION_CONTENT_TYPE });
+    response.end(body);
   });
   try {
     await once(server.listen(port, await bindAddress(host)), "listening");
@@ -149,6 +149,12 @@ async function serveMetrics({ host, port }: Address, backup: RunningBackup): Pro
     throw new Failure(`--listen-metrics: ${messageOf(error)}`);
   }
   return server;
+}
+
+function responseTo(path: string | undefined, backup: RunningBackup | undefined): [status: number, body: string] {
+  if (path === "/livez") return [200, "ok\n"];
+  if (path !== "/metrics") return [404, "404 page not found\n"];
+  return backup === undefined ? [503, "the backup is starting\n"] : [200, renderBackupMetrics(backup.status())];
 }
 
 /** Parses a Go duration, or a number of days such as `7d`, which Go's syntax lacks. */

@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import { before, describe, it } from "node:test";
 import { readCatalog } from "@quorate/backup/testing";
@@ -165,6 +167,22 @@ describe("cli/process-backup", () => {
       new RegExp(`--history chooses another:\\s+${history}, with revision 1 `),
     );
     assert.equal((await local.run(...restore, "--history", history)).code, 0);
+  });
+
+  it("passes its liveness probe while it still examines the cluster", async (t) => {
+    const [dir, port] = [tempFolder(), await freePort()];
+    const first = ctl.start("backup", "run", "--to", dir);
+    await saved(dir, await put());
+    await first.stop("SIGTERM");
+    const silent = createServer().listen(0, "127.0.0.1");
+    t.after(() => silent.close());
+    await once(silent, "listening");
+    const flags = [`--endpoints=127.0.0.1:${silent.address().port}`, `--listen-metrics=127.0.0.1:${port}`];
+    const running = local.start("backup", "run", "--to", dir, ...flags);
+    t.after(() => running.stop("SIGKILL"));
+    const [socket] = await once(silent, "connection");
+    t.after(() => socket.destroy());
+    assert.equal((await fetch(`${urlOf(port)}/livez`)).status, 200);
   });
 
   it("refuses wrong flags", async () => {
