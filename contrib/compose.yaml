@@ -25,6 +25,8 @@
 x-container: &container
   build: ..
   restart: unless-stopped
+  # A member gives open calls 7 s, and then saves its data. Docker would kill it after 10 s.
+  stop_grace_period: 1m
   read_only: true
   cap_drop: [ALL]
 
@@ -58,8 +60,14 @@ x-member: &member
     - --replace
     - --auto-compaction-retention=1h
   healthcheck:
-    # The image has no curl.
-    test: [CMD, node, --eval, "fetch('http://127.0.0.1:2379/readyz').then(({ ok }) => process.exit(ok ? 0 : 1))"]
+    # The image has no curl, and bash starts much faster than Node.
+    test:
+      - CMD
+      - bash
+      - -c
+      - exec 3<>/dev/tcp/127.0.0.1/2379 && printf 'GET /readyz HTTP/1.0\r\n\r\n' >&3 && grep '^HTTP/1.1 200 ' <&3
+    # A member without data opens its port only after it has found its cluster, or restored it.
+    start_period: 10m
     interval: 10s
 
 services:

@@ -60,6 +60,12 @@ export const SUITES: Catalogue = {
       takes: "60 min",
       run: ["leaks/main.js"],
     },
+    machines: {
+      does: "follows the production guides on virtual machines; the parts are systemd, docker and kubernetes",
+      needs: "root on x64, a registry, and .ci/install node releases etcd machines",
+      takes: "60 min",
+      run: ["machines/main.js"],
+    },
     manual: {
       does: "runs the commands and programs of the manual",
       needs: ".ci/install system conda etcd",

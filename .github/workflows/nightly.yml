@@ -32,6 +32,9 @@ jobs:
           - suite -- install
           - suite -- leaks
           - suite -- leaks --proxy --seconds=60
+          - suite -- machines docker
+          - suite -- machines kubernetes
+          - suite -- machines systemd
           - suite -- mixed
           - suite -- mutants
           - suite -- overload
@@ -45,8 +48,8 @@ jobs:
           - suite -- windows
           - bench -- micro
     env:
-      # Building and running the images needs root, and so do power cuts.
-      NEEDS_ROOT: ${{ contains(fromJSON('["suite -- artifacts", "suite -- power", "suite -- robustness"]'), matrix.script) }}
+      # Building and running the images needs root, and so do power cuts and virtual machines.
+      NEEDS_ROOT: ${{ startsWith(matrix.script, 'suite -- machines') || contains(fromJSON('["suite -- artifacts", "suite -- power", "suite -- robustness"]'), matrix.script) }}
     steps:
       - uses: actions/checkout@v6
         with:
@@ -59,6 +62,8 @@ jobs:
         run: sudo apt-get update && sudo apt-get install -y --no-install-recommends wine wine64
       - uses: ./.github/actions/setup
       - run: .ci/install
+      - if: startsWith(matrix.script, 'suite -- machines')
+        run: sudo apt-get update && .ci/install machines
       - run: npm ci
       - if: env.NEEDS_ROOT == 'false'
         run: npm run ${{ matrix.script }}

@@ -10,23 +10,33 @@ import { ROOT } from "../common/root.ts";
 import type { Image, Images } from "./container.ts";
 import { run, step } from "./steps.ts";
 
-type Buildah = (...args: readonly string[]) => Promise<string>;
+export type Buildah = (...args: readonly string[]) => Promise<string>;
 
-const BASE = "localhost/base";
+export const BASE = "localhost/base";
+export const BUILD_FLAGS: readonly string[] = [
+  "--isolation=chroot",
+  "--format=docker",
+  "--pull-never",
+  `--build-arg=BASE=${BASE}`,
+];
 const QUICK_TAGS = ["quorate", "quorate:etcd-3.6"];
 
-export async function buildImages(archive: string, isQuick: boolean): Promise<Images> {
+/** Its images are in a temporary folder. */
+export function newBuildah(): Buildah {
   const store = tempFolder();
   const storage = ["--storage-driver=vfs", `--root=${store}/root`, `--runroot=${store}/run`];
-  const buildah: Buildah = (...args) => run("buildah", [...storage, ...args]);
+  return (...args) => run("buildah", [...storage, ...args]);
+}
+
+export async function buildImages(archive: string, isQuick: boolean): Promise<Images> {
+  const buildah = newBuildah();
   await step("make the base image", () => makeBase(buildah, archive, isQuick));
   let source = isQuick ? [prebuiltContext(installationOf(archive))] : [...caMount(), ROOT];
-  const flags = ["--isolation=chroot", "--format=docker", "--pull-never", `--build-arg=BASE=${BASE}`];
   const examples = examplesRunBy("suites/artifacts/build-images.ts").map(({ text }) => text);
   const images: Record<string, Image> = {};
   for (const [, args = "", tag = ""] of examples.join("").matchAll(/^docker (build .*--tag (\S+)) \.$/gm)) {
     if (isQuick && !QUICK_TAGS.includes(tag)) continue;
-    await step(`build ${tag}`, () => buildah(...args.split(" "), ...flags, ...source));
+    await step(`build ${tag}`, () => buildah(...args.split(" "), ...BUILD_FLAGS, ...source));
     const { Docker } = JSON.parse(await buildah("inspect", "--type=image", tag)) as { Docker: Pick<Image, "config"> };
     const root = await buildah("mount", await buildah("from", "--pull-never", tag));
     images[tag] = { config: Docker.config, root };
@@ -37,13 +47,16 @@ export async function buildImages(archive: string, isQuick: boolean): Promise<Im
 }
 
 /** Like Node's image, the base has an entry point and a command, which our images must not inherit. */
-async function makeBase(buildah: Buildah, archive: string, isQuick: boolean): Promise<void> {
+export async function makeBase(buildah: Buildah, archive: string, isQuick: boolean): Promise<void> {
   const debian = findInstalled("debian/root.tar");
   assert.ok(debian !== undefined, notInstalled("base for the images", "images"));
   const container = await buildah("from", "scratch");
   const root = await buildah("mount", container);
   await run("tar", ["-xf", debian, "-C", root, "--exclude=./dev/*", "--exclude=./usr/share/*"]);
   cpSync(join(archive, "lib/node"), join(root, "usr/local/bin/node"));
+  // No package's scripts have run, and Docker's `USER` needs these files.
+  writeFileSync(join(root, "etc/passwd"), "root:x:0:0::/root:/bin/sh\nnode:x:1000:1000::/home/node:/bin/sh\n");
+  writeFileSync(join(root, "etc/group"), "root:x:0:\nnode:x:1000:\n");
   if (!isQuick) {
     cpSync(join(realpathSync(findOnPath("npm")!), "../.."), join(root, "usr/local/lib/npm"), { recursive: true });
     symlinkSync("../lib/npm/bin/npm-cli.js", join(root, "usr/local/bin/npm"));
@@ -60,7 +73,7 @@ function caMount(): string[] {
 }
 
 /** Lays out the archive's package as the Dockerfile's first stage would. `npm run suite -- install` runs that stage. */
-function installationOf(archive: string): string {
+export function installationOf(archive: string): string {
   const installed = join(tempFolder(), "installed");
   const modules = join(installed, "node_modules");
   cpSync(join(archive, "lib/quorate"), join(modules, "quorate"), { recursive: true, verbatimSymlinks: true });
@@ -70,7 +83,7 @@ function installationOf(archive: string): string {
 }
 
 /** Returns a build context whose first stage only copies this result. */
-function prebuiltContext(installed: string): string {
+export function prebuiltContext(installed: string): string {
   const context = tempFolder();
   cpSync(installed, join(context, "installed"), { recursive: true, verbatimSymlinks: true });
   const stages = readFileSync(join(ROOT, "Dockerfile"), "utf8").split(/^(?=FROM )/m);

@@ -63,7 +63,14 @@ export async function runPage(driver: Driver, tools: readonly string[] = []): Pr
   }
 }
 
-/** Writes each block to `folder` as a script, with an index of their headings, and returns the main script. */
+/** Writes each block to the new `folder` as a script, with an index of their headings. */
+export function writeBlocks(folder: string, blocks: readonly CodeBlock[], edit = (text: string): string => text): void {
+  mkdirSync(folder);
+  for (const block of blocks) writeFileSync(join(folder, `${block.line}.sh`), edit(scriptOf(block)));
+  writeFileSync(join(folder, "index"), blocks.map(({ line, heading }) => `${line}\t${heading}\n`).join(""));
+}
+
+/** Writes the blocks with free ports, and returns the main script. */
 async function prepare(driver: Driver, blocks: readonly CodeBlock[], folder: string): Promise<string> {
   const main = `${readFileSync(join(ROOT, "suites/manual/prelude.sh"), "utf8")}\n${driver.script}`;
   const ports = new Map<string, number>();
@@ -71,13 +78,8 @@ async function prepare(driver: Driver, blocks: readonly CodeBlock[], folder: str
   const allText = [main, ...[...blocks, ...baseBlocks].map(({ text }) => text)].join("\n");
   for (const port of new Set(allText.match(PORTS))) ports.set(port, await freePort());
   const onFreePorts = (text: string): string => text.replace(PORTS, (port) => String(ports.get(port)));
-  const write = (dir: string, some: readonly CodeBlock[]): void => {
-    mkdirSync(dir);
-    for (const block of some) writeFileSync(join(dir, `${block.line}.sh`), onFreePorts(scriptOf(block)));
-    writeFileSync(join(dir, "index"), some.map(({ line, heading }) => `${line}\t${heading}\n`).join(""));
-  };
-  write(folder, blocks);
-  write(join(folder, "base"), baseBlocks);
+  writeBlocks(folder, blocks, onFreePorts);
+  writeBlocks(join(folder, "base"), baseBlocks, onFreePorts);
   return onFreePorts(main);
 }
 
@@ -92,7 +94,7 @@ function scriptOf({ language, name = "", text }: CodeBlock): string {
 }
 
 /** A block prints between two marks in `output`, or to its log if it runs in the background. */
-function wrongOutput({ language, line, text }: CodeBlock, output: string, folder: string): string[] {
+export function wrongOutput({ language, line, text }: CodeBlock, output: string, folder: string): string[] {
   if (language !== "console") return [];
   const log = join(folder, `${line}.log`);
   const parts = output

@@ -24,12 +24,14 @@ const ON_TERMINAL = "echo $$ > ../group; stty cols 200 rows 50; exec bash -euo p
 /**
  * Runs `script` in `folder/work`, and then kills what it has left running.
  * @param programs are folders that come first on the PATH.
+ * @param echo gets the output as it comes.
  */
 export async function runShell(
   script: string,
   folder: string,
   programs: readonly string[],
   variables: Readonly<Record<string, string>>,
+  echo?: NodeJS.WritableStream,
 ): Promise<Ended> {
   for (const name of ["work", "home", "node_modules"]) mkdirSync(join(folder, name));
   for (const [name, path] of Object.entries(PACKAGES)) symlinkSync(path, join(folder, "node_modules", name));
@@ -44,6 +46,7 @@ export async function runShell(
   process.prependOnceListener("exit", endGroup);
   const chunks: Buffer[] = [];
   for (const stream of [shell.stdout, shell.stderr]) stream.on("data", (chunk: Buffer) => chunks.push(chunk));
+  if (echo !== undefined) shell.stdout.pipe(echo, { end: false });
   try {
     await once(shell, "close");
     const output = stripVTControlCharacters(Buffer.concat(chunks).toString("utf8")).replaceAll("\r\n", "\n");
