@@ -30,6 +30,15 @@ describe("storage/data-dir", () => {
     assert.deepEqual(disk.afterPowerLoss(keepNothing).list("/d/member"), ["snap", "wal"]);
   });
 
+  it("keeps a file that a killed run has renamed without syncing its directory", () => {
+    const [disk, dir] = [new MemoryDisk(), dataDir("/d")];
+    prepareDataDir(disk, dir);
+    disk.open(`${dir.snap}/tmp`, "create").sync();
+    disk.rename(`${dir.snap}/tmp`, `${dir.snap}/peers`);
+    prepareDataDir(disk, dir);
+    assert.deepEqual(disk.afterPowerLoss(keepNothing).list(dir.snap), ["peers"]);
+  });
+
   it("finds a log where there is a segment", () => {
     const disk = new MemoryDisk();
     const dir = dataDir("/d");

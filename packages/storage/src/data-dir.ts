@@ -38,6 +38,8 @@ export function prepareDataDir(disk: Disk, dir: DataDir): void {
     disk.makeDir(dir.wal);
     disk.makeDir(dir.snap);
     // Sync even if the directories already existed, because an earlier run may have been killed before it synced them.
+    // This run would otherwise rely on names that a power cut can still take away.
+    disk.syncDir(dir.snap);
     disk.syncDir(`${dir.root}/member`);
     disk.syncDir(dir.root);
     for (const made of unnamed) disk.syncDir(parentOf(made));
