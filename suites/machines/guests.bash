@@ -37,8 +37,15 @@ power_on() {
   PID[guest$n]=$!
 }
 # boot N... starts guests, and waits until they accept logins.
-boot() { local n; for n; do power_on "$n"; done; for n; do await is_up "$n"; done; }
+boot() { local n; for n; do power_on "$n"; done; for n; do await_boot "$n"; done; }
+await_boot() { await is_up "$1"; set_clock "$1"; }
 is_up() { remote "$1" true 2> /dev/null; }
+# Stands in for NTP. A login takes seconds, so the time is sent only when the guest is ready for it.
+set_clock() {
+  test -e "$1.ready" || mkfifo "$1.ready"
+  { read -r < "$1.ready"; date +@%s.%N; } |
+    ssh "${SSH[@]}" "admin@10.0.0.$1" "sudo sh -c 'echo; read now; date --set \$now > /dev/null'" > "$1.ready"
+}
 # cut_power N... loses what the guests' kernels have not written.
 cut_power() { local n; for n; do kill -KILL "${PID[guest$n]}"; done; for n; do await_off "$n"; done; }
 power_off() { remote "$1" sudo systemctl poweroff || true; await_off "$1"; }
@@ -48,6 +55,7 @@ reboot_guest() {
   boot_id=$(remote "$1" cat /proc/sys/kernel/random/boot_id)
   remote "$1" sudo reboot || true
   await remote "$1" "! grep -q $boot_id /proc/sys/kernel/random/boot_id" 2> /dev/null
+  set_clock "$1"
 }
 
 # --- Commands and blocks.

@@ -107,7 +107,8 @@ restore_from_the_backups_volume() {
   quorate put kept again
   await is_backed_up "$(revision)"
   helm uninstall quorate --cascade foreground --wait
-  kubectl delete pvc,configmap --selector app.kubernetes.io/instance=quorate
+  kubectl delete pvc --all
+  kubectl delete configmap quorate
 }
 
 # --- The cases with TLS and auth.

@@ -73,7 +73,7 @@ cat > /etc/cni/net.d/pods.conflist <<FILE
 { "cniVersion": "1.0.0", "name": "pods", "plugins": [{ "type": "bridge", "isDefaultGateway": true, "hairpinMode": true,
   "ipam": { "type": "host-local", "subnet": "10.244.$1.0/24" } }] }
 FILE
-unit() { printf '[Service]\nExecStart=/media/suite/%s --kubeconfig /etc/kubeconfig\nRestart=always\n[Install]\nWantedBy=multi-user.target\n' "\$*" > /etc/systemd/system/\$1.service; }
+unit() { printf '[Service]\nExecStart=/media/suite/%s --kubeconfig /etc/kubeconfig\nRestart=always\nRestartSec=3\n[Install]\nWantedBy=multi-user.target\n' "\$*" > /etc/systemd/system/\$1.service; }
 unit kubelet --config /etc/kubelet.yaml --node-ip 10.0.0.$1 --node-labels topology.kubernetes.io/zone=zone$1
 unit kube-proxy --cluster-cidr 10.244.0.0/16 --conntrack-max-per-core 0
 echo br_netfilter > /etc/modules-load.d/pods.conf
@@ -112,7 +112,7 @@ metadata: { name: local, annotations: { storageclass.kubernetes.io/is-default-cl
 provisioner: kubernetes.io/no-provisioner
 volumeBindingMode: WaitForFirstConsumer
 END
-  for n in 1 2 3; do await is_up $n; done
+  for n in 1 2 3; do await_boot $n; done
   each "1 2 3" make_node
   # This shell reaches Services through the first node.
   ip route add 10.96.0.0/16 via 10.0.0.1

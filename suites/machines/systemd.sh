@@ -185,7 +185,7 @@ own_volume_that_is_missing_at_a_boot() {
 address_that_comes_late() {
   power_off 1
   ADDRESS=101 power_on 1
-  await is_up 101
+  await_boot 101
   await remote 101 'test "$(systemctl show --value --property NRestarts quorate)" -gt 1'
   journal_has 101 "10.0.0.1"
   as_root 101 <<< "ip address add 10.0.0.1/32 dev eth0; ip route change 10.0.0.0/24 dev eth0 src 10.0.0.1"
@@ -200,9 +200,8 @@ clock_that_is_a_day_wrong() {
     power_off 1
     power_on 1 -rtc "base=$(date --utc --date "$offset day" +%FT%T)"
     await is_up 1
-    await shows "clock"
-    cat status.log
-    remote 1 sudo date --set "@$(date +%s.%N)"
+    await shows "^(Error: m1 .*its clock|Warning: The time at m1)"
+    set_clock 1
     await is_healthy
   done
   test "$(quorate get leased)" = yes
