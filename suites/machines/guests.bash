@@ -125,12 +125,14 @@ check_writes() {
   cat writer.log
   wait "${PID[writer]}"
 }
-# fill_memory writes long keys under jobs/, until the cluster refuses one for the sake of a member's memory.
+# fill_memory writes long keys until the cluster refuses one for the sake of a member's memory. To be quick, the cases
+# give a member 256 MiB, which is half of what the manual asks for, and too little to delete all keys in one request.
+# So only half of the keys are under jobs/, and the others under other/.
 fill_memory() {
-  local padding
+  local padding n prefixes=(jobs other)
   padding=$(printf %0100000d 0)
-  for _ in {1..2000}; do
-    quorate put "jobs/$RANDOM$RANDOM$padding" '' > put.log 2>&1 || if logs put "near its memory limit"; then return; fi
+  for n in {1..2000}; do
+    quorate put "${prefixes[n % 2]}/$n/$padding" '' > put.log 2>&1 || if logs put "near its memory limit"; then return; fi
   done
   false
 }

@@ -169,7 +169,7 @@ memory_limit() {
   await shows "has reached its memory limit"
   quorate del --prefix jobs/ --yes
   quorate compact "$(revision)" --physical
-  await quorate put kept still
+  await quorate put kept again
   not grep OOMKilled <<< "$(field_of pods '.items[*].status.containerStatuses')"
 }
 
@@ -179,7 +179,7 @@ lost_quorum() {
   block Recovery
   section "A lost quorum"
   settle
-  test "$(quorate get kept)" = still
+  test "$(quorate get kept)" = yes
 }
 
 node_that_stays_away() {
@@ -200,4 +200,4 @@ node_that_stays_away() {
 }
 
 run_cases start_kubernetes install_the_chart upgrade drain lost_volume power_cut_of_all_nodes restore_from_the_backups_volume \
-  install_with_secrets renewal_under_running_pods five_members_and_back memory_limit lost_quorum node_that_stays_away
+  install_with_secrets renewal_under_running_pods five_members_and_back lost_quorum node_that_stays_away memory_limit

@@ -218,7 +218,6 @@ memory_max() {
   block_on 9 Memory 2
   await quorate put kept again
   test "$(remote 1 systemctl show --value --property NRestarts quorate)" = 0
-  as_root 1 <<< "systemctl set-property quorate MemoryMax=infinity; systemctl restart quorate"
 }
 
 replacement_on_a_new_machine() {
@@ -243,4 +242,4 @@ replacement_on_a_new_machine() {
 
 run_cases upgrade_from_0_6_0 deploy power_cut_of_all_machines reboot_of_the_leader audit_log_under_logrotate lost_quorum \
   all_members_lost replacement_on_the_same_machine own_volume_that_is_missing_at_a_boot address_that_comes_late \
-  clock_that_is_a_day_wrong memory_max replacement_on_a_new_machine
+  clock_that_is_a_day_wrong replacement_on_a_new_machine memory_max
