@@ -44,14 +44,21 @@ describe("server/auth, in one cluster with an etcd", { skip: skipWithoutEtcd() }
     await ours.client.ok(AuthService.userGrantRole, proto.newAuthUserGrantRoleRequest({ user: "alice", role: "r" }));
     await other.ok(AuthService.authEnable, proto.newAuthEnableRequest());
 
+    // etcd waits only for the entry before a token's own, and refuses the token in between. A second login at etcd
+    // returns after it has applied the first.
+    const logIn = async (at, user, password) => {
+      const token = await authenticate(at, user, password);
+      if (at !== other) await authenticate(other, user, password);
+      return token;
+    };
     for (const from of clients) {
-      const metadata = await authenticate(from, "alice", "a");
+      const metadata = await logIn(from, "alice", "a");
       for (const to of clients) {
         const messageOf = async (key) => (await to.call(KVService.put, put(key, "1"), { metadata })).status.message;
         assert.deepEqual([await messageOf("k1"), await messageOf("m1")], ["", DENIED]);
       }
     }
-    const metadata = await authenticate(ours.client, "root", "r");
+    const metadata = await logIn(ours.client, "root", "r");
     // etcd alone would keep the write access, because the key `m` comes before the range that starts there.
     const { READ, READWRITE } = proto.PermissionType;
     for (const [client, permType, end] of [
