@@ -142,6 +142,12 @@ spec:
             - secretRef: { name: "quorate-bucket", optional: true }
           ports:
             - { name: metrics, containerPort: 2381 }
+          # On a busy node, its small share of the CPU can make even the start of the process slow.
+          startupProbe:
+            httpGet: { path: /livez, port: metrics }
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 120
           livenessProbe:
             httpGet: { path: /livez, port: metrics }
             timeoutSeconds: 10

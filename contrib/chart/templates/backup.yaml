@@ -62,6 +62,12 @@ spec:
             {{- include "quorate.bucketEnv" . | nindent 12 }}
           ports:
             - { name: metrics, containerPort: 2381 }
+          # On a busy node, its small share of the CPU can make even the start of the process slow.
+          startupProbe:
+            httpGet: { path: /livez, port: metrics }
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 120
           {{- include "quorate.livenessProbe" . | nindent 10 }}
           resources: {{- toYaml $backup.resources | nindent 12 }}
           volumeMounts:
