@@ -48,24 +48,40 @@ const WITHOUT_RECIPES: Plugin = {
   },
 };
 
+/** The modules in each package's index that the first page does not need, and the importers that do need them. */
+const LAZY_MODULES = [
+  {
+    name: "proto",
+    file: "index.js",
+    modules: "load|raftpb|snappb|walpb|entry-batch",
+    importers: /dashboard.src.(?:load|playground)\b|packages.raft(?:kit)?\b/,
+  },
+  { name: "diagnosis", file: "index.js", modules: "largest-users", importers: /dashboard.src.load\b/ },
+  {
+    name: "client",
+    file: "browser/index.js",
+    modules: "load-summary|history|dump/format",
+    importers: /dashboard.src.(?:load|keys)\b|largest-users/,
+  },
+];
+
 /**
- * The bundler puts a module that any view uses on the first page, if that page imports an index that lists it. So the
- * index of `proto` lists the codecs of the load report and of raft only for the Load view and the playground.
+ * The bundler puts a module that any view uses on the first page, if that page imports an index that lists it. So an
+ * index lists its lazy modules only for the views that need them.
  */
-const LAZY_CODECS: Plugin = {
-  name: "lazy-codecs",
+const LAZY_INDEXES: Plugin = {
+  name: "lazy-indexes",
   setup: ({ onLoad, onResolve }) => {
-    const index = join(ROOT, "packages/proto/dist/index.js");
-    const lazy = [join(SOURCES, "load"), join(SOURCES, "playground"), join(ROOT, "packages/raft")];
-    const lazyModules = /.*(?:load|raftpb|snappb|walpb|entry-batch)[.]js.*/g;
-    onResolve({ filter: /^@quorate\/proto$/ }, ({ resolveDir }) =>
-      lazy.some((folder) => resolveDir.startsWith(folder))
-        ? { path: index, suffix: "?whole", sideEffects: false }
-        : undefined,
-    );
-    onLoad({ filter: /proto[\\/]dist[\\/]index[.]js$/ }, ({ path, suffix }) =>
-      suffix === "" ? { contents: readFileSync(path, "utf8").replaceAll(lazyModules, "") } : undefined,
-    );
+    for (const { name, file, modules, importers } of LAZY_MODULES) {
+      const index = join(ROOT, "packages", name, "dist", file);
+      const lines = new RegExp(`.*(?:${modules})[.]js.*`, "g");
+      onResolve({ filter: new RegExp(`^@quorate/${name}$`) }, ({ importer }) =>
+        importers.test(importer.slice(ROOT.length)) ? { path: index, suffix: "?whole", sideEffects: false } : undefined,
+      );
+      onLoad({ filter: /index[.]js$/ }, ({ path, suffix }) =>
+        path === index && suffix === "" ? { contents: readFileSync(path, "utf8").replaceAll(lines, "") } : undefined,
+      );
+    }
   },
 };
 
@@ -76,7 +92,7 @@ export async function bundleDashboard(): Promise<Map<string, string>> {
     entryPoints: [join(SOURCES, "main.ts"), join(SOURCES, "styles/app.css")],
     entryNames: "[name]-[hash]",
     splitting: true,
-    plugins: [WITHOUT_RECIPES, LAZY_CODECS],
+    plugins: [WITHOUT_RECIPES, LAZY_INDEXES],
   });
   const files = new Map(outputFiles.map(({ path, text }) => [basename(path), text]));
   const hashed = (_: string, stem: string): string =>

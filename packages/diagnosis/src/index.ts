@@ -2,7 +2,7 @@
 export { observationsOf, reportedCertificatesOf, reportedStateOf } from "./cluster-report.ts";
 export { NEARLY_FULL } from "./data.ts";
 export { diagnose } from "./diagnose.ts";
-export { describeHeaviest, isAboutResource, withLargestUsers } from "./largest-users.ts";
+export { describeHeaviest, largestUsersIn } from "./largest-users.ts";
 export { rankSurvivors, type Survivor } from "./lost-quorum.ts";
 export {
   labelOf,
@@ -18,4 +18,5 @@ export type { Problem } from "./problem.ts";
 export { stallOf } from "./progress.ts";
 export { describeDeadClientUrls } from "./reachability.ts";
 export { recoveryOf } from "./recovery.ts";
+export { type DescribeUser, isAboutResource, withLargestUsers } from "./resource-problems.ts";
 export { briefWarnings, describeUnseenWarnings, describeWarning } from "./warnings.ts";

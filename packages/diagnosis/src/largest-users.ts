@@ -5,23 +5,8 @@
 import { formatBytes, latin1FromBytes } from "@quorate/base";
 import { type LoadDimension, type LoadMeasure, type LoadSummary, summarizeLoad } from "@quorate/client";
 import { decodeUtf8, type LoadMember, type LoadName } from "@quorate/proto";
-import type { Problem, Step } from "./problem.ts";
+import type { DescribeUser, Resource } from "./resource-problems.ts";
 
-type Resource = "space" | "memory of clients" | "connections" | "time";
-
-/** The resources, by the code of a problem or the kind of a "MemberProblem". */
-const RESOURCES: ReadonlyMap<string, Resource> = new Map([
-  ...["NoSpace", "NearQuota", "NoRetention", "Memory", "DiskSpace", "slow_disk"].map((key) => [key, "space"] as const),
-  ["client_memory", "memory of clients"],
-  ["OpenFiles", "connections"],
-  ["MemberSlow", "time"],
-]);
-const ASK_TOP: Readonly<Record<Resource, Step>> = {
-  space: { text: "See which clients write the most, and to which keys", command: ["top", "--sort=written"] },
-  "memory of clients": { text: "See which client holds the most", command: ["top"] },
-  connections: { text: "See which client holds the most connections", command: ["top"] },
-  time: { text: "See which clients cause the load", command: ["top"] },
-};
 const HELD = ["connections", "streams", "watches", "locks", "observers", "events"] as const;
 const HELD_WORDS: Partial<Record<(typeof HELD)[number], string>> = { locks: "waiting locks", events: "unread events" };
 /** A client or a key is named only if it has at least this share of the total. */
@@ -37,18 +22,8 @@ const HEAVY: readonly (readonly [LoadMeasure, perSecond: number, (rate: number) 
   ["bytesWatched", 200_000, (rate) => `got ${formatBytes(rate)} of watch events`],
 ];
 
-export function isAboutResource(problem: Problem): boolean {
-  return resourceOf(problem) !== undefined;
-}
-
-/** @param loads is empty if the reports cannot be had. The problems then name the command that shows them. */
-export function withLargestUsers(problems: readonly Problem[], loads: readonly LoadMember[]): Problem[] {
-  return problems.map((problem) => {
-    const resource = resourceOf(problem);
-    if (resource === undefined) return problem;
-    const text = describeUser(resource, loads);
-    return { ...problem, largestUser: text === undefined ? ASK_TOP[resource] : { text } };
-  });
+export function largestUsersIn(loads: readonly LoadMember[]): DescribeUser {
+  return (resource) => describeUser(resource, loads);
 }
 
 /**
@@ -60,10 +35,6 @@ export function describeHeaviest(loads: readonly LoadMember[]): string | undefin
   const [measure, perSecond, words] = HEAVY.toSorted((a, b) => total[b[0]] / b[1] - total[a[0]] / a[1])[0]!;
   const who = total[measure] < perSecond ? undefined : describeBusiest(loads, measure);
   return who && `In the last minute, clients ${words(Math.round(total[measure]))} a second, ${who}`;
-}
-
-function resourceOf({ code, kind = "" }: Problem): Resource | undefined {
-  return RESOURCES.get(code === "MemberProblem" ? kind : code);
 }
 
 function describeUser(resource: Resource, loads: readonly LoadMember[]): string | undefined {

@@ -1,6 +1,6 @@
 /** The Cluster view: the members, their problems and their load, and the buttons for maintenance. */
-import { diagnose, isAboutResource, observationsOf } from "@quorate/diagnosis";
-import { type ClusterReport, Contact, type LoadMember, type ReportedMember } from "@quorate/proto";
+import { type DescribeUser, diagnose, isAboutResource, observationsOf } from "@quorate/diagnosis";
+import { type ClusterReport, Contact, type ReportedMember } from "@quorate/proto";
 import { useState } from "preact/hooks";
 import { usePoll } from "../frame/hooks.ts";
 import { useReport } from "../frame/report.ts";
@@ -31,7 +31,7 @@ function RootView() {
   const loaded = useReport({ historyAfterMs: MAX_INTERVAL_MS });
   const { value: report, error } = loaded;
   const [task, start] = useState<Task>();
-  const loads = useLoads(report);
+  const describeUser = useLargestUsers(report);
   const isStale = report !== undefined && error !== undefined;
   const mayChange = !isReadOnly && !isStale;
   return (
@@ -46,7 +46,7 @@ function RootView() {
             <Overview
               report={shown}
               isStale={isStale}
-              loads={loads}
+              describeUser={describeUser}
               actionsOf={
                 mayChange ? (member) => <MemberButtons report={shown} member={member} start={start} /> : undefined
               }
@@ -62,13 +62,13 @@ function RootView() {
 }
 
 /** Polls the load reports while a problem is about a resource. */
-function useLoads(report: ClusterReport | undefined): readonly LoadMember[] | undefined {
+function useLargestUsers(report: ClusterReport | undefined): DescribeUser | undefined {
   const { client } = useSession();
   const isNeeded = report !== undefined && diagnose(observationsOf(report)).some(isAboutResource);
-  const load = async (signal: AbortSignal): Promise<LoadMember[]> =>
-    isNeeded ? (await (await import("../load/fetch-loads.ts")).fetchLoads(client, 0, signal)).members : [];
+  const load = async (signal: AbortSignal): Promise<{ readonly describeUser?: DescribeUser }> =>
+    isNeeded ? { describeUser: await (await import("../load/load-view.tsx")).fetchLargestUsers(client, signal) } : {};
   const { value, error } = usePoll(load, LOAD_MS, [client, isNeeded]);
-  return error === undefined ? value : undefined;
+  return error === undefined ? value?.describeUser : undefined;
 }
 
 function ClusterButtons({ report, start }: Controls) {

@@ -1,7 +1,7 @@
 /** Renders a cluster report: the key figures, the problems and the members. It works without a login. */
 import { idToHex } from "@quorate/base";
-import { diagnose, observationsOf, withLargestUsers } from "@quorate/diagnosis";
-import type { ClusterReport, LoadMember, ReportedMember } from "@quorate/proto";
+import { type DescribeUser, diagnose, observationsOf, withLargestUsers } from "@quorate/diagnosis";
+import type { ClusterReport, ReportedMember } from "@quorate/proto";
 import type { ComponentChildren } from "preact";
 import { Members } from "./members.tsx";
 import { Problems } from "./problems.tsx";
@@ -11,14 +11,13 @@ type OverviewProps = {
   readonly report: ClusterReport;
   /** The report is out of date, because the member that served the page has stopped responding. */
   readonly isStale?: boolean;
-  /** The load reports, which say who uses up a resource. */
-  readonly loads?: readonly LoadMember[] | undefined;
+  readonly describeUser?: DescribeUser | undefined;
   readonly actionsOf?: ((member: ReportedMember) => ComponentChildren) | undefined;
 };
 
-export function Overview({ report, isStale = false, loads = [], actionsOf }: OverviewProps) {
+export function Overview({ report, isStale = false, describeUser, actionsOf }: OverviewProps) {
   const cluster = observationsOf(report);
-  const problems = withLargestUsers(diagnose(cluster), loads);
+  const problems = withLargestUsers(diagnose(cluster), describeUser);
   return (
     <>
       <Summary report={report} problems={problems} isStale={isStale} />

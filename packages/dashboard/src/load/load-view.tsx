@@ -1,6 +1,7 @@
 /** The Load view: the clients and keys that cause the cluster's load, as `quorate top` shows them. */
-import { type LoadDimension, type LoadMeasure, type LoadSummary, summarizeLoad } from "@quorate/client";
-import type { LoadResponse } from "@quorate/proto";
+import { type Client, type LoadDimension, type LoadMeasure, type LoadSummary, summarizeLoad } from "@quorate/client";
+import { type DescribeUser, largestUsersIn } from "@quorate/diagnosis";
+import { type LoadResponse, LoadService } from "@quorate/proto";
 import { useState } from "preact/hooks";
 import { usePoll } from "../frame/hooks.ts";
 import { NeedsRoot } from "../frame/needs-root.tsx";
@@ -12,11 +13,11 @@ import { formatSeconds } from "../ui/format.ts";
 import { Card, PageHeader, Segmented } from "../ui/layout.tsx";
 import { Await, Notice } from "../ui/states.tsx";
 import { Name } from "../ui/text.tsx";
-import { fetchLoads } from "./fetch-loads.ts";
 import { Holders, LaggingWatchers, MEASURES, MemberRates, Ranking, SlowRequests } from "./tables.tsx";
 
 const SUBTITLE = "Who and what keeps the members busy.";
 const INTERVAL_MS = 2_000;
+const TIMEOUT_MS = 5_000;
 const ROWS = 10;
 const DIMENSIONS: readonly { readonly value: LoadDimension; readonly label: string }[] = [
   { value: "prefixes", label: "Prefix" },
@@ -37,6 +38,15 @@ export function LoadView() {
       <NeedsRoot what="The busiest clients and keys" />
     </>
   );
+}
+
+/** The Cluster view imports this on demand, because the codecs of the load report are large. */
+export async function fetchLargestUsers(client: Client, signal: AbortSignal): Promise<DescribeUser> {
+  return largestUsersIn((await fetchLoads(client, 0, signal)).members);
+}
+
+function fetchLoads(client: Client, limit: number, signal: AbortSignal): Promise<LoadResponse> {
+  return client.call(LoadService.report, { cluster: true, limit }, { signal, timeoutMs: TIMEOUT_MS });
 }
 
 function LoadForRoot() {

@@ -6,6 +6,7 @@ import {
   isAboutResource,
   labelOf,
   lagOf,
+  largestUsersIn,
   leaderOf,
   type Observations,
   type ObservedMember,
@@ -48,7 +49,9 @@ export const status: Command = command({
     const found = diagnose(cluster);
     const needsLoads = found.some(isAboutResource) || hasSlowRequests(cluster.warnings);
     const loads = needsLoads && cluster.authError === undefined ? await fetchLoads(options) : [];
-    const problems = withLargestUsers(found, loads);
+    // Only Quorate reports its load, so `quorate top` is no advice for a cluster of etcd.
+    const isEtcd = cluster.members.every(({ state }) => state === undefined || state.release?.startsWith("etcd"));
+    const problems = isEtcd ? found : withLargestUsers(found, largestUsersIn(loads));
     const recovery = problems.some(({ code }) => code === "NoLeader") ? recoveryOf(cluster) : undefined;
     const recentWarnings = warningsJson(cluster.warnings, cluster.nowMs, allWarnings);
     if (out.isJson) out.json({ ...jsonOf(cluster, problems), recovery, restored: cluster.restored, recentWarnings });
