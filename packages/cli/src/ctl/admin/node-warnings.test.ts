@@ -7,7 +7,7 @@ function printed(warning) {
   const lines = [];
   const warnings = [newRecentWarning({ kind: warning.message, count: 31, isRecurring: true, ...warning })];
   const members = ["m1", "m2"].map((name) => ({ name, warnings, error: "" }));
-  printWarnings({ line: (line) => lines.push(line) }, members, false);
+  printWarnings({ line: (line) => lines.push(line) }, members, [], false);
   return lines.join("\n");
 }
 
