@@ -62,8 +62,8 @@ export const SUITES: Catalogue = {
     },
     machines: {
       does: "follows the production guides on virtual machines; the parts are systemd, docker and kubernetes",
-      needs: "root on x64, a registry, and .ci/install node releases etcd machines",
-      takes: "60 min",
+      needs: "an idle machine with x64, root, a registry, and .ci/install node releases etcd machines",
+      takes: "90 min",
       run: ["machines/main.js"],
     },
     manual: {
