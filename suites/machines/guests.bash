@@ -146,13 +146,13 @@ show_logs() {
 
 # run_cases FUNCTION... is the last line of a driver.
 run_cases() {
-  local name started
+  local _case _started
   make_network
-  for name; do
-    started=$SECONDS
-    echo "=== $name"
-    "$name"
-    echo "=== $name has passed in $((SECONDS - started)) s"
+  for _case; do
+    _started=$SECONDS
+    echo "=== $_case"
+    "$_case"
+    echo "=== $_case has passed in $((SECONDS - _started)) s"
   done
   touch passed
 }
