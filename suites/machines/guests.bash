@@ -40,7 +40,7 @@ power_on() {
 boot() { local n; for n; do power_on "$n"; done; for n; do await_boot "$n"; done; }
 await_boot() { await is_up "$1"; set_clock "$1"; }
 is_up() { remote "$1" true 2> /dev/null; }
-# Stands in for NTP. A login takes seconds, so the time is sent only when the guest is ready for it.
+# Replaces NTP. A login takes seconds, so the time is sent only when the guest is ready for it.
 set_clock() {
   test -e "$1.ready" || mkfifo "$1.ready"
   { read -r < "$1.ready"; date +@%s.%N; } |
