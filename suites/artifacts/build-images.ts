@@ -1,6 +1,7 @@
 /**
  * Runs the manual's `docker build` commands with buildah, which needs no engine. In place of `node:24-slim`, the base is
- * the Debian files of `.ci/install images` with the archive's Node, so that no image is downloaded.
+ * the Debian files of `.ci/install images` with the archive's Node, so that no image is downloaded. The suite
+ * `machines` uses the same base and build context.
  */
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";

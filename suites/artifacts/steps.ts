@@ -1,4 +1,4 @@
-/** Runs the steps and the commands of `npm run suite -- artifacts`. The first failure ends the run. */
+/** Runs the steps and the commands of the suites `artifacts` and `machines`. The first failure ends the run. */
 import assert from "node:assert/strict";
 import { commandOutput, startCommand } from "@quorate/testkit";
 

@@ -1,4 +1,7 @@
-/** The Load view: the clients and keys that cause the cluster's load, as `quorate top` shows them. */
+/**
+ * The Load view: the clients and keys that cause the cluster's load, as `quorate top` shows them. It also fetches the
+ * load reports for the Cluster view.
+ */
 import { type Client, type LoadDimension, type LoadMeasure, type LoadSummary, summarizeLoad } from "@quorate/client";
 import { type DescribeUser, largestUsersIn } from "@quorate/diagnosis";
 import { type LoadResponse, LoadService } from "@quorate/proto";
