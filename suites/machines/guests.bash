@@ -125,17 +125,23 @@ check_writes() {
   cat writer.log
   wait "${PID[writer]}"
 }
-# fill_memory writes long keys until the cluster refuses one for the sake of a member's memory. To be quick, the cases
-# give a member 256 MiB, which is half of what the manual asks for, and too little to delete all keys in one request.
-# So only half of the keys are under jobs/, and the others under other/.
+# fill_memory PREFIX... writes long keys under each prefix, until the cluster refuses that for a member's memory.
 fill_memory() {
-  local padding n prefixes=(jobs other)
+  local padding n prefixes=("$@")
   padding=$(printf %0100000d 0)
-  for n in {1..2000}; do
-    quorate put "${prefixes[n % 2]}/$n/$padding" '' > put.log 2>&1 || if logs put "near its memory limit"; then return; fi
+  for n in {1..500}; do
+    { echo; printf "put ${prefixes[n % $#]}/$n/%s/$padding x\n" 1 2 3 4 5; printf '\n\n'; } | quorate txn > put.log 2>&1 ||
+      if logs put "near its memory limit"; then return; fi
   done
   false
 }
+# delete_jobs COMMAND... waits until the command has emptied `jobs/`. It may time out, because an emulated member can
+# need longer for a large deletion than it lets a client wait.
+delete_jobs() {
+  "$@" 2>&1 | tee deletion.log || logs deletion "may or may not have been applied"
+  await has_no_jobs
+}
+has_no_jobs() { local keys; keys=$(quorate get --prefix jobs/ --keys-only --limit 1) && test -z "$keys"; }
 
 show_logs() {
   local name

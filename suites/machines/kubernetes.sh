@@ -1,7 +1,10 @@
-# Follows the guide for Kubernetes on three nodes: first with the chart's defaults, and then with TLS and auth.
+# Follows the guide for Kubernetes on three nodes: first without TLS and auth, and then with them.
 source "$ROOT/suites/machines/nodes.bash"
 ln -s "$ROOT/contrib" .
 page guides/kubernetes
+# Five members must fit on three small nodes.
+SMALL='minReadySeconds: 2
+resources: { requests: { cpu: 100m, memory: 256Mi }, limits: { memory: 256Mi } }'
 
 show_logs() { kubectl get pods --output wide; kubectl get events | tail -n 30; kubectl logs --selector app.kubernetes.io/instance=quorate --prefix | cut -c 1-400; }
 # use_members COUNT makes `quorate` connect to that many members.
@@ -44,7 +47,7 @@ await_secrets() {
 }
 pod_has() { cmp --quiet <(kubectl exec "$1" -- cat "/run/secrets/$2-tls/"{ca,tls}.crt) <(cat ca.crt "$2.crt"); }
 
-# --- The cases with the chart's defaults.
+# --- The cases without TLS, at first with the chart's defaults.
 
 install_the_chart() {
   block Install
@@ -98,32 +101,79 @@ power_cut_of_all_nodes() {
 restore_from_the_backups_volume() {
   quorate put kept still
   await is_backed_up "$(revision)"
-  # The restore restarts every member, so it does not wait as long as the upgrade above.
+  # From here on, most cases restart every member, so they do not wait as long as the upgrade above.
   stop dns
   start_dns 2
   block Recovery
-  echo "minReadySeconds: 2" >> saved-values.yaml
+  echo "$SMALL" >> saved-values.yaml
   block "Restore from the backup's volume"
   settle
   test "$(quorate get kept)" = still
   quorate put kept again
   await is_backed_up "$(revision)"
+}
+
+five_members_and_back() {
+  write_to_service
+  change replicas=5
+  settle 5
+  change replicas=3
+  settle
+  check_writes
+  await is_backed_up "$(revision)"
+}
+
+memory_limit() {
+  # To be quick, the members have half of the memory that the manual asks for, which is too little to delete all keys
+  # in one request. The part for systemd does that.
+  fill_memory jobs other
+  await shows "has reached its memory limit"
+  delete_jobs quorate del --prefix jobs/ --yes
+  quorate compact "$(revision)" --physical
+  await quorate put kept again
+  not grep OOMKilled <<< "$(field_of pods '.items[*].status.containerStatuses')"
+}
+
+lost_quorum() {
+  quorate put kept yes
+  quorate get kept --endpoints quorate-0.quorate.default.svc:2379
+  lose_volume 1 2
+  await shows "The best survivor is quorate-0"
+  block Recovery
+  section "A lost quorum"
+  settle
+  test "$(quorate get kept)" = yes
+}
+
+node_that_stays_away() {
+  local node pod id
+  # The first node carries this shell's connections to Services, and the backup's volume cannot move.
+  node=$(field_of pods '.items[*].spec.nodeName' | tr ' ' '\n' | grep -vx -e guest1 -e "$(field_of "$(backup_pod)" .spec.nodeName)" | tail -n 1)
+  pod=$(kubectl get pods --field-selector "spec.nodeName=$node" --output name) pod=${pod#pod/}
+  id=$(id_of "$pod")
+  write_to_service
+  cut_power "${node#guest}"
+  await shows "$pod cannot be reached"
+  kubectl wait --for condition=Ready=Unknown "node/$node" --timeout 5m
+  kubectl delete node "$node"
+  lose_volume "${pod#quorate-}"
+  await has_new_id "$pod" "$id"
+  settle
+  check_writes
+}
+
+# --- The cases with TLS and auth, on the two remaining nodes. Under emulation, such pods start several times slower.
+
+install_with_secrets() {
   helm uninstall quorate --cascade foreground --wait
   kubectl delete pvc --all
   kubectl delete configmap quorate
-}
-
-# --- The cases with TLS and auth.
-
-install_with_secrets() {
   issue first-ca
   cp first-ca.crt ca.crt
   apply_secrets
   kubectl create secret generic quorate-password --from-literal password=secret
-  # Five members must fit on three small nodes.
   cat > production.yaml <<END
-minReadySeconds: 2
-resources: { requests: { cpu: 100m, memory: 256Mi }, limits: { memory: 256Mi } }
+$SMALL
 tls: { enabled: true }
 auth: { enabled: true, passwordSecret: quorate-password }
 END
@@ -153,53 +203,12 @@ renewal_under_running_pods() {
   await is_healthy
   not quorate get kept --cert old-root.crt --key old-root.key --dial-timeout 5s --command-timeout 5s
   never_restarted
-}
-
-five_members_and_back() {
-  write_to_service
-  change replicas=5
-  settle 5
-  change replicas=3
+  # The backup must connect again, with its new certificate.
+  kubectl delete pod quorate-{0,1,2}
   settle
-  check_writes
-  # Every member has restarted, so the backup has connected with its new certificate.
+  quorate put kept again
   await is_backed_up "$(revision)"
 }
 
-memory_limit() {
-  fill_memory
-  await shows "has reached its memory limit"
-  quorate del --prefix jobs/ --yes
-  quorate compact "$(revision)" --physical
-  await quorate put kept again
-  not grep OOMKilled <<< "$(field_of pods '.items[*].status.containerStatuses')"
-}
-
-lost_quorum() {
-  lose_volume 1 2
-  await shows "The best survivor is quorate-0"
-  block Recovery
-  section "A lost quorum"
-  settle
-  test "$(quorate get kept)" = yes
-}
-
-node_that_stays_away() {
-  local node pod id
-  # The first node carries this shell's connections to Services, and the backup's volume cannot move.
-  node=$(field_of pods '.items[*].spec.nodeName' | tr ' ' '\n' | grep -vx -e guest1 -e "$(field_of "$(backup_pod)" .spec.nodeName)" | tail -n 1)
-  pod=$(kubectl get pods --field-selector "spec.nodeName=$node" --output name) pod=${pod#pod/}
-  id=$(id_of "$pod")
-  write_to_service
-  cut_power "${node#guest}"
-  await shows "$pod cannot be reached"
-  kubectl wait --for condition=Ready=Unknown "node/$node" --timeout 5m
-  kubectl delete node "$node"
-  lose_volume "${pod#quorate-}"
-  await has_new_id "$pod" "$id"
-  settle
-  check_writes
-}
-
 run_cases start_kubernetes install_the_chart upgrade drain lost_volume power_cut_of_all_nodes restore_from_the_backups_volume \
-  install_with_secrets renewal_under_running_pods five_members_and_back lost_quorum node_that_stays_away memory_limit
+  five_members_and_back lost_quorum memory_limit node_that_stays_away install_with_secrets renewal_under_running_pods

@@ -54,6 +54,7 @@ cat > /etc/kubelet.yaml <<FILE
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 cgroupDriver: systemd
+syncFrequency: 20s
 clusterDNS: [10.0.0.254]
 clusterDomain: cluster.local
 authentication: { x509: { clientCAFile: /etc/kubernetes-ca.crt } }

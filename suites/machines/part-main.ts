@@ -9,8 +9,8 @@ import { ROOT } from "../common/root.ts";
 import { writeBlocks, wrongOutput } from "../manual/run-page.ts";
 import { runShell } from "../manual/shell.ts";
 
-/** This is twice what a part may take under emulation on two cores. */
-const LIMIT_SECONDS = 3_600;
+/** Under emulation on two slow cores, a part takes more than an hour. */
+const LIMIT_SECONDS = 6_600;
 
 const [part = "", MEDIA = ""] = process.argv.slice(2);
 const folder = tempFolder();

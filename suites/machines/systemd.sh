@@ -208,12 +208,12 @@ clock_that_is_a_day_wrong() {
 }
 
 memory_max() {
-  as_root 1 <<< "systemctl set-property quorate MemoryMax=256M; systemctl restart quorate"
+  as_root 1 <<< "systemctl set-property quorate MemoryMax=512M; systemctl restart quorate"
   await is_healthy
-  fill_memory
+  fill_memory jobs
   await shows "m1 has reached its memory limit"
   page guides/recover
-  block_on 9 Memory 1
+  delete_jobs block_on 9 Memory 1
   substitute 4711 "$(revision)"
   block_on 9 Memory 2
   await quorate put kept again
