@@ -2,7 +2,7 @@
 import { isBytes, parseMemberUrl, warnOfUnknownOptions } from "@quorate/base";
 import type { Conditions } from "./commands/command-codec.ts";
 import { ReplicaError } from "./errors.ts";
-import type { CallOptions, ProposeOptions, ReplicaOptions } from "./replica.ts";
+import type { CallOptions, ProposeOptions, QuickRestart, ReplicaOptions } from "./replica.ts";
 
 /** The limit on a command, which equals etcd's request limit. A large entry delays all the entries after it. */
 export const MAX_COMMAND_BYTES: number = 1.5 * 1024 * 1024;
@@ -27,6 +27,7 @@ const OPTIONS: readonly (keyof ReplicaOptions<unknown>)[] = [
   "onLeaderChange",
   "leaderTask",
   "digestEvery",
+  "quickRestart",
 ];
 
 /** The members by id, in the same order on every replica. */
@@ -75,6 +76,13 @@ export function checkOptions<Result, Command>(options: ReplicaOptions<Result, Co
   checkType("join", options.join, "boolean");
   checkType("onLeaderChange", options.onLeaderChange, "function");
   checkType("leaderTask", options.leaderTask, "function");
+  if (options.quickRestart !== undefined) checkQuickRestart(options.quickRestart, options.machine.version);
+}
+
+/** Without a version, any exception of `apply` counts as a rejection, so a half-applied command would go unnoticed. */
+export function checkQuickRestart(quickRestart: QuickRestart, version: number | undefined): void {
+  checkFunctions("quickRestart", quickRestart, ["suspend", "resume"]);
+  if (version === undefined) throw bad("quickRestart needs a state machine with a version");
 }
 
 type Place = Pick<ReplicaOptions<unknown>, "id" | "members" | "cluster" | "storage" | "logger">;

@@ -17,14 +17,17 @@ export type {
   Restored,
   StateSink,
   StateStore,
+  StopRecordStore,
 } from "./ports.ts";
 export type {
+  AddMemberOptions,
   CallOptions,
   Divergence,
   LeaderChange,
   LeaderTerm,
   PeerProgress,
   ProposeOptions,
+  QuickRestart,
   Replica,
   ReplicaEnd,
   ReplicaOptions,

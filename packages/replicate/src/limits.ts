@@ -46,6 +46,8 @@ export type Limits = {
   readonly blockBytes: number;
   /** The disk space that snapshots leave free. It covers what the WAL preallocates at once. */
   readonly logReserveBytes: number;
+  /** How long a stop waits for the machine's `suspend`. */
+  readonly suspendMs: number;
 };
 
 export const LIMITS: Limits = {
@@ -74,4 +76,5 @@ export const LIMITS: Limits = {
   stateFileBytes: 1024 * 1024,
   blockBytes: 256 * 1024,
   logReserveBytes: 10 * 1024 * 1024,
+  suspendMs: 30_000,
 };

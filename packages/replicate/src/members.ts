@@ -10,15 +10,33 @@ export type Members = {
   /** Holds the URL of each voter and learner. */
   readonly urls: Map<bigint, string>;
   readonly learners: Set<bigint>;
+  /**
+   * The learners that only a call promotes. A replica that has run a release before 0.7.0 may have forgotten them, so
+   * the validity of a change must not depend on this set.
+   */
+  readonly nonVoters: Set<bigint>;
   readonly removed: Set<bigint>;
 };
 
 export function newMembers(): Members {
-  return { urls: new Map(), learners: new Set(), removed: new Set() };
+  return { urls: new Map(), learners: new Set(), nonVoters: new Set(), removed: new Set() };
 }
 
 export function votersOf({ urls, learners }: Members): bigint[] {
   return [...urls.keys()].filter((id) => !learners.has(id));
+}
+
+/** Returns the learners that the leader promotes once they have caught up. */
+export function futureVotersOf({ learners, nonVoters }: Members): bigint[] {
+  return [...learners].filter((id) => !nonVoters.has(id));
+}
+
+/**
+ * A non-voter is added as a learner, by a change with an even id. All other requests of all releases have odd ids.
+ * Earlier releases therefore apply the entry as usual, and keep its mark when they forward or replicate it.
+ */
+export function addsNonVoter({ type, id }: ConfChange): boolean {
+  return type === ConfChangeType.ConfChangeAddLearnerNode && id !== 0n && id % 2n === 0n;
 }
 
 export function hasQuorum(voters: readonly bigint[], counts: (id: bigint) => boolean): boolean {
@@ -47,21 +65,30 @@ export function changeProblem(members: Members, change: ConfChange): string | un
 }
 
 /** Applies a change that `changeProblem` accepted. Adding a learner as a voter promotes it. */
-export function applyChange({ urls, learners, removed }: Members, change: ConfChange): void {
+export function applyChange({ urls, learners, nonVoters, removed }: Members, change: ConfChange): void {
   const { type, nodeId } = change;
   if (type === ConfChangeType.ConfChangeAddLearnerNode) learners.add(nodeId);
   else learners.delete(nodeId);
+  if (addsNonVoter(change)) nonVoters.add(nodeId);
+  else nonVoters.delete(nodeId);
   if (type !== ConfChangeType.ConfChangeRemoveNode) return void urls.set(nodeId, urlOf(change));
   urls.delete(nodeId);
   removed.add(nodeId);
 }
 
 /** Replaces the members by those of a snapshot. */
-export function replaceMembers(members: Members, { urls, learners, removed }: Members): void {
-  for (const part of [members.urls, members.learners, members.removed]) part.clear();
+export function replaceMembers(members: Members, { urls, learners, nonVoters, removed }: Members): void {
+  for (const part of [members.urls, members.learners, members.nonVoters, members.removed]) part.clear();
   for (const [id, url] of urls) members.urls.set(id, url);
   for (const id of learners ?? []) members.learners.add(id);
+  for (const id of nonVoters ?? []) members.nonVoters.add(id);
   for (const id of removed) members.removed.add(id);
+}
+
+/** A promotion includes the URL, because release 0.1.1 treats this entry as the addition of the member. */
+export function promotionOf({ urls }: Members, nodeId: bigint): ConfChange {
+  const context = new TextEncoder().encode(urls.get(nodeId));
+  return newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId, context });
 }
 
 /** Returns a copy of the change with node id 0, which raft applies as a no-op. */
@@ -82,22 +109,30 @@ type StoredMembers = {
    * learner's promotion as the addition of a new member.
    */
   readonly learners?: readonly (readonly [string, string])[];
+  /** Releases before 0.7.0 ignore this field. */
+  readonly nonVoters?: readonly string[];
 };
 
 /** The members as a snapshot stores them. */
-export function encodeMembers({ urls, learners, removed }: Members): Uint8Array {
+export function encodeMembers({ urls, learners, nonVoters, removed }: Members): Uint8Array {
   const listed = (areLearners: boolean): [string, string][] =>
     [...urls].filter(([id]) => learners.has(id) === areLearners).map(([id, url]) => [`${id}`, url]);
-  const stored: StoredMembers = { urls: listed(false), removed: [...removed].map(String) };
-  return toJson(learners.size > 0 ? { ...stored, learners: listed(true) } : stored);
+  const stored: StoredMembers = {
+    urls: listed(false),
+    removed: [...removed].map(String),
+    ...(learners.size > 0 && { learners: listed(true) }),
+    ...(nonVoters.size > 0 && { nonVoters: [...nonVoters].map(String) }),
+  };
+  return toJson(stored);
 }
 
 /** Decodes the output of `encodeMembers`. Throws SyntaxError if the bytes are not JSON. */
 export function decodeMembers(bytes: Uint8Array): Members {
-  const { urls, removed, learners = [] } = fromJson(bytes) as StoredMembers;
+  const { urls, removed, learners = [], nonVoters = [] } = fromJson(bytes) as StoredMembers;
   return {
     urls: new Map([...urls, ...learners].map(([id, url]) => [BigInt(id), url])),
     learners: new Set(learners.map(([id]) => BigInt(id))),
+    nonVoters: new Set(nonVoters.map(BigInt)),
     removed: new Set(removed.map(BigInt)),
   };
 }

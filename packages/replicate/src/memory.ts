@@ -12,6 +12,7 @@ class MemoryLog {
   #isNew = true;
   #snapshot: Snapshot | undefined;
   #peerInfo: Uint8Array | undefined;
+  #stopRecord: Uint8Array | undefined;
   #hardState: HardState = newHardState();
   /** The log's entries, without gaps. The first entry may precede the snapshot's index. */
   #entries: Entry[] = [];
@@ -33,6 +34,16 @@ class MemoryLog {
       savePeerInfo: async (peerInfo) => {
         this.#isNew = false;
         this.#peerInfo = peerInfo;
+      },
+      stopRecord: {
+        save: async (bytes) => {
+          this.#stopRecord = bytes;
+        },
+        take: async () => {
+          const bytes = this.#stopRecord;
+          this.#stopRecord = undefined;
+          return bytes;
+        },
       },
       save: async (hardState, entries) => this.#save(hardState, entries),
       saveSnapshot: async (snapshot) => this.#saveSnapshot(snapshot),

@@ -49,6 +49,15 @@ export type ReplicaStorage = {
   readonly savePeerInfo?: (bytes: Uint8Array) => Promise<void>;
   /** Stores large machine states separately from raft's snapshots. If this is missing, snapshots are held in memory. */
   readonly states?: StateStore;
+  /** The option `quickRestart` needs this. */
+  readonly stopRecord?: StopRecordStore;
+};
+
+/** Holds one record of up to some tens of MB, from a clean stop until the next start. A rejection is not fatal. */
+export type StopRecordStore = {
+  readonly save: (bytes: Uint8Array) => Promise<void>;
+  /** Returns the record, if there is one, after deleting it durably. Throws if it is damaged. */
+  readonly take: () => Promise<Uint8Array | undefined>;
 };
 
 /** Stores large states of the machine, by the index of their snapshot. The storage's `release` removes older states. */
@@ -97,8 +106,11 @@ export type ReplicaTransport = {
    * transport lacks this function, the whole state is sent inside the message.
    */
   readonly sendSnapshot?: (message: Message, state: AsyncIterable<Uint8Array>) => void;
+  /** If a peer's URL changes, it is removed and then added again. */
   readonly addPeer: (id: bigint, url: string) => void;
   readonly removePeer: (id: bigint) => void;
+  /** Throws if the transport cannot dial such a URL, which `setUrls` then refuses. */
+  readonly checkUrl?: (url: string) => void;
   /** Returns the value for `ReplicaStatus.certificateExpiresAt`. */
   readonly certificateExpiresAt?: () => number | undefined;
   readonly close: () => Promise<void>;

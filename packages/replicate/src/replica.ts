@@ -50,6 +50,20 @@ export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array 
   readonly snapshotVersion?: number | undefined;
 };
 
+/** Keeps a machine's own files across a clean stop. A token is a new string of letters and digits at each stop. */
+export type QuickRestart = {
+  /**
+   * Syncs and closes the machine's files, and sets them aside under the token. It may return a promise. The replica
+   * never uses the machine afterwards.
+   */
+  readonly suspend: (token: string) => unknown;
+  /**
+   * Gives the empty machine the files of this token, and returns true. It must durably give up the token before they can
+   * change. If there are no such files, it returns false and leaves the machine empty. If it throws, the start fails.
+   */
+  readonly resume: (token: string) => boolean | Promise<boolean>;
+};
+
 /** A command as `apply` receives it: bytes are always a copy in an ArrayBuffer of their own. */
 export type Applied<Command> = Command &
   (Uint8Array extends Command ? OwnBytes | Exclude<Command, Uint8Array> : unknown);
@@ -68,6 +82,8 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
   readonly machine: StateMachine<Result, Applied<Command>, OwnBytes>;
   /** Converts commands that are not bytes; see `jsonCodec`. */
   readonly codec?: Codec<Command, Result> | undefined;
+  /** With this, a start after a clean stop need not rebuild the state. The machine must have a `version`. */
+  readonly quickRestart?: QuickRestart | undefined;
   readonly storage: OpenStorage;
   readonly transport: OpenTransport;
   /** Replicas of a cluster with another name are refused. Default: `replicate`. */
@@ -128,6 +144,11 @@ export type LeaderChange = {
 
 export type CallOptions = { readonly signal?: AbortSignal | undefined };
 
+export type AddMemberOptions = CallOptions & {
+  /** With false, the member gets all commands, but does not vote until you call `promoteMember`. Default: true. */
+  readonly voter?: boolean | undefined;
+};
+
 export type ProposeOptions = CallOptions & {
   /**
    * An idempotency key. Only the first command with this id is applied. Later calls with the same id, on any replica,
@@ -169,8 +190,10 @@ export type ReplicaStatus = {
   readonly committed: number;
   readonly applied: number;
   readonly members: Readonly<Record<number, string>>;
-  /** The members that do not vote yet. */
+  /** The members that will vote once they have caught up. */
   readonly learners: readonly number[];
+  /** The members that were added with `voter: false`, and have not been promoted. */
+  readonly nonVoters: readonly number[];
   /** The last known version of each member's state machine; 0 if it declares none. */
   readonly versions: Readonly<Record<number, number>>;
   /** The members whose state differs from this replica's. Empty in a healthy cluster. */
@@ -204,9 +227,16 @@ export type Replica<Result, Command = Uint8Array> = {
   /** Resolves once this replica has applied every command that any replica acknowledged before the call. */
   read(options?: CallOptions): Promise<void>;
   /** Adds a learner, which becomes a voter when it has caught up. After this resolves, start the member with `join`. */
-  addMember(id: number, url: string, options?: CallOptions): Promise<void>;
+  addMember(id: number, url: string, options?: AddMemberOptions): Promise<void>;
+  /** Resolves once the member is a voter. The call is refused if the member does not catch up before the timeout. */
+  promoteMember(id: number, options?: CallOptions): Promise<void>;
   /** Removes a member. The call is refused if too few of the remaining voters are reachable to form a quorum. */
   removeMember(id: number, options?: CallOptions): Promise<void>;
+  /**
+   * Dials the listed members at these URLs from now on. It affects only this replica, and only until it stops, so change
+   * `members` too. This replica's own entry is ignored.
+   */
+  setUrls(urls: Readonly<Record<number, string>>): Promise<void>;
   /**
    * Resolves once that member is the leader. The transfer begins when the member responds and has caught up. An abort
    * or a timeout prevents further attempts, but cannot recall one that has begun.
@@ -223,7 +253,7 @@ export type Replica<Result, Command = Uint8Array> = {
   status(): ReplicaStatus | undefined;
   /** Resolves when the replica has ended, whatever the reason, and never rejects. */
   readonly ended: Promise<ReplicaEnd>;
-  /** Stops gracefully; a leader transfers its leadership first. It waits up to five seconds for the leader task. */
+  /** Stops gracefully; a leader transfers its leadership first. It waits for the leader task and for `suspend`. */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 };

@@ -11,7 +11,7 @@ import { fromJson, toJson } from "../json.ts";
 import { decodeMembers, encodeMembers, type Members, replaceMembers } from "../members.ts";
 import type { Host, StateStore } from "../ports.ts";
 import type { Applied, StateMachine } from "../replica.ts";
-import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "../snapshots/replica-snapshot.ts";
+import { decodeReplicaSnapshot, encodeReplicaSnapshot, type ReplicaSnapshot } from "../snapshots/replica-snapshot.ts";
 import { chunksOf, oneChunk, restoreMachine, saveIfLarge, storedState } from "../snapshots/state-stream.ts";
 import type { LoggedCommand } from "./command-codec.ts";
 import { CommandIds, type StoredId } from "./command-ids.ts";
@@ -86,24 +86,13 @@ export class MachineRunner<Result, Command> {
   }
 
   /** Serializes a snapshot. It captures all state before its first `await`, so commands may be applied meanwhile. */
-  async snapshot(index: number, states: StateStore | undefined): Promise<Uint8Array> {
-    const { machine, members } = this.#deps;
-    const head = {
-      members: encodeMembers(members),
-      sessions: this.#sessions.list(),
-      commandVersion: this.#commandVersion,
-      version: Math.max(this.#commandVersion, machine.snapshotVersion ?? 0),
-      writerVersion: machine.version,
-    };
-    const ids = this.#ids.list();
-    const state = await saveIfLarge(this.#metered(chunksOf(machine.snapshot())), states, index);
-    const { idsPerTurn } = this.#deps.host.limits;
-    const idLists: Uint8Array[] = [];
-    for (let at = 0; at < ids.length; at += idsPerTurn) {
-      if (at > 0) await this.#nextTurn();
-      idLists.push(toJson(ids.slice(at, at + idsPerTurn)));
-    }
-    return encodeReplicaSnapshot({ ...head, restoreId: this.#restoreId, idLists, state });
+  snapshot(index: number, states: StateStore | undefined): Promise<Uint8Array> {
+    return this.#serialize(() => saveIfLarge(this.#metered(chunksOf(this.#deps.machine.snapshot())), states, index));
+  }
+
+  /** Serializes all that a snapshot holds, except for the machine's state. */
+  withoutState(): Promise<Uint8Array> {
+    return this.#serialize(async () => undefined);
   }
 
   /**
@@ -116,27 +105,62 @@ export class MachineRunner<Result, Command> {
     states: StateStore | undefined,
     check?: () => Promise<void>,
   ): Promise<void> {
-    const { machine, members } = this.#deps;
-    const { state, idLists, ...head } = decodeReplicaSnapshot(data);
-    replaceMembers(members, decodeMembers(head.members));
-    this.#restoreId = head.restoreId;
-    this.#require(head.version, `the snapshot at index ${index}`);
-    this.#commandVersion = head.commandVersion;
-    this.#warnIfNewer(head.writerVersion ?? 0, index);
-    this.#sessions.replace(head.sessions);
+    const { state, idLists } = this.#loadHead(data, index);
     const chunks = this.#metered(state === undefined ? storedState(states, index) : oneChunk(new Uint8Array(state)));
     await check?.();
-    await restoreMachine(machine, chunks);
-    this.#ids.clear();
-    for (const [i, list] of idLists.entries()) {
-      if (i > 0) await this.#nextTurn();
-      this.#ids.restore(fromJson(list) as StoredId[]);
-    }
+    await restoreMachine(this.#deps.machine, chunks);
+    await this.#loadIds(idLists);
+  }
+
+  /** Like `restore`, for the result of `withoutState` and a machine that already has the state at that index. */
+  async resume(data: Uint8Array, index: number, stateBytes: number): Promise<void> {
+    this.#stateBytes = stateBytes;
+    await this.#loadIds(this.#loadHead(data, index).idLists);
   }
 
   /** Aborts the streams of snapshots that are being saved or restored. */
   stop(): void {
     this.#isStopped = true;
+  }
+
+  async #serialize(saveState: () => Promise<Uint8Array | undefined>): Promise<Uint8Array> {
+    const { machine, members, host } = this.#deps;
+    const head = {
+      members: encodeMembers(members),
+      sessions: this.#sessions.list(),
+      commandVersion: this.#commandVersion,
+      version: Math.max(this.#commandVersion, machine.snapshotVersion ?? 0),
+      writerVersion: machine.version,
+    };
+    const ids = this.#ids.list();
+    const state = await saveState();
+    const { idsPerTurn } = host.limits;
+    const idLists: Uint8Array[] = [];
+    for (let at = 0; at < ids.length; at += idsPerTurn) {
+      if (at > 0) await this.#nextTurn();
+      idLists.push(toJson(ids.slice(at, at + idsPerTurn)));
+    }
+    return encodeReplicaSnapshot({ ...head, restoreId: this.#restoreId, idLists, state });
+  }
+
+  /** Takes over all that loads at once, and returns the rest. */
+  #loadHead(data: Uint8Array, index: number): Pick<ReplicaSnapshot, "state" | "idLists"> {
+    const { state, idLists, ...head } = decodeReplicaSnapshot(data);
+    replaceMembers(this.#deps.members, decodeMembers(head.members));
+    this.#restoreId = head.restoreId;
+    this.#require(head.version, `the snapshot at index ${index}`);
+    this.#commandVersion = head.commandVersion;
+    this.#warnIfNewer(head.writerVersion ?? 0, index);
+    this.#sessions.replace(head.sessions);
+    return { state, idLists };
+  }
+
+  async #loadIds(idLists: readonly Uint8Array[]): Promise<void> {
+    this.#ids.clear();
+    for (const [i, list] of idLists.entries()) {
+      if (i > 0) await this.#nextTurn();
+      this.#ids.restore(fromJson(list) as StoredId[]);
+    }
   }
 
   #require(version: number, what: string): void {

@@ -65,14 +65,14 @@ export type ReadyLoopDeps = PublisherDeps &
     readonly trace: TracePoints;
   };
 
-/** The point from which a member starts, which is its newest snapshot. */
+/** The point from which a member starts, which is its newest snapshot, or the later point of a clean stop. */
 export type StartPoint = {
   readonly confState: ConfState;
   readonly appliedIndex: number;
   readonly snapshotIndex: number;
   /** Holds the snapshot at `snapshotIndex` with its data, for followers that need it. */
   readonly snapshot?: Snapshot | undefined;
-  /** Resolves when the state machine has restored `snapshot`. */
+  /** Resolves when the state machine has the state at `appliedIndex`. */
   readonly restoring?: Promise<void> | undefined;
 };
 
@@ -126,6 +126,16 @@ export class ReadyLoop {
 
   get appliedIndex(): number {
     return this.#publisher.appliedIndex;
+  }
+
+  /** Raft's configuration at the applied index. */
+  get confState(): ConfState {
+    return this.#publisher.confState;
+  }
+
+  /** This stays true if the loop has stopped during a restore. */
+  get isRestoring(): boolean {
+    return this.#applies.isRestoring;
   }
 
   get unapplied(): number {

@@ -1,6 +1,6 @@
 /** The log in memory. It also knows the size of each range of entries, and where the members change. */
 
-import { type Entry, EntryType, type Snapshot } from "@quorate/proto";
+import { type ConfState, type Entry, EntryType, type HardState, type Snapshot } from "@quorate/proto";
 import { PackedLog } from "@quorate/raftkit";
 
 export class SizedLog extends PackedLog {
@@ -8,6 +8,9 @@ export class SizedLog extends PackedLog {
   #totals = [0];
   /** The indexes of the membership changes, in order. */
   #changes: number[] = [];
+
+  /** Set this before raft starts if entries after the snapshot are already applied. It is the configuration then. */
+  appliedConfState: ConfState | undefined;
 
   get bytes(): number {
     return this.bytesBetween(0, this.lastIndex());
@@ -42,6 +45,11 @@ export class SizedLog extends PackedLog {
       else high = middle;
     }
     return low;
+  }
+
+  override initialState(): { readonly hardState: HardState; readonly confState: ConfState } {
+    const { hardState, confState } = super.initialState();
+    return { hardState, confState: this.appliedConfState ?? confState };
   }
 
   override append(entries: readonly Entry[]): void {

@@ -46,19 +46,19 @@ export function replayLog({ snapshot, hardState, entries }: Restored): SizedLog 
 }
 
 export function startRaft(
-  options: RaftOptions & { readonly limits: Limits },
+  options: RaftOptions & { readonly limits: Limits; readonly applied: number },
   restored: Restored,
   log: MemoryStorage,
   deps: NodeDeps,
 ): Node {
-  const { id, firstMembers, isJoining, runId, logger, trace, limits } = options;
+  const { id, firstMembers, isJoining, runId, logger, trace, limits, applied } = options;
   const config: Config = {
     id,
     electionTick: ELECTION_TICKS,
     heartbeatTick: HEARTBEAT_TICKS,
     storage: log,
     asyncStorageWrites: options.asyncStorageWrites ?? true,
-    applied: restored.snapshot?.metadata.index ?? 0,
+    applied,
     maxSizePerMsg: limits.messageBytes,
     maxCommittedSizePerReady: limits.appliedBytes,
     maxInflightMsgs: limits.inflightMessages,

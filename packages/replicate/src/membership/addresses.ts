@@ -1,9 +1,10 @@
 /**
  * Chooses the URL at which each member is dialled. The log records a member's original URL, but a URL in the options
- * overrides it. Members can therefore move to new addresses even while the cluster has no quorum. The new URL is not
+ * or from `setUrls` overrides it. Members can therefore move even while the cluster has no quorum. The new URL is not
  * written to the log. Replicas of release 0.3.0 would refuse such an entry, and the member lists would then diverge.
  */
 import type { Logger } from "@quorate/base";
+import { bad } from "../check-options.ts";
 import type { Members } from "../members.ts";
 import type { ReplicaTransport } from "../ports.ts";
 
@@ -11,30 +12,50 @@ export type AddressesDeps = {
   readonly id: bigint;
   readonly configured: ReadonlyMap<bigint, string>;
   readonly members: Members;
-  readonly transport: Pick<ReplicaTransport, "addPeer" | "removePeer">;
+  readonly transport: Pick<ReplicaTransport, "addPeer" | "removePeer" | "checkUrl">;
   readonly logger: Logger;
 };
 
 export class Addresses {
   readonly #deps: AddressesDeps;
+  #configured: ReadonlyMap<bigint, string>;
   /** The peers that have been added to the transport. */
   readonly #dialled = new Set<bigint>();
   readonly #warned = new Set<bigint>();
 
   constructor(deps: AddressesDeps) {
     this.#deps = deps;
+    this.#configured = deps.configured;
   }
 
   urlOf(id: bigint): string | undefined {
-    return this.#deps.configured.get(id) ?? this.#deps.members.urls.get(id);
+    return this.#configured.get(id) ?? this.#deps.members.urls.get(id);
+  }
+
+  /** Changes all of these URLs, or throws and changes none. The connections to the other peers stay open. */
+  set(urls: ReadonlyMap<bigint, string>): void {
+    const { id: self, members, transport } = this.#deps;
+    const given = new Map([...urls].filter(([id]) => id !== self && !members.removed.has(id)));
+    const moved = [...given].filter(([id, url]) => url !== this.urlOf(id));
+    for (const [id, url] of moved) {
+      transport.checkUrl?.(url);
+      const holder = [self, ...members.urls.keys()].find((other) => !given.has(other) && this.urlOf(other) === url);
+      if (holder !== undefined) throw bad(`member ${id} cannot have the URL ${url}, which member ${holder} has`);
+    }
+    this.#configured = new Map([...this.#configured, ...given]);
+    for (const [id] of moved) {
+      this.#warned.delete(id);
+      if (this.#dialled.delete(id)) transport.removePeer(id);
+    }
+    this.update();
   }
 
   /** Brings the transport in line with the members. Call it whenever they have changed. */
   update(): void {
-    const { id: self, configured, members, transport } = this.#deps;
+    const { id: self, members, transport } = this.#deps;
     for (const id of members.removed) if (this.#dialled.delete(id)) transport.removePeer(id);
     // Also dial members that are only in the options. The leader may be a new member that this replica's log lacks.
-    for (const [id, url] of new Map([...members.urls, ...configured])) {
+    for (const [id, url] of new Map([...members.urls, ...this.#configured])) {
       this.#warnIfMoved(id, url);
       if (id === self || members.removed.has(id) || this.#dialled.has(id)) continue;
       this.#dialled.add(id);

@@ -6,17 +6,28 @@
 import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
 import { NONE } from "@quorate/raft";
 import { ELECTION_TICKS } from "../loop/start-raft.ts";
-import { changeProblem, hasQuorum, type Members, urlOf, votersOf } from "../members.ts";
+import {
+  addsNonVoter,
+  changeProblem,
+  futureVotersOf,
+  hasQuorum,
+  type Members,
+  promotionOf,
+  urlOf,
+  votersOf,
+} from "../members.ts";
 import type { PeerView } from "../peers/peer-view.ts";
-import type { Admission } from "./pending-changes.ts";
+import type { Addresses } from "./addresses.ts";
+import { type Admission, isPromotion } from "./pending-changes.ts";
 import type { RecentMembers } from "./recent-members.ts";
 
 export type CallerCheckDeps = {
+  readonly id: bigint;
   readonly members: Members;
   readonly peers: Pick<PeerView, "records" | "statusOf" | "liveness">;
   readonly recentMembers: Pick<RecentMembers, "confirm">;
-  /** The URLs in the option `members`. */
-  readonly configured: ReadonlyMap<bigint, string>;
+  readonly addresses: Pick<Addresses, "urlOf">;
+  readonly appliedIndex: () => number;
   readonly leader: () => bigint;
   readonly transfer: (to: bigint) => void;
   readonly now: () => number;
@@ -25,6 +36,8 @@ export type CallerCheckDeps = {
 
 export class CallerCheck {
   readonly #deps: CallerCheckDeps;
+  /** For each requested promotion, the index that its member must have applied. */
+  readonly #targets = new WeakMap<ConfChange, number>();
 
   constructor(deps: CallerCheckDeps) {
     this.#deps = deps;
@@ -35,13 +48,14 @@ export class CallerCheck {
    * because it may have died just before the request.
    */
   admit(change: ConfChange, requestedMs: number): Admission {
-    const { members, recentMembers, configured, leader } = this.#deps;
+    const { members, recentMembers, addresses, leader } = this.#deps;
     if (leader() === NONE || !recentMembers.confirm(requestedMs)) return { kind: "wait" };
-    // Another member may have moved to the new member's URL through the option `members`. The later check in
-    // `changeProblem` would miss that, because it knows only the members' original URLs.
+    if (isPromotion(change)) return this.#admitPromotion(change, requestedMs);
+    // Another member may have moved to the new member's URL. The later check in `changeProblem` would miss that,
+    // because it knows only the members' original URLs.
     const url = urlOf(change);
     for (const [id, original] of members.urls)
-      if (id !== change.nodeId && configured.get(id) === url && original !== url)
+      if (id !== change.nodeId && addresses.urlOf(id) === url && original !== url)
         return { kind: "refuse", problem: `member ${id} has moved to ${url}` };
     const conflict = this.#urlConflict(change);
     if (conflict !== undefined) return { kind: "refuse", problem: conflict };
@@ -49,7 +63,34 @@ export class CallerCheck {
     const isAddition = change.type === ConfChangeType.ConfChangeAddNode;
     const problem = changeProblem(members, isAddition ? asLearner(change) : change);
     if (problem !== undefined && !this.#awaitsLearner(change)) return { kind: "refuse", problem };
-    return this.#keepQuorum(change, requestedMs);
+    return addsNonVoter(change) ? this.#admitNonVoter(change, requestedMs) : this.#keepQuorum(change, requestedMs);
+  }
+
+  /** A leader of an earlier release would promote the member. One that has never run has no release to report. */
+  #admitNonVoter(change: ConfChange, requestedMs: number): Admission {
+    const { id: self, members, peers, now, tickMs } = this.#deps;
+    const hasRun = (id: bigint): boolean => !members.learners.has(id) || peers.records.of(id) !== undefined;
+    const unsure = [...members.urls.keys()].filter(
+      (id) => id !== self && hasRun(id) && !peers.statusOf(id)?.keepsNonVoters,
+    );
+    if (unsure.length === 0) return { kind: "propose", change };
+    const problem = `member ${unsure.join(", ")} has not reported support for non-voters, which needs quorate 0.7.0`;
+    return { kind: now() - requestedMs < ELECTION_TICKS * tickMs ? "wait" : "refuse", problem };
+  }
+
+  /** A new voter can raise the quorum by one, so it must be alive and able to supply that vote. */
+  #admitPromotion(change: ConfChange, requestedMs: number): Admission {
+    const { id: self, members, peers, appliedIndex } = this.#deps;
+    const { id, nodeId } = change;
+    if (!members.urls.has(nodeId)) return { kind: "refuse", problem: `member ${nodeId} is not in the cluster` };
+    if (!members.learners.has(nodeId)) return { kind: "done" };
+    const target = this.#targets.get(change) ?? appliedIndex();
+    this.#targets.set(change, target);
+    if (!peers.liveness.wasActiveAfter(nodeId, requestedMs))
+      return { kind: "wait", problem: `member ${nodeId} does not respond` };
+    if (nodeId !== self && (peers.statusOf(nodeId)?.applied ?? 0) < target)
+      return { kind: "wait", problem: `member ${nodeId} has not caught up` };
+    return { kind: "propose", change: { ...promotionOf(members, nodeId), id } };
   }
 
   /**
@@ -69,8 +110,9 @@ export class CallerCheck {
 
   /** The only voter can be removed once a learner is promoted, which may be about to happen. */
   #awaitsLearner({ type, nodeId }: ConfChange): boolean {
-    const { urls, learners } = this.#deps.members;
-    return type === ConfChangeType.ConfChangeRemoveNode && urls.has(nodeId) && learners.size > 0;
+    const { members } = this.#deps;
+    const isRemoval = type === ConfChangeType.ConfChangeRemoveNode;
+    return isRemoval && members.urls.has(nodeId) && futureVotersOf(members).length > 0;
   }
 
   #keepQuorum(change: ConfChange, requestedMs: number): Admission {
@@ -94,7 +136,7 @@ export class CallerCheck {
       this.#deps.transfer(survivor);
       return { kind: "wait" };
     }
-    const mayBecomeSafe = !hasQuorum(voters, isAlive) || [...members.learners].some(isAlive);
+    const mayBecomeSafe = !hasQuorum(voters, isAlive) || futureVotersOf(members).some(isAlive);
     if (mayBecomeSafe || now() - requestedMs < ELECTION_TICKS * tickMs) return { kind: "wait" };
     const silent = after.filter((id) => !isAlive(id));
     const cause =

@@ -6,7 +6,8 @@
  * because all releases must apply an entry alike.
  *
  * A message from a voter does not prove that it is alive, since the message may have been under way for long. So the
- * leader appends an empty entry, and holds a removal until a majority of the remaining voters has stored that entry.
+ * leader appends an empty entry, and holds a removal until a majority of the remaining voters has stored that entry. A
+ * promotion likewise waits for a majority of the future voters.
  */
 import { EMPTY_BYTES } from "@quorate/base";
 import {
@@ -100,25 +101,27 @@ export class LeaderCheck {
     if (status === undefined || status.lead !== status.id || (!known && this.#held.size >= MAX_HELD)) return;
     const probeIndex = known?.probeIndex ?? this.#lastIndex + 1;
     this.#held.set(change.id, { change, probeIndex, untilMs: host.now() + Math.max(HOLD_MS, HOLD_TICKS * tickMs) });
-    if (this.#removesVoter(change) && probeIndex > this.#lastIndex)
+    if (this.#votersAfter(change) !== undefined && probeIndex > this.#lastIndex)
       node.proposeAsLeader(EMPTY_BYTES, status.hardState.term);
     host.nextTurn(() => this.advance());
   }
 
-  #removesVoter(change: ConfChange): boolean {
+  /** Returns undefined unless the change removes a voter or promotes a learner. */
+  #votersAfter(change: ConfChange): bigint[] | undefined {
     const { members } = this.#deps;
-    return (
-      change.type === ConfChangeType.ConfChangeRemoveNode &&
-      !members.learners.has(change.nodeId) &&
-      changeProblem(members, change) === undefined
-    );
+    const { type, nodeId } = change;
+    if (changeProblem(members, change) !== undefined) return undefined;
+    const voters = votersOf(members);
+    if (members.learners.has(nodeId))
+      return type === ConfChangeType.ConfChangeAddNode ? [...voters, nodeId] : undefined;
+    return type === ConfChangeType.ConfChangeRemoveNode ? voters.filter((voter) => voter !== nodeId) : undefined;
   }
 
   #isSafe({ change, probeIndex }: Held, { id, progress }: Status): boolean {
-    if (!this.#removesVoter(change)) return true;
-    const remaining = votersOf(this.#deps.members).filter((voter) => voter !== change.nodeId);
+    const voters = this.#votersAfter(change);
+    if (voters === undefined) return true;
     // The leader of two voters must hand over before its removal, which the caller's replica arranges.
-    if (remaining.length === 1 && change.nodeId === id) return false;
-    return hasQuorum(remaining, (voter) => (progress.get(voter)?.match ?? 0) >= probeIndex);
+    if (voters.length === 1 && change.nodeId === id) return false;
+    return hasQuorum(voters, (voter) => (progress.get(voter)?.match ?? 0) >= probeIndex);
   }
 }

@@ -76,6 +76,8 @@ export class LeaderTransfers {
     if (deadline <= now) return this.#fail(transfer, "TimedOut", `replica ${to} did not take over in time`);
     if (!members.urls.has(to) && recentMembers.confirm(requestedAt))
       return this.#fail(transfer, "Refused", `member ${to} is not in the cluster`);
+    if (members.nonVoters.has(to) && recentMembers.confirm(requestedAt))
+      return this.#fail(transfer, "Refused", `member ${to} does not vote; call promoteMember first`);
     if (!this.#isDue(transfer, now)) return;
     transfer.dueAt = now + ELECTION_TICKS * tickMs;
     transfer.index = appliedIndex();

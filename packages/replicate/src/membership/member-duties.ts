@@ -79,7 +79,7 @@ export class MemberDuties {
 
   #promoteLearner(): void {
     const { node, members, isLeader } = this.#member;
-    const status = isLeader && members.learners.size > 0 ? node.status() : undefined;
+    const status = isLeader && members.learners.size > members.nonVoters.size ? node.status() : undefined;
     const change = status && this.#promotions.next(status);
     if (change !== undefined) node.proposeConfChange({ kind: "v1", change });
   }

@@ -21,12 +21,20 @@ type Waiter = {
   proposedAt: number | undefined;
   /** The change was proposed more than once, so the log may have several copies. */
   isRepeated: boolean;
+  waitsFor: string | undefined;
 };
+
+/** A request for a promotion has no URL, which `admit` adds. */
+export function isPromotion({ type, context }: ConfChange): boolean {
+  return type === ConfChangeType.ConfChangeAddNode && context === undefined;
+}
 
 /** The decision on a membership change. The change to propose may differ from the requested change. */
 export type Admission =
   | { readonly kind: "propose"; readonly change: ConfChange }
-  | { readonly kind: "wait" }
+  /** If the change is never proposed, `problem` is the reason for its refusal at the timeout. */
+  | { readonly kind: "wait"; readonly problem?: string }
+  | { readonly kind: "done" }
   | { readonly kind: "refuse"; readonly problem: string };
 
 export type PendingChangesOptions = {
@@ -54,6 +62,15 @@ export class PendingChanges {
     return this.#propose(ConfChangeType.ConfChangeAddNode, id, new TextEncoder().encode(url));
   }
 
+  addNonVoter(id: bigint, url: string): Promise<void> {
+    return this.#propose(ConfChangeType.ConfChangeAddLearnerNode, id, new TextEncoder().encode(url));
+  }
+
+  /** Resolves once this member counts that one as a voter, whoever has promoted it. */
+  promote(id: bigint): Promise<void> {
+    return this.#propose(ConfChangeType.ConfChangeAddNode, id, undefined);
+  }
+
   /** Resolves once the removal is applied on this member. */
   remove(id: bigint): Promise<void> {
     return this.#propose(ConfChangeType.ConfChangeRemoveNode, id, undefined);
@@ -64,10 +81,8 @@ export class PendingChanges {
     const waiter = this.#waiting.get(id);
     if (waiter === undefined) return;
     // Another copy may still take effect, or may have done so inside a snapshot. So the call must time out.
-    if (problem !== undefined && waiter.isRepeated) return;
-    this.#waiting.delete(id);
-    if (problem === undefined) waiter.resolve();
-    else waiter.reject(new ChangeError(problem, { code: "Refused" }));
+    // If another promotion came first, the next attempt finds that this one is done.
+    if (problem === undefined || !(waiter.isRepeated || isPromotion(waiter.change))) this.#settle(waiter, problem);
   }
 
   /** Retries pending changes and fails those that have timed out. Called at each tick. */
@@ -76,7 +91,8 @@ export class PendingChanges {
     for (const [id, waiter] of this.#waiting) {
       if (waiter.requestedAt + this.#options.timeoutMs <= now) {
         this.#waiting.delete(id);
-        waiter.reject(new ChangeError("not applied in time; it may still take effect", { code: "TimedOut" }));
+        if (waiter.proposedAt === undefined && waiter.waitsFor !== undefined) this.#settle(waiter, waiter.waitsFor);
+        else waiter.reject(new ChangeError("not applied in time; it may still take effect", { code: "TimedOut" }));
       } else if (waiter.proposedAt === undefined || now - waiter.proposedAt >= RETRY_MS) {
         this.#attempt(waiter);
       }
@@ -93,7 +109,8 @@ export class PendingChanges {
     if (this.#waiting.size >= MAX_PENDING_CHANGES) {
       return Promise.reject(new ChangeError("too many changes are waiting", { code: "Busy" }));
     }
-    const id = this.#nextId;
+    // The next id is odd, and `addsNonVoter` recognizes an even one.
+    const id = type === ConfChangeType.ConfChangeAddLearnerNode ? this.#nextId - 1n : this.#nextId;
     this.#nextId = BigInt.asUintN(64, this.#nextId + 2n);
     const change = newConfChange({ id, type, nodeId, context });
     return new Promise((resolve, reject) => {
@@ -104,6 +121,7 @@ export class PendingChanges {
         requestedAt: this.#options.now(),
         proposedAt: undefined,
         isRepeated: false,
+        waitsFor: undefined,
       };
       this.#waiting.set(id, waiter);
       this.#attempt(waiter);
@@ -114,13 +132,25 @@ export class PendingChanges {
     const { admit, propose, now } = this.#options;
     const { change, requestedAt } = waiter;
     const admission = admit?.(change, requestedAt) ?? { kind: "propose", change };
-    if (admission.kind === "propose") {
-      waiter.isRepeated = waiter.proposedAt !== undefined;
-      waiter.proposedAt = now();
-      propose({ kind: "v1", change: admission.change });
-    } else if (admission.kind === "refuse" && waiter.proposedAt === undefined) {
-      // Refuse only a change that was never proposed. A proposed change may still take effect, so it must time out.
-      this.applied(change.id, admission.problem);
+    switch (admission.kind) {
+      case "propose":
+        waiter.isRepeated = waiter.proposedAt !== undefined;
+        waiter.proposedAt = now();
+        return propose({ kind: "v1", change: admission.change });
+      case "wait":
+        waiter.waitsFor = admission.problem;
+        return;
+      case "done":
+        return this.#settle(waiter, undefined);
+      case "refuse":
+        // Refuse only a change that was never proposed. A proposed change may still take effect, so it must time out.
+        if (waiter.proposedAt === undefined) this.#settle(waiter, admission.problem);
     }
+  }
+
+  #settle({ change, resolve, reject }: Waiter, problem: string | undefined): void {
+    this.#waiting.delete(change.id);
+    if (problem === undefined) resolve();
+    else reject(new ChangeError(problem, { code: "Refused" }));
   }
 }

@@ -1,8 +1,8 @@
-/** Decides when the leader promotes a learner to a voter. */
-import { type ConfChange, ConfChangeType, newConfChange } from "@quorate/proto";
+/** Decides when the leader promotes a learner to a voter by itself. */
+import type { ConfChange } from "@quorate/proto";
 import type { Status } from "@quorate/raft";
 import { ELECTION_TICKS } from "../loop/start-raft.ts";
-import type { Members } from "../members.ts";
+import { futureVotersOf, type Members, promotionOf } from "../members.ts";
 import type { PeerView } from "../peers/peer-view.ts";
 
 type PromotionsDeps = {
@@ -31,7 +31,7 @@ export class Promotions {
     const { members, peers, now, tickMs } = this.#deps;
     const since = now() - ELECTION_TICKS * tickMs;
     for (const id of this.#rounds.keys()) if (!members.learners.has(id)) this.#rounds.delete(id);
-    for (const id of members.learners) {
+    for (const id of futureVotersOf(members)) {
       const match = progress.get(id)?.match ?? 0;
       const round = this.#rounds.get(id);
       if (round !== undefined && Math.min(match, peers.statusOf(id)?.applied ?? match) < round.target) continue;
@@ -39,9 +39,7 @@ export class Promotions {
       if (round === undefined || round.startedMs < since) continue;
       // A new voter can raise the quorum by one. So promote only a learner that is alive and can supply that vote.
       if (!peers.liveness.wasActiveAfter(id, now() - 2 * tickMs)) continue;
-      // The promotion includes the URL, because release 0.1.1 treats this entry as the addition of the member.
-      const context = new TextEncoder().encode(members.urls.get(id));
-      return newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId: id, context });
+      return promotionOf(members, id);
     }
     return undefined;
   }

@@ -20,6 +20,8 @@ type Stored = {
   readonly firstMembers?: string | undefined;
 };
 
+type LastRun = { readonly storageId: string | undefined; readonly usesCodec: boolean; readonly hasDiverged: boolean };
+
 function storedIn({ isNew, peerInfo }: Restored): Stored | undefined {
   return isNew || peerInfo === undefined ? undefined : (fromJson(peerInfo) as Stored);
 }
@@ -33,9 +35,9 @@ export function savedFirstMembersOf(restored: Restored): string | undefined {
 }
 
 /** Returns what a stopped replica has recorded about itself. */
-export function lastRunOf(restored: Restored): { readonly usesCodec: boolean; readonly hasDiverged: boolean } {
-  const { usesCodec = false, differences = [] } = storedIn(restored) ?? {};
-  return { usesCodec, hasDiverged: differences.length > 0 };
+export function lastRunOf(restored: Restored): LastRun {
+  const { disk, usesCodec = false, differences = [] } = storedIn(restored) ?? {};
+  return { storageId: disk, usesCodec, hasDiverged: differences.length > 0 };
 }
 
 /**

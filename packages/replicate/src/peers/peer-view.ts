@@ -104,6 +104,10 @@ export class PeerView {
     return this.#lineage.isFounding;
   }
 
+  get storageId(): string {
+    return this.#store.storageId;
+  }
+
   statusOf(id: bigint): PeerStatus | undefined {
     return this.#peers.get(id)?.status;
   }
@@ -274,6 +278,7 @@ export class PeerView {
       version,
       applied: appliedIndex(),
       acceptsStreams,
+      keepsNonVoters: true,
       urls: withStringKeys(this.#deps.members().urls),
       records: this.records.report(),
       silentMs: this.liveness.report(),

@@ -72,7 +72,8 @@ export type PeerStatus = LineageStatus & {
    */
   readonly silentMs: readonly (readonly [string, number])[];
   readonly startCheck?: StartCheck | undefined;
-  /** These two are sent since 0.7.0. */
+  /** These three are sent since 0.7.0. */
+  readonly keepsNonVoters?: boolean | undefined;
   readonly distance?: DistanceReport | undefined;
   readonly receipt?: Receipt | undefined;
   /** The sender has compared its outcomes of `apply` with the recipient's up to this index (see outcomes.ts). */

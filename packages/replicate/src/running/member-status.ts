@@ -1,5 +1,6 @@
 /** Builds the part of a replica's status that comes from raft and from its peers. */
 import { NONE, StateType } from "@quorate/raft";
+import { futureVotersOf } from "../members.ts";
 import type { PeerProgress, ReplicaStatus } from "../replica.ts";
 import type { RaftMember } from "./raft-member.ts";
 
@@ -38,7 +39,8 @@ export function memberStatus(member: RaftMember): MemberStatus | undefined {
     committed: hardState.commit,
     applied: member.appliedIndex,
     members: byMember((id) => addresses.urlOf(id)),
-    learners: [...knownMembers.learners].map(Number),
+    learners: futureVotersOf(knownMembers).map(Number),
+    nonVoters: [...knownMembers.nonVoters].map(Number),
     versions: byMember((id) => peers.records.of(id)?.version),
     diverged: peers.divergences.list(),
     peers: byMember((id) => (id === self ? undefined : progressOf(id))),

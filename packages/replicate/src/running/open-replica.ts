@@ -5,6 +5,7 @@ import { isEmpty } from "../loop/start-raft.ts";
 import { restoreMarkOf } from "../peers/peer-store.ts";
 import type { Host, ReplicaStorage, ReplicaTransport } from "../ports.ts";
 import type { Replica, ReplicaOptions } from "../replica.ts";
+import { resume } from "../restart/resume.ts";
 import { StateClaims } from "../snapshots/state-claims.ts";
 import { checkingTransfers } from "../snapshots/transfer-checks.ts";
 import { withSpace } from "../storage/disk-space.ts";
@@ -60,7 +61,9 @@ async function startOn<Result, Command>(
     const onFailed = (index: number, error: unknown): void => running?.reportFailedTransfer(index, error);
     const checked = checkingTransfers(claims?.extend(receiver) ?? receiver, withSpace(storage).space, onFailed);
     transport = await options.transport(identityOf(options), checked);
-    running = new RunningReplica(options, { host, storage, transport, states: claims?.own, check });
+    // This comes after all that commonly fails, because a program may then try again with the same, empty machine.
+    const resumed = await resume(options, storage);
+    running = new RunningReplica(options, { host, storage, transport, states: claims?.own, check }, resumed);
   } catch (error) {
     await transport?.close();
     await storage.close();

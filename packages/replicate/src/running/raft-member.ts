@@ -4,7 +4,7 @@
  * parts down in the right order. The application decides what committed entries mean.
  */
 import { type Cancel, EMPTY_BYTES, messageOf } from "@quorate/base";
-import { type Message, MessageType } from "@quorate/proto";
+import { type ConfState, type Message, MessageType } from "@quorate/proto";
 import { NONE, type Node, RaftError, type Ready, type Status } from "@quorate/raft";
 import { Succession } from "@quorate/raftkit";
 import { ReplicaError } from "../errors.ts";
@@ -23,6 +23,7 @@ import { MemberDuties } from "../membership/member-duties.ts";
 import { PendingChanges } from "../membership/pending-changes.ts";
 import { RecentMembers } from "../membership/recent-members.ts";
 import { firstMembersIn, listOf } from "../peers/admission/first-members.ts";
+import type { Evidence } from "../peers/divergence/divergences.ts";
 import { savedFirstMembersOf } from "../peers/peer-store.ts";
 import { PeerView } from "../peers/peer-view.ts";
 import { mark } from "../peers/status.ts";
@@ -57,6 +58,8 @@ export type Application<L extends Loop = Loop> = {
   readonly getSnapshot: (index: number) => Promise<Uint8Array>;
   /** Restores a snapshot. It must replace the members synchronously, but may return a promise for the state. */
   readonly recover: (data: Uint8Array, index: number) => unknown;
+  /** If the state of a clean stop was kept, this takes the place of the first `recover`, and returns that point. */
+  readonly resume?: () => Loaded | undefined;
   /** Sends a snapshot whose state is stored separately. A rejection counts as a failed transfer. */
   readonly sendSnapshot?: (message: Message) => Promise<void>;
   /** Called when the leader changes; 0 means none. */
@@ -66,6 +69,17 @@ export type Application<L extends Loop = Loop> = {
   readonly expire: () => void;
   /** Fails all pending requests; resolves once their callers are notified. */
   readonly stop: () => Promise<void>;
+  /** The last step before the storage is closed. Nothing is applied any more. */
+  readonly suspend?: () => Promise<void>;
+};
+
+/** The state with which a member starts. */
+export type Loaded = {
+  readonly index: number;
+  readonly confState: ConfState;
+  readonly evidence: Evidence;
+  /** A promise, if the state is not complete yet. */
+  readonly loading: unknown;
 };
 
 export type RaftMemberParts<L extends Loop> = {
@@ -102,6 +116,7 @@ export class RaftMember<L extends Loop = Loop> {
   #resolveEnded: (end: ReplicaEnd) => void = () => {};
   #leader = NONE;
   #end: ReplicaEnd | undefined;
+  #hasFailed = false;
 
   constructor(options: RaftMemberOptions, parts: RaftMemberParts<L>) {
     this.#options = options;
@@ -130,19 +145,20 @@ export class RaftMember<L extends Loop = Loop> {
     const log = replayLog(restored);
     this.log = log;
     const { members } = application;
-    const { index, confState } = log.snapshot().metadata;
     this.#firstMembers = { ...newMembers(), urls: new Map(firstMembers) };
-    const restoring = snapshot && application.recover(snapshot.data ?? EMPTY_BYTES, index);
-    // Report the snapshot's index as applied. Otherwise reads would wait for a later entry, which may never come.
-    if (restoring instanceof Promise) this.#restoring = restoring.then(() => this.reads.applied(index));
+    const { index, confState, evidence, loading } = this.#load(log);
+    // Report that index as applied. Otherwise reads would wait for a later entry, which may never come.
+    if (loading instanceof Promise) this.#restoring = loading.then(() => this.reads.applied(index));
     else this.reads.applied(index);
     this.peers = this.#createPeerView(log);
-    this.peers.divergences.outcomes.restartAt(index);
+    this.peers.divergences.begin(evidence);
     const transfer = (to: bigint): void => this.node.transferLeadership(to);
-    const view = { members, peers: this.peers, recentMembers: this.recentMembers, transfer, now, tickMs };
-    this.#callerCheck = new CallerCheck({ ...view, configured: firstMembers, leader: () => this.#leader });
-    this.transfers = new LeaderTransfers({ ...view, appliedIndex: () => this.appliedIndex });
-    this.node = startRaft({ ...options, limits: host.limits }, restored, log, {
+    const appliedIndex = (): number => this.appliedIndex;
+    const view = { members, peers: this.peers, recentMembers: this.recentMembers, appliedIndex, transfer, now, tickMs };
+    this.addresses = new Addresses({ id, configured: firstMembers, members, transport, logger });
+    this.#callerCheck = new CallerCheck({ ...view, id, addresses: this.addresses, leader: () => this.#leader });
+    this.transfers = new LeaderTransfers(view);
+    this.node = startRaft({ ...options, limits: host.limits, applied: index }, restored, log, {
       schedule: (turn) => host.nextTurn(() => this.#guard(turn)),
       onReady: (ready) => this.#serveReady(ready),
       takesReady: () => this.loop.takesReady !== false && !this.peers.isFounding,
@@ -154,10 +170,10 @@ export class RaftMember<L extends Loop = Loop> {
     });
     this.#leaderCheck = this.#createLeaderCheck();
     this.#duties = new MemberDuties(this, host, tickMs);
-    const start = { confState, appliedIndex: index, snapshotIndex: index, snapshot, restoring: this.#restoring };
+    const snapshotIndex = snapshot?.metadata.index ?? 0;
+    const start = { confState, appliedIndex: index, snapshotIndex, snapshot, restoring: this.#restoring };
     this.loop = application.createLoop(this.#loopDeps(log), start);
     storage.dropRestoredEntries?.();
-    this.addresses = new Addresses({ id, configured: firstMembers, members, transport, logger });
     this.addresses.update();
     this.#timers.push(host.every(tickMs, () => this.#guard(() => this.#tick())));
     host.nextTurn(() => this.#guard(() => this.peers.tick()));
@@ -187,6 +203,11 @@ export class RaftMember<L extends Loop = Loop> {
 
   get isStopping(): boolean {
     return this.#end !== undefined;
+  }
+
+  /** Unlike `failure`, this includes what has failed during a graceful stop. */
+  get hasFailed(): boolean {
+    return this.#hasFailed;
   }
 
   get failure(): Error | undefined {
@@ -241,12 +262,24 @@ export class RaftMember<L extends Loop = Loop> {
 
   /** Starts the shutdown; the first reason wins. On a graceful stop, a leader transfers its leadership first. */
   end(end: ReplicaEnd): void {
+    this.#hasFailed ||= end.reason === "failed";
     if (this.#end !== undefined) return;
     this.#end = end;
     this.#shutDown(end.reason === "stopped").then(
       () => this.#resolveEnded(end),
       (error: Error) => this.#resolveEnded(end.reason === "failed" ? end : { reason: "failed", error }),
     );
+  }
+
+  #load(log: SizedLog): Loaded {
+    const { application, storage } = this.#parts;
+    const resumed = application.resume?.();
+    log.appliedConfState = resumed?.confState;
+    if (resumed !== undefined) return resumed;
+    const { snapshot } = storage.restored;
+    const { index, confState } = log.snapshot().metadata;
+    const loading = snapshot && application.recover(snapshot.data ?? EMPTY_BYTES, index);
+    return { index, confState, evidence: { outcomes: { after: index, thrown: [] }, digests: [] }, loading };
   }
 
   #createLeaderCheck(): LeaderCheck {
@@ -420,6 +453,8 @@ export class RaftMember<L extends Loop = Loop> {
     // Stop all three synchronously: a member that has failed must not take another step.
     await Promise.all([application.stop(), this.loop.stop(), this.peers.stop()]);
     await transport.close();
+    // The failure of a removed member is reported as its removal, and it never starts again.
+    if (!this.members.removed.has(this.#options.id) && this.#end?.reason !== "removed") await application.suspend?.();
     // After a failure, closing is likely to fail too. Ignore that error, so that the original cause is reported.
     if (isGraceful) await storage.close();
     else await storage.close().catch(() => undefined);

@@ -3,7 +3,7 @@
  * pending commands and the leader task. The program's own calls arrive in running-replica.ts.
  */
 import { EMPTY_BYTES, hasCode, messageOf, silentLogger } from "@quorate/base";
-import type { Message } from "@quorate/proto";
+import { type Message, newConfState } from "@quorate/proto";
 import { NONE } from "@quorate/raft";
 import { idOf } from "../check-options.ts";
 import { decodeCommand } from "../commands/command-codec.ts";
@@ -17,6 +17,8 @@ import { ELECTION_TICKS } from "../loop/start-raft.ts";
 import { type Members, newMembers } from "../members.ts";
 import type { Host, ReplicaStorage, ReplicaTransport, StateStore } from "../ports.ts";
 import type { ReplicaOptions } from "../replica.ts";
+import type { StopRecord } from "../restart/stop-record.ts";
+import { suspend } from "../restart/suspend.ts";
 import { decodeReplicaSnapshot } from "../snapshots/replica-snapshot.ts";
 import { type LogStretch, longLogFor } from "../snapshots/schedule.ts";
 import { type SavedStates, sendSnapshot } from "../snapshots/snapshot-sender.ts";
@@ -25,7 +27,7 @@ import { DiskPressure } from "../storage/disk-pressure.ts";
 import { withSpace } from "../storage/disk-space.ts";
 import { stopped } from "./call-errors.ts";
 import { Leadership } from "./leadership.ts";
-import type { Application, RaftMember } from "./raft-member.ts";
+import type { Application, Loaded, RaftMember } from "./raft-member.ts";
 
 const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;
 
@@ -48,6 +50,8 @@ type Wiring = {
   /** The member is built after its application, so this must not be called before the member's constructor returns. */
   readonly member: () => RaftMember<ReadyLoop>;
   readonly leaderTask: LeaderTask | undefined;
+  /** The record of the last stop, if the machine already has that state. */
+  readonly resumed: StopRecord | undefined;
 };
 
 export class ReplicaApplication<Result, Command> implements Application<ReadyLoop> {
@@ -62,6 +66,8 @@ export class ReplicaApplication<Result, Command> implements Application<ReadyLoo
   readonly #member: Wiring["member"];
   /** The index of the snapshot with which the storage was opened. */
   readonly #storedIndex: number | undefined;
+  /** It can be large, so it is dropped once it is loaded. */
+  #resumed: StopRecord | undefined;
   #digestError: string | undefined;
 
   constructor(options: ReplicaOptions<Result, Command>, parts: ReplicaParts, wiring: Wiring) {
@@ -69,6 +75,7 @@ export class ReplicaApplication<Result, Command> implements Application<ReadyLoo
     this.#options = options;
     this.#parts = parts;
     this.#member = wiring.member;
+    this.#resumed = wiring.resumed;
     this.#storedIndex = parts.storage.restored.snapshot?.metadata.index;
     this.version = machine.version ?? 0;
     this.usesCodec = codec !== undefined;
@@ -142,6 +149,15 @@ export class ReplicaApplication<Result, Command> implements Application<ReadyLoo
     return this.runner.restore(data, index, states, index === this.#storedIndex ? check : undefined);
   }
 
+  resume(): Loaded | undefined {
+    const record = this.#resumed;
+    this.#resumed = undefined;
+    if (record === undefined) return undefined;
+    const { data, index, stateBytes, voters, learners, evidence } = record;
+    const confState = newConfState({ voters: voters.map(BigInt), learners: learners.map(BigInt) });
+    return { index, confState, evidence, loading: this.runner.resume(data, index, stateBytes) };
+  }
+
   sendSnapshot(message: Message): Promise<void> {
     const acceptsStreams = this.#member().peers.statusOf(message.to)?.acceptsStreams ?? false;
     return sendSnapshot(message, this.saved, this.#parts.transport, acceptsStreams);
@@ -167,6 +183,25 @@ export class ReplicaApplication<Result, Command> implements Application<ReadyLoo
     this.runner.stop();
     this.proposals.stop(error.message);
     return new Promise((done) => this.#parts.host.nextTurn(done));
+  }
+
+  async suspend(): Promise<void> {
+    const { quickRestart, logger } = this.#options;
+    const { storage, host } = this.#parts;
+    const store = storage.stopRecord;
+    if (quickRestart === undefined || store === undefined) return;
+    // The leader task may still read the machine's files.
+    await this.leadership.taskSettled();
+    const { runner, version } = this;
+    await suspend({
+      member: this.#member(),
+      runner,
+      quickRestart,
+      version,
+      store,
+      host,
+      logger: logger ?? silentLogger,
+    });
   }
 
   #createProposals({ runId, tickMs, timeoutMs }: Wiring): Proposals<Result> {

@@ -6,13 +6,14 @@ import { silentLogger, silentTrace } from "@quorate/base";
 import type { Snapshot } from "@quorate/proto";
 import { unlessAborted } from "../abort.ts";
 import { takeBackup } from "../backup/take-backup.ts";
-import { checkCommand, checkedUrl, conditionsOf, idOf, membersOf, signalOf } from "../check-options.ts";
+import { checkCommand, checkedUrl, checkType, conditionsOf, idOf, membersOf, signalOf } from "../check-options.ts";
 import { ReplicaError } from "../errors.ts";
 import { DEFAULT_CLUSTER } from "../identity.ts";
 import type { ReadError } from "../loop/linearizable-reads.ts";
 import type { ReadyLoop } from "../loop/ready-loop.ts";
 import type { Members } from "../members.ts";
 import type {
+  AddMemberOptions,
   CallOptions,
   ProposeOptions,
   Replica,
@@ -21,6 +22,7 @@ import type {
   ReplicaStatus,
   SnapshotPoint,
 } from "../replica.ts";
+import type { StopRecord } from "../restart/stop-record.ts";
 import { aborted, awaitChange, stopped } from "./call-errors.ts";
 import type { Leadership } from "./leadership.ts";
 import { memberStatus } from "./member-status.ts";
@@ -42,7 +44,7 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
   readonly #application: ReplicaApplication<Result, Command>;
   readonly #timeoutMs: number;
 
-  constructor(options: ReplicaOptions<Result, Command>, parts: ReplicaParts) {
+  constructor(options: ReplicaOptions<Result, Command>, parts: ReplicaParts, resumed: StopRecord | undefined) {
     const { leaderTask } = options;
     const snapshotEvery = options.snapshotEvery ?? parts.host.limits.snapshotEntries;
     const timeoutMs = options.timeoutMs ?? DEFAULTS.timeoutMs;
@@ -55,6 +57,7 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
       runId,
       tickMs,
       timeoutMs,
+      resumed,
       member: () => this.member,
       leaderTask: leaderTask && ((term, signal) => this.#runLeaderTask(term, signal, leaderTask)),
     });
@@ -109,14 +112,26 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
     if (this.#application.runner.hasFailed) throw this.#stopped("this replica has ended");
   }
 
-  async addMember(id: number, url: string, options?: CallOptions): Promise<void> {
-    const signal = this.#begin("addMember", options);
-    await awaitChange(this.member.changes.add(idOf(id), checkedUrl(url)), signal);
+  async addMember(id: number, url: string, options?: AddMemberOptions): Promise<void> {
+    const signal = this.#begin("addMember", options, ["voter"]);
+    checkType("voter", options?.voter, "boolean");
+    const kind = options?.voter === false ? "addNonVoter" : "add";
+    await awaitChange(this.member.changes[kind](idOf(id), checkedUrl(url)), signal);
+  }
+
+  async promoteMember(id: number, options?: CallOptions): Promise<void> {
+    const signal = this.#begin("promoteMember", options);
+    await awaitChange(this.member.changes.promote(idOf(id)), signal);
   }
 
   async removeMember(id: number, options?: CallOptions): Promise<void> {
     const signal = this.#begin("removeMember", options);
     await awaitChange(this.member.changes.remove(idOf(id)), signal);
+  }
+
+  async setUrls(urls: Readonly<Record<number, string>>): Promise<void> {
+    this.#begin("setUrls", undefined);
+    this.member.addresses.set(membersOf(urls));
   }
 
   async transferLeadership(id: number, options?: CallOptions): Promise<void> {

@@ -23,6 +23,9 @@ export class Observations {
   mistake: { readonly message: string; readonly cause: unknown } | undefined;
   snapshots = 0;
   restores = 0;
+  resumes = 0;
+  /** The machine that was suspended last: the token that it got, and the index of its state. */
+  suspended: { readonly token: string; readonly index: number; readonly wasRestored: boolean } | undefined;
   /** The applied commands, by index. */
   readonly commands: Map<number, AppliedCommand> = new Map();
   /** Each generation has its own states, because their snapshots and digests may differ. Their results may not. */

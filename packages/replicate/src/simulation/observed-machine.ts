@@ -7,7 +7,9 @@ import type { OwnBytes } from "../codec.ts";
 import { checkedDigest } from "../commands/machine-runner.ts";
 import { Rejection } from "../errors.ts";
 import { fromJson, toJson } from "../json.ts";
-import type { StateMachine } from "../replica.ts";
+import { nodeHost } from "../node-host.ts";
+import type { QuickRestart, StateMachine } from "../replica.ts";
+import { hasResumed } from "../restart/resume.ts";
 import { splitLength, withLength } from "../snapshots/snapshot-data.ts";
 import { chunksOf, restoreMachine } from "../snapshots/state-stream.ts";
 import type { Generation, Observations } from "./observations.ts";
@@ -15,6 +17,7 @@ import { realTurn } from "./world.ts";
 
 const BAD_SNAPSHOT = "a snapshot does not restore to the state at the call of snapshot()";
 const BAD_RESTORE = "a restore does not replace the whole state of a machine that has applied commands";
+const BAD_RESUME = "resume() does not give the state that the machine had at the call of suspend()";
 const MISREAD = {
   old: "the old machine misreads a snapshot of the new one, which must declare a snapshotVersion above the old version",
   new: "the new machine gets another state from a snapshot of the old one than from the same commands",
@@ -32,6 +35,7 @@ export type Subject<Command> = {
   readonly machine: StateMachine<unknown, Command, OwnBytes>;
   readonly check: () => void;
   readonly close: () => unknown;
+  readonly quickRestart: QuickRestart | undefined;
 };
 
 export type ObservedMachineDeps<Command> = {
@@ -50,11 +54,13 @@ export type ObservedMachineDeps<Command> = {
 export class ObservedMachine<Command> implements StateMachine<unknown> {
   readonly version: number | undefined;
   readonly snapshotVersion: number | undefined;
+  readonly quickRestart: QuickRestart | undefined;
   readonly #deps: ObservedMachineDeps<Command>;
   readonly #subject: Subject<Command>;
   /** The index of the last applied command. Each snapshot stores it and the generation before the user's bytes. */
   #index = 0;
   #wasRestored = false;
+  #isSuspended = false;
   /** The recent results that are objects. */
   readonly #results: Watched[] = [];
   /** Reads the rest of the snapshot that is in progress. */
@@ -65,6 +71,11 @@ export class ObservedMachine<Command> implements StateMachine<unknown> {
     this.#subject = deps.create();
     this.version = this.#subject.machine.version;
     this.snapshotVersion = this.#subject.machine.snapshotVersion;
+    const { quickRestart } = this.#subject;
+    this.quickRestart = quickRestart && {
+      suspend: (token) => this.#run("suspend()", () => this.#suspend(quickRestart, token)),
+      resume: () => this.#run("resume()", () => this.#resume(quickRestart)),
+    };
   }
 
   apply(bytes: Uint8Array, index: number): unknown {
@@ -127,11 +138,45 @@ export class ObservedMachine<Command> implements StateMachine<unknown> {
   async close(): Promise<void> {
     try {
       await this.#finishSnapshot();
-      await this.#observeState();
+      if (!this.#isSuspended) await this.#observeState();
     } catch (error) {
       this.#deps.observations.fail("reading the state failed", error);
     }
     await this.#subject.close();
+  }
+
+  /** The token is made unique, because another run of the same seed may use the same folder. */
+  async #suspend(quickRestart: QuickRestart, seeded: string): Promise<void> {
+    const token = seeded + toHex(nodeHost.newRandomId());
+    await this.#observeState();
+    this.#isSuspended = true;
+    await quickRestart.suspend(token);
+    this.#deps.observations.suspended = { token, index: this.#index, wasRestored: this.#wasRestored };
+  }
+
+  async #resume(quickRestart: QuickRestart): Promise<true> {
+    const { observations } = this.#deps;
+    const { token, index, wasRestored } = observations.suspended!;
+    if (!(await hasResumed(quickRestart, token)))
+      throw new Error("it has not found the files that another machine's suspend() has just set aside");
+    this.#index = index;
+    this.#wasRestored = wasRestored;
+    observations.resumes++;
+    await this.#observeState(BAD_RESUME);
+    await this.#checkSpent(token);
+    return true;
+  }
+
+  /** An old copy of a replica's folder would bring a used token back, although its files have changed. */
+  async #checkSpent(token: string): Promise<void> {
+    const { machine, quickRestart, close } = this.#deps.create();
+    try {
+      const empty = await stateOf(machine);
+      if (await hasResumed(quickRestart!, token)) throw new Error("it accepts a token for the second time");
+      if ((await stateOf(machine)) !== empty) throw new Error("it changes the machine, although it returns false");
+    } finally {
+      await close();
+    }
   }
 
   #applied(result: string): void {

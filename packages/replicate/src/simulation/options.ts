@@ -1,6 +1,6 @@
 /** The options and the report of `simulate`. They are public API. */
 import type { Codec, OwnBytes } from "../codec.ts";
-import type { Applied, StateMachine } from "../replica.ts";
+import type { Applied, QuickRestart, StateMachine } from "../replica.ts";
 
 /**
  * Accepts every value. As a constraint, it keeps TypeScript from inferring the arrays in a command as readonly.
@@ -25,6 +25,11 @@ export type SimulationOptions<
   readonly check?: ((machine: Machine) => void) | undefined;
   /** Called when a machine is no longer used. A promise is awaited. */
   readonly close?: ((machine: Machine) => unknown) | undefined;
+  /**
+   * Returns the option `quickRestart` for a machine. The replicas then also stop cleanly, so all machines must set their
+   * files aside in the same place.
+   */
+  readonly quickRestart?: ((machine: Machine) => QuickRestart) | undefined;
   /**
    * The previous version of your program. The replicas then begin with its machine, and are upgraded one at a time
    * while one of them lags. The upgrade proposes some commands in addition to `commands`.
@@ -54,4 +59,6 @@ export type SimulationReport = {
   /** The number of verified snapshots. `restores` counts the snapshots that replicas restored. */
   readonly snapshots: number;
   readonly restores: number;
+  /** The number of starts that kept their state through `quickRestart`. */
+  readonly resumes: number;
 };

@@ -7,11 +7,12 @@ import {
   checkMachine,
   checkNames,
   checkNumber,
+  checkQuickRestart,
   checkType,
 } from "../check-options.ts";
 import type { OwnBytes } from "../codec.ts";
 import { ReplicaError } from "../errors.ts";
-import type { Applied, Replica, StateMachine } from "../replica.ts";
+import type { Applied, QuickRestart, Replica, StateMachine } from "../replica.ts";
 import { collect } from "../snapshots/state-stream.ts";
 import { type Generation, Observations } from "./observations.ts";
 import { ObservedMachine, type Subject } from "./observed-machine.ts";
@@ -26,12 +27,13 @@ const TIMEOUT_MS = 300_000;
 /** The commands at each step of an upgrade. Two steps are more than a leader keeps for a lagging replica. */
 const UPGRADE_COMMANDS = 12;
 const FAULTS = ["partition", "crash", "partition", "crashAll", "restore"] as const;
+const OPTIONS = ["seed", "machine", "command", "codec", "commands", "check", "close", "quickRestart", "upgradeFrom"];
 
 /**
  * Tests a state machine under crashes, partitions and restores, with simulated time, disks and network. States are
  * compared by their `digest` or, without one, by the bytes of their snapshots.
  * @throws ReplicaError `BadMachine`, with the seed, if results or states differ between replicas, if a snapshot does
- * not restore to the same state, if a later command changes a result, or if `check` throws.
+ * not restore or resume to the same state, if a later command changes a result, or if `check` throws.
  */
 export function simulate<
   Command = Uint8Array,
@@ -53,7 +55,7 @@ export async function simulate<
   Machine extends StateMachine<unknown, Applied<Command>, OwnBytes>,
   OldMachine extends StateMachine<unknown, never, OwnBytes>,
 >(options: SimulationOptions<Command, Machine, OldMachine>): Promise<SimulationReport> {
-  checkNames("simulate", options, ["seed", "machine", "command", "codec", "commands", "check", "close", "upgradeFrom"]);
+  checkNames("simulate", options, OPTIONS);
   if (!Number.isSafeInteger(options.seed)) throw bad(`seed is a whole number, not ${String(options.seed)}`);
   checkNumber("commands", options.commands);
   const { upgradeFrom, command, codec } = options;
@@ -77,6 +79,7 @@ type ProgramOptions<Command, Machine> = Pick<SimulationOptions<Command>, "comman
   readonly machine: () => Machine;
   readonly check?: ((machine: Machine) => void) | undefined;
   readonly close?: ((machine: Machine) => unknown) | undefined;
+  readonly quickRestart?: ((machine: Machine) => QuickRestart) | undefined;
 };
 
 function programOf<Command, Machine extends object>(
@@ -84,7 +87,7 @@ function programOf<Command, Machine extends object>(
   options: ProgramOptions<Command, Machine>,
 ): Program<Command> {
   checkFunctions(what, options, ["machine", "command"]);
-  for (const name of ["check", "close"] as const) checkType(name, options[name], "function");
+  for (const name of ["check", "close", "quickRestart"] as const) checkType(name, options[name], "function");
   const used = new WeakSet<Machine>();
   const create = (): Subject<Applied<Command>> => {
     // The type of an old machine may lack the new commands, which it is never given.
@@ -92,12 +95,15 @@ function programOf<Command, Machine extends object>(
     checkMachine<unknown, Command>({ machine, codec: options.codec });
     if (used.has(machine)) throw bad("machine must return a new state machine at each call");
     used.add(machine);
-    return { machine, check: () => options.check?.(machine), close: () => options.close?.(machine) };
+    const quickRestart = options.quickRestart?.(machine);
+    if (options.quickRestart !== undefined) checkQuickRestart(quickRestart!, machine.version);
+    return { machine, quickRestart, check: () => options.check?.(machine), close: () => options.close?.(machine) };
   };
   return { create, command: options.command };
 }
 
 type Plan<Command> = Pick<SimulationOptions<Command>, "seed" | "codec" | "commands"> & {
+  readonly quickRestart?: unknown;
   readonly program: Program<Command>;
   readonly old?: Program<Command>;
 };
@@ -138,6 +144,7 @@ class Simulation<Command> {
         await this.#propose(1 + this.#prng.below(8));
         await this.#inject(FAULTS[n % FAULTS.length]!, this.#prng.pick(IDS));
         await this.#heal();
+        if (this.#plan.quickRestart !== undefined) await this.#restartCleanly(this.#prng.pick(IDS));
       }
     } catch (error) {
       // A bug in the machine can stop a replica and make its calls fail. In that case, the bug is reported below.
@@ -145,11 +152,11 @@ class Simulation<Command> {
     } finally {
       await this.#kill(IDS);
     }
-    const { mistake, commands, snapshots, restores } = observations;
+    const { mistake, commands, snapshots, restores, resumes } = observations;
     if (mistake) throw new ReplicaError("BadMachine", `seed ${this.#plan.seed}: ${mistake.message}`, mistake.cause);
     const rejected = [...commands.values()].filter(({ isRejected }) => isRejected).length;
     const faults = { crashes: this.#crashes, partitions: this.#partitions };
-    return { applied: commands.size - rejected, rejected, ...faults, snapshots, restores };
+    return { applied: commands.size - rejected, rejected, ...faults, snapshots, restores, resumes };
   }
 
   async #inject(fault: (typeof FAULTS)[number], id: number): Promise<void> {
@@ -168,6 +175,14 @@ class Simulation<Command> {
       case "restore":
         return this.#restoreFrom(id);
     }
+  }
+
+  async #restartCleanly(id: number): Promise<void> {
+    await this.#propose(this.#prng.below(4));
+    await this.#until(this.#replicas.get(id)!.stop());
+    await this.#kill([id]);
+    await this.#propose(this.#prng.below(4));
+    await this.#heal();
   }
 
   /**
@@ -298,7 +313,8 @@ class Simulation<Command> {
     });
     this.#machines.set(id, machine);
     const settings = { snapshotEvery: 4 + this.#prng.below(12), timeoutMs: TIMEOUT_MS };
-    const starting = world.start<unknown>({ ...this.#placeOf(id), ...settings, machine });
+    const { quickRestart } = machine;
+    const starting = world.start<unknown>({ ...this.#placeOf(id), ...settings, machine, quickRestart });
     this.#replicas.set(id, await this.#until(starting));
   }
 

@@ -252,6 +252,7 @@ export function realTurn(): Promise<void> {
 function storageOn({ open, states }: Disk, queued: (what: string, save: Write["save"]) => Promise<void>): OpenStorage {
   return async (owner) => {
     const disk = await open(owner);
+    const { stopRecord } = disk;
     const store: StateStore = {
       minBytes: MIN_STATE_BYTES,
       create: async (index) => {
@@ -276,6 +277,9 @@ function storageOn({ open, states }: Disk, queued: (what: string, save: Write["s
       ...disk,
       states: store,
       savePeerInfo: (peerInfo) => queued("savePeerInfo", async () => disk.savePeerInfo?.(peerInfo)),
+      ...(stopRecord && {
+        stopRecord: { ...stopRecord, save: (bytes) => queued("stopRecord", () => stopRecord.save(bytes)) },
+      }),
       save: (hardState, entries, mustSync) => queued("save", () => disk.save(hardState, entries, mustSync)),
       saveSnapshot: (snapshot) => queued("saveSnapshot", () => disk.saveSnapshot(snapshot)),
       release: (index) => queued("release", () => release(index)),

@@ -1,24 +1,18 @@
 /** Opens a member's folder: takes its lock, checks its owner, and gives access to its log, states and peer info. */
 
-import { concatBytes, equalBytes, hasCode, messageOf } from "@quorate/base";
+import { hasCode, messageOf } from "@quorate/base";
 import { decodeWalMetadata, encodeWalMetadata, newWalMetadata } from "@quorate/proto";
-import { crc32, type DurableStorage, dataDir, StorageError, withRemedy } from "@quorate/storage";
+import { type DurableStorage, dataDir, StorageError, withRemedy } from "@quorate/storage";
 import { ReplicaError } from "../errors.ts";
 import { isEmpty } from "../loop/start-raft.ts";
 import { restoreMarkOf } from "../peers/peer-store.ts";
 import type { Identity, ReplicaStorage } from "../ports.ts";
-import { type FileSystem, readWhole } from "./file-system.ts";
+import { PEER_INFO_NAME, readPeerInfo, STOP_RECORD_NAME, stopRecordFile, writeChecked } from "./checked-files.ts";
+import type { FileSystem } from "./file-system.ts";
 import { checkLogEnd, hasLog } from "./folder-losses.ts";
 import { openWriters } from "./folder-writers.ts";
 import { checkLog, REPLACE_REPLICA } from "./intact-storage.ts";
 import { stateFiles } from "./state-files.ts";
-
-/**
- * The name of the file that stores what this replica knows about its peers. The file is in the snapshot directory. It
- * holds a CRC-32 in hex, a space, and then the data.
- */
-const PEER_INFO_NAME = "peers";
-const CHECKSUM_LENGTH = 9;
 
 /**
  * Closing the result releases the folder.
@@ -36,8 +30,9 @@ export async function openFolder(
   try {
     await hasLog(files, dir);
     // Opening the log needs space, which the files of unfinished snapshots may hold.
-    for (const name of await files.list(dir.snap))
-      if (name.startsWith("tmp")) await files.remove(`${dir.snap}/${name}`);
+    const names = await files.list(dir.snap);
+    for (const name of names)
+      if (name.startsWith("tmp") && name !== STOP_RECORD_NAME) await files.remove(`${dir.snap}/${name}`);
     const metadata = encodeWalMetadata(newWalMetadata({ nodeId, clusterId }));
     const storage = await files.openLog({ dir, metadata, logger, snapshotBefore });
     opened = storage;
@@ -52,7 +47,9 @@ export async function openFolder(
       ...storage,
       ...writers,
       restored,
-      savePeerInfo: (bytes) => writers.space.forLog(bytes.length, () => writePeerInfo(files, dir.snap, bytes)),
+      savePeerInfo: (bytes) =>
+        writers.space.forLog(bytes.length, () => writeChecked(files, dir.snap, PEER_INFO_NAME, bytes)),
+      stopRecord: stopRecordFile(files, dir.snap, writers.space, names.includes(STOP_RECORD_NAME)),
       close: async () => {
         try {
           await writers.space.settled();
@@ -118,23 +115,4 @@ function checkOwner(folder: string, { id, clusterId }: Identity, metadata: Uint8
   const wanted = found.clusterId === clusterId ? "" : ` of cluster ${clusterId.toString(16)}`;
   const whose = `member ${found.nodeId} of cluster ${found.clusterId.toString(16)}`;
   throw new ReplicaError("Foreign", `${folder} is the data of ${whose}, not of member ${id}${wanted}`);
-}
-
-function checksumOf(peerInfo: Uint8Array): Uint8Array {
-  return new TextEncoder().encode(`${crc32(peerInfo, 0).toString(16)} `.padStart(CHECKSUM_LENGTH, "0"));
-}
-
-async function readPeerInfo(files: FileSystem, dir: string): Promise<Uint8Array | undefined> {
-  if (!(await files.list(dir)).includes(PEER_INFO_NAME)) return undefined;
-  const path = `${dir}/${PEER_INFO_NAME}`;
-  const bytes = await readWhole(files, path);
-  const peerInfo = bytes.subarray(CHECKSUM_LENGTH);
-  if (equalBytes(checksumOf(peerInfo), bytes.subarray(0, CHECKSUM_LENGTH))) return peerInfo;
-  throw new StorageError("Corrupt", `${path} is damaged; delete it, and the replica asks its peers again`, { path });
-}
-
-async function writePeerInfo(files: FileSystem, dir: string, peerInfo: Uint8Array): Promise<void> {
-  const sink = await files.create(dir, PEER_INFO_NAME);
-  await sink.write(concatBytes([checksumOf(peerInfo), peerInfo]));
-  await sink.commit();
 }

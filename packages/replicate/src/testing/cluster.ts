@@ -1,6 +1,7 @@
 /** A test cluster: a few replicas of a small state machine in a simulated `World`. */
 import { type Logger, Prng, silentLogger } from "@quorate/base";
-import type { Replica, ReplicaEnd, ReplicaOptions, State, StateMachine } from "../replica.ts";
+import { Rejection } from "../errors.ts";
+import type { QuickRestart, Replica, ReplicaEnd, ReplicaOptions, State, StateMachine } from "../replica.ts";
 import { World } from "../simulation/world.ts";
 
 export const url = (id: number): string => `http://10.0.0.${id}:7000`;
@@ -28,6 +29,33 @@ export class Sentence implements StateMachine<string> {
     this.restored++;
     this.words = JSON.parse(textOf(bytes)) as string[];
     return undefined;
+  }
+}
+
+/** A machine for the option `quickRestart`, whose files are an entry of `shelf`. */
+export class Shelved extends Sentence implements QuickRestart {
+  version = 1;
+  hasResumed = false;
+  readonly #shelf: Map<string, string[]>;
+
+  constructor(shelf: Map<string, string[]>) {
+    super();
+    this.#shelf = shelf;
+  }
+
+  override apply(command: Uint8Array): string {
+    if (textOf(command) === "no") throw new Rejection("no");
+    return super.apply(command);
+  }
+
+  suspend(token: string): unknown {
+    return this.#shelf.set(token, this.words);
+  }
+
+  resume(token: string): boolean {
+    this.words = this.#shelf.get(token) ?? [];
+    this.hasResumed = this.#shelf.delete(token);
+    return this.hasResumed;
   }
 }
 

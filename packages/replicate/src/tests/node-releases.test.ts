@@ -5,7 +5,7 @@ import { describe, it } from "node:test";
 import { pathToFileURL } from "node:url";
 import { findInstalled, freePort, notInstalled, tempFolder } from "@quorate/testkit";
 import * as current from "../library.ts";
-import { Sentence, text } from "../testing/cluster.ts";
+import { Sentence, Shelved, text } from "../testing/cluster.ts";
 
 /** Its state gets a file of its own, and its rejections are too long to be kept. */
 class Large extends Sentence {
@@ -67,6 +67,54 @@ describe("replicate/node-releases", () => {
         const [first, second] = await Promise.all([start(1, following), start(2, leading)]);
         assert.equal(await first.propose(text("f")), "a b c d e f");
         assert.equal(await second.propose(text("g")), "a b c d e f g");
+      });
+
+      if (leader === "new") continue;
+      it(`restarts quickly, moves and keeps a non-voter beside ${version}`, { skip }, async (t) => {
+        const released = (await import(pathToFileURL(path!).href)) as typeof current;
+        const urls: Record<number, string> = {};
+        for (const id of [1, 2, 3]) urls[id] = `http://127.0.0.1:${await freePort()}`;
+        const shelf = new Map<string, string[]>();
+        const start = async (id: number, library: typeof current) => {
+          const machine = new Shelved(shelf);
+          const replica = await library.startReplica({
+            id,
+            members: id === 3 ? urls : { 1: urls[1], 2: urls[2] },
+            join: id === 3,
+            machine,
+            ...(library === current && { quickRestart: machine }),
+            storage: library.fileStorage(join(root, `${version}-optional-${id}`)),
+            transport: library.httpTransport(),
+            heartbeatMs: 50,
+            timeoutMs: 60_000,
+          });
+          t.after(() => replica.stop());
+          return Object.assign(replica, { hasResumed: machine.hasResumed });
+        };
+        const restart = (replica: current.Replica<string>, id: number, library: typeof current) =>
+          replica.stop().then(() => start(id, library));
+        let [one, two] = await Promise.all([start(1, current), start(2, released)]);
+        await one.propose(text("a"), { id: "a" });
+        await assert.rejects(one.addMember(3, urls[3], { voter: false }), { code: "Refused", message: /member 2 has/ });
+        one = await restart(one, 1, current);
+        assert.deepEqual([one.hasResumed, await one.propose(text("a"), { id: "a" })], [true, "a"]);
+        // The old release deletes the record of the stop.
+        one = await restart(await restart(one, 1, released), 1, current);
+        assert.equal(one.hasResumed, false);
+        await two.stop();
+        urls[2] = `http://127.0.0.1:${await freePort()}`;
+        await one.setUrls({ 2: urls[2] });
+        two = await start(2, current);
+        await one.read();
+        await one.addMember(3, urls[3], { voter: false });
+        const three = await start(3, current);
+        assert.equal(await three.propose(text("b")), "a b");
+        // After a rollback, the old release applies the same entry, and promotes the member once it leads.
+        two = await restart(two, 2, released);
+        await two.transferLeadership(2);
+        await two.transferLeadership(3);
+        assert.equal(await three.propose(text("c")), "a b c");
+        assert.deepEqual(three.status()?.nonVoters, []);
       });
     }
 });

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { drawSeed, rerun, rounds } from "@quorate/testkit";
-import { CALLS, FAULTS } from "../testing/schedules/plan.ts";
+import { CALLS, FAULTS, OPTIONAL_CALLS, OPTIONAL_FAULTS } from "../testing/schedules/plan.ts";
 import { runSchedule } from "../testing/schedules/schedule.ts";
 
 const MIN_SCHEDULES = 70;
@@ -17,11 +17,16 @@ const COMMON_EVENTS = [
   "removing a member",
   "repair",
   "an overload",
+  "resume",
+  ...OPTIONAL_CALLS,
+  ...OPTIONAL_FAULTS,
 ];
 const RARE_EVENTS = [
   "overlapping transfers",
   "broken transfer",
   "handover",
+  "adding a non-voter",
+  "promoting a member",
   "full disk",
   "early start",
   "abandoned commands",

@@ -28,6 +28,11 @@ export type HttpTransportOptions = {
   /** Like `tls`, but from files. When they change, new connections use the new certificates, without a restart. */
   readonly tlsFiles?: TransportTls | undefined;
   /**
+   * Allows certificates although this replica's own URL has http. It then listens without TLS, but can dial members
+   * that already have https. Set it only during a change to https.
+   */
+  readonly allowHttp?: boolean | undefined;
+  /**
    * Where to listen, such as `0.0.0.0:7000` behind NAT or in a container. Default: the host and port of the replica's
    * own URL.
    */
@@ -37,20 +42,26 @@ export type HttpTransportOptions = {
 type Address = { readonly host: string; readonly port: number };
 
 export function httpTransport(options: HttpTransportOptions = {}): OpenTransport {
-  checkNames("httpTransport", options, ["tls", "tlsFiles", "listen"]);
-  const { tls, tlsFiles } = options;
+  checkNames("httpTransport", options, ["tls", "tlsFiles", "allowHttp", "listen"]);
+  checkType("allowHttp", options.allowHttp, "boolean");
+  const { tls, tlsFiles, allowHttp } = options;
   if (tls !== undefined) checkTls("tls", tls);
   if (tlsFiles !== undefined) checkTls("tlsFiles", tlsFiles);
   if (tls !== undefined && tlsFiles !== undefined) throw bad("pass either tls or tlsFiles");
   const address = options.listen === undefined ? undefined : listenAddress(options.listen);
   return async (self, receiver) => {
-    if (self.url.startsWith("https:") !== ((tls ?? tlsFiles) !== undefined))
+    const hasCertificates = (tls ?? tlsFiles) !== undefined;
+    if (isSecure(self.url) ? !hasCertificates : hasCertificates && !allowHttp)
       throw bad("certificates are for URLs with https, and needed for these");
     const certificates = tlsFiles
       ? certificateFiles(tlsFiles, self.logger)
       : tls && fixedCertificates(tls, self.logger);
     return openHttpTransport(self, receiver, { certificates, address });
   };
+}
+
+function isSecure(url: string): boolean {
+  return url.startsWith("https:");
 }
 
 function checkTls(option: string, tls: TransportTls): void {
@@ -91,7 +102,7 @@ export async function openHttpTransport(
     },
     { raft: receiver, logger, formatId: String, trace, ...snapshots, onRemoved: () => receiver.removed() },
   );
-  const server = createPeerServer(secure, (request, response) => {
+  const server = createPeerServer(isSecure(url) ? secure : undefined, (request, response) => {
     if (transport.handle(request, response)) return;
     response.writeHead(404);
     response.end();
@@ -109,6 +120,10 @@ export async function openHttpTransport(
       transport.addPeer(peer, [at]);
     },
     removePeer: (peer) => transport.removePeer(peer),
+    checkUrl: (at) => {
+      if (secure === undefined && isSecure(at))
+        throw bad(`this replica needs certificates to dial ${at}; restart it with tls or tlsFiles, and allowHttp`);
+    },
     certificateExpiresAt: () => certificates?.().expiresAt,
     close: () => {
       transport.stop();

@@ -15,7 +15,7 @@ export class Digests {
   /** For each peer whose state differs, the first index at which that was noticed. */
   readonly differences: Map<bigint, number> = new Map();
   /** Ordered by index. */
-  readonly #recent: Digest[] = [];
+  readonly recent: Digest[] = [];
   readonly #limits: Limits;
 
   constructor(limits: Limits = LIMITS) {
@@ -24,11 +24,11 @@ export class Digests {
 
   add(index: number, digest: string | Uint8Array): void {
     const checksum = crc32c(typeof digest === "string" ? toJson(digest) : digest);
-    if (this.#recent.push({ index, checksum }) > this.#limits.digests) this.#recent.shift();
+    if (this.recent.push({ index, checksum }) > this.#limits.digests) this.recent.shift();
   }
 
   newestUpTo(applied: number): Digest | undefined {
-    return this.#recent.findLast(({ index }) => index <= applied);
+    return this.recent.findLast(({ index }) => index <= applied);
   }
 
   /**

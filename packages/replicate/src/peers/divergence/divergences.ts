@@ -8,8 +8,8 @@ import type { Host } from "../../ports.ts";
 import type { Divergence } from "../../replica.ts";
 import type { PeerStore } from "../peer-store.ts";
 import type { PeerStatus } from "../status.ts";
-import { Digests } from "./digests.ts";
-import { Outcomes } from "./outcomes.ts";
+import { type Digest, Digests } from "./digests.ts";
+import { type KnownOutcomes, Outcomes } from "./outcomes.ts";
 
 type DivergencesDeps = {
   readonly id: bigint;
@@ -18,6 +18,9 @@ type DivergencesDeps = {
   readonly host: Pick<Host, "limits">;
   readonly logger: Logger;
 };
+
+/** What this replica knows about its own state, for comparisons. A start that rebuilds the state collects it again. */
+export type Evidence = { readonly outcomes: KnownOutcomes; readonly digests: readonly Digest[] };
 
 export class Divergences {
   readonly outcomes: Outcomes;
@@ -41,6 +44,15 @@ export class Divergences {
     return [...found].map(([id, difference]) => ({ member: Number(id), ...difference }));
   }
 
+  evidence(): Evidence {
+    return { outcomes: this.outcomes.known, digests: this.digests.recent };
+  }
+
+  begin({ outcomes, digests }: Evidence): void {
+    this.outcomes.restartAt(outcomes.after, outcomes.thrown);
+    this.digests.recent.push(...digests);
+  }
+
   compare(id: bigint, status: PeerStatus): void {
     this.#compareOutcomes(id, status);
     this.#compareDigests(id, status);
@@ -62,7 +74,7 @@ export class Divergences {
     };
   }
 
-  /** A peer that has restarted applies its commands again, so they are compared again. */
+  /** A peer that has restarted may apply its commands again, so they are compared again. */
   restarted(id: bigint): void {
     this.#compared.delete(id);
   }

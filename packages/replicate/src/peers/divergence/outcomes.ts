@@ -10,6 +10,8 @@ export type OutcomeReport = { readonly after: number; readonly upTo: number; rea
 /** The first command that threw on one replica but succeeded on another. `here` is the outcome on this replica. */
 export type Difference = { readonly index: number; readonly here: "applied" | "thrown" };
 
+export type KnownOutcomes = Omit<OutcomeReport, "upTo">;
+
 export class Outcomes {
   /** Outcomes are known only for the commands after this index. */
   #after = 0;
@@ -20,6 +22,10 @@ export class Outcomes {
     this.#limits = limits;
   }
 
+  get known(): KnownOutcomes {
+    return { after: this.#after, thrown: this.#thrown };
+  }
+
   /** Records an index. Above the limit, the older half is dropped. */
   threw(index: number): void {
     const { thrownIndexes } = this.#limits;
@@ -28,10 +34,10 @@ export class Outcomes {
     this.#thrown = this.#thrown.slice(thrownIndexes / 2);
   }
 
-  /** Forgets all outcomes, because a snapshot at `index` has replaced the state. */
-  restartAt(index: number): void {
+  /** Replaces the record, because the state was replaced. After a snapshot, only later outcomes will be known. */
+  restartAt(index: number, thrown: readonly number[] = []): void {
     this.#after = index;
-    this.#thrown = [];
+    this.#thrown = [...thrown];
   }
 
   /**

@@ -78,11 +78,12 @@ export class Callers {
       case "read":
         return this.read(run, options);
       case "addMember":
-        return changes.request(
-          run,
-          { kind: "adding", id: members.length < MAX_MEMBERS ? changes.unusedId + prng.below(2) : anyId },
-          options,
-        );
+      case "addNonVoter": {
+        const id = members.length < MAX_MEMBERS ? changes.unusedId + prng.below(2) : anyId;
+        return changes.request(run, { kind: call === "addMember" ? "adding" : "adding the non-voting", id }, options);
+      }
+      case "promoteMember":
+        return changes.request(run, { kind: "promoting", id: anyId }, options);
       case "removeMember":
         return changes.request(run, { kind: "removing", id: anyId }, options);
       case "transferLeadership":

@@ -3,6 +3,7 @@ import { type Prng, silentLogger } from "@quorate/base";
 import { type DataDir, dataDir, decodeSnapshotFile, MemberStorage, parseSnapFileName } from "@quorate/storage";
 import type { MemoryDisk } from "@quorate/testkit";
 import type { Restored } from "../../ports.ts";
+import { STOP_RECORD_NAME } from "../../storage/checked-files.ts";
 
 export const FOLDER = "/data";
 export const DIR: DataDir = dataDir(FOLDER);
@@ -19,7 +20,7 @@ export type Promised = {
 export function filesOn(disk: MemoryDisk): string[] {
   return [DIR.wal, DIR.snap]
     .flatMap((dir) => (disk.exists(dir) ? disk.list(dir).map((name) => `${dir}/${name}`) : []))
-    .filter((path) => !/tmp|broken/.test(path));
+    .filter((path) => path.endsWith(`/${STOP_RECORD_NAME}`) || !/tmp|broken/.test(path));
 }
 
 /** Removes a file or folder, takes it from an older copy, or flips a bit. Returns the path and what it did. */

@@ -26,6 +26,10 @@ export class Fleet {
   readonly sites: Map<number, Site> = new Map();
   /** When each replica sent the newest message that has reached another. */
   readonly respondedMs: Map<number, number> = new Map();
+  /** The URLs of the replicas that have moved. */
+  readonly moved: Record<number, string> = {};
+  /** The moves that some replicas have not been told about yet. */
+  untoldMoves = 0;
   onSent: (from: number, message: Message) => void = () => {};
   readonly #losses: Losses;
 
@@ -55,11 +59,27 @@ export class Fleet {
       network,
       strangers: () =>
         [...this.sites.values()].filter((other) => !hasOnRecord(other.disk, id)).map((other) => other.id),
+      moved: () => this.moved,
       placeOf: () => ({ cluster: this.name, join, members: membersOf(join ? this.sites.keys() : founders) }),
       onLoss: (run) => this.#losses.started(run, ledger),
     });
     this.sites.set(id, site);
     return site;
+  }
+
+  /** Restarts a replica at a new address. The others are told sooner or later, also before it has stopped. */
+  move(site: Site): void {
+    const { clock, plan } = this.context;
+    if (site.run !== undefined && site.run.replica === undefined) site.crash();
+    site.stop();
+    this.moved[site.id] = `http://10.0.1.${site.id}:${7001 + (clock.nowMs % 50_000)}`;
+    for (const other of this.sites.values()) {
+      this.untoldMoves++;
+      clock.at(clock.nowMs + this.context.delay(plan.faultMs), () => {
+        this.untoldMoves--;
+        other.updateUrls();
+      });
+    }
   }
 
   get serving(): Serving[] {

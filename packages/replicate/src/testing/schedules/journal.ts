@@ -5,7 +5,7 @@
  */
 import { Rejection } from "../../errors.ts";
 import { fromJson, toJson } from "../../json.ts";
-import type { State, StateMachine } from "../../replica.ts";
+import type { QuickRestart, State, StateMachine } from "../../replica.ts";
 import { collect, oneChunk } from "../../snapshots/state-stream.ts";
 import type { EventLoop } from "./clock.ts";
 import type { Context } from "./context.ts";
@@ -44,6 +44,8 @@ export class Journal {
   /** The numbers of the commands, including the rejected ones. */
   state: number[] = [];
   isRestoring = false;
+  isSuspended = false;
+  hasResumed = false;
   /** A command's result, and the message of its rejection, is its position in the state. */
   readonly machine: StateMachine<number, Command>;
   readonly #deps: JournalDeps;
@@ -59,6 +61,36 @@ export class Journal {
       ...(deps.context.prng.chance(0.5)
         ? { restore: (bytes) => this.#restore(oneChunk(bytes)) }
         : { restoreStream: (chunks) => this.#restore(chunks) }),
+    };
+  }
+
+  /** @param shelf holds the states that this computer's machines have set aside. It survives power cuts. */
+  quickRestart(shelf: Map<string, number[]>): QuickRestart {
+    const { context } = this.#deps;
+    const step = async (): Promise<void> => {
+      await this.#pause(context.plan.snapshotMs);
+      if (context.goesWrong(context.plan.breakRate)) throw new Error(INJECTED);
+    };
+    return {
+      suspend: async (token) => {
+        this.#checkWhole("suspend");
+        this.isSuspended = true;
+        if (context.goesWrong(context.plan.breakRate)) await new Promise(() => undefined);
+        await step();
+        shelf.set(token, [...this.state]);
+        await step();
+      },
+      resume: async (token) => {
+        const state = shelf.get(token);
+        await step();
+        if (state === undefined) return false;
+        shelf.delete(token);
+        this.state = state;
+        await step();
+        context.note("resume");
+        this.hasResumed = true;
+        return true;
+      },
     };
   }
 
@@ -116,6 +148,7 @@ export class Journal {
 
   #checkWhole(call: string): void {
     if (this.isRestoring) this.#deps.context.fail("states", `${call}() was called during a restore`);
+    if (this.isSuspended) this.#deps.context.fail("states", `${call}() was called after suspend()`);
   }
 
   #pause(maxMs: number): Promise<void> {

@@ -7,6 +7,7 @@ import type { ConfChange, Entry } from "@quorate/proto";
 import { confChangeOfEntry } from "@quorate/raft";
 import { decodeCommand } from "../../commands/command-codec.ts";
 import { applyChange, changeProblem, type Members, newMembers, votersOf } from "../../members.ts";
+import { FOUNDING_TERM } from "../../peers/admission/first-members.ts";
 import type { ReplicaStorage } from "../../ports.ts";
 import type { Context } from "./context.ts";
 import type { Command, Journal } from "./journal.ts";
@@ -100,8 +101,9 @@ export class Ledger {
   }
 
   /** Checks a state that the program may now use, and that must have at least `count` commands. */
-  checkServed(what: string, { state, isRestoring }: Journal, count: number): void {
+  checkServed(what: string, { state, isRestoring, isSuspended }: Journal, count: number): void {
     if (isRestoring) this.#context.fail("reads", `${what} sees a half-restored state`);
+    else if (isSuspended) this.#context.fail("reads", `${what} sees a suspended machine`);
     else if (!this.isPrefix(state)) this.#context.fail("states", `${what} sees a state that the log did not produce`);
     else if (state.length < count) this.#context.fail("reads", `${what} sees ${state.length} of ${count} commands`);
   }
@@ -109,7 +111,9 @@ export class Ledger {
   #commit(id: number, entry: Entry): void {
     const { index, term, data = EMPTY_BYTES } = entry;
     const known = this.#log[index];
-    if (known !== undefined && (known.term !== term || !equalBytes(known.data ?? EMPTY_BYTES, data)))
+    // Each first member writes the URLs from its own options.
+    const mayDiffer = term === FOUNDING_TERM && this.#context.plan.faults.includes("move");
+    if (known !== undefined && (known.term !== term || !(mayDiffer || equalBytes(known.data ?? EMPTY_BYTES, data))))
       this.#context.fail("states", `replica ${id} commits another entry at index ${index}`);
     if (index <= this.committed) return;
     this.#log[index] = entry;

@@ -22,8 +22,10 @@ type Endpoint = {
   readonly id: number;
   readonly loop: EventLoop;
   readonly receiver: Receiver;
-  /** The members that were added as peers, or have made contact. No others can be reached. */
-  readonly peers: Set<bigint>;
+  readonly url: string;
+  /** The URLs of the added peers, and of the other replicas that have made contact. No others can be reached. */
+  readonly peers: Map<bigint, string>;
+  readonly remotes: Map<bigint, string>;
   /** Fails the snapshots that are on their way to this endpoint. */
   readonly incoming: Set<() => void>;
 };
@@ -53,8 +55,9 @@ export class Network {
   }
 
   transport(loop: EventLoop, hasStreams: boolean): OpenTransport {
-    return async ({ id }, receiver) => {
-      const self: Endpoint = { id: Number(id), loop, receiver, peers: new Set(), incoming: new Set() };
+    return async ({ id, url }, receiver) => {
+      const [peers, remotes] = [new Map<bigint, string>(), new Map<bigint, string>()];
+      const self: Endpoint = { id: Number(id), loop, receiver, url, peers, remotes, incoming: new Set() };
       this.#endpoints.set(self.id, self);
       const sendSnapshot = (message: Message, state?: AsyncIterable<Uint8Array>): void =>
         this.#sendSnapshot(self, message, state);
@@ -65,8 +68,11 @@ export class Network {
             else this.#send(self, message);
         },
         ...(hasStreams ? { sendSnapshot } : {}),
-        addPeer: (peer) => void self.peers.add(peer),
-        removePeer: (peer) => void self.peers.delete(peer),
+        addPeer: (peer, at) => void (peers.has(peer) || peers.set(peer, at)),
+        removePeer: (peer) => {
+          peers.delete(peer);
+          remotes.delete(peer);
+        },
         close: async () => this.close(self.id, true),
       };
     };
@@ -118,8 +124,10 @@ export class Network {
   }
 
   #dial(from: Endpoint, to: bigint): Endpoint | undefined {
-    const isReachable = this.#isOpen(from) && from.peers.has(to) && this.#isUp(from.id, Number(to));
-    return isReachable ? this.#endpoints.get(Number(to)) : undefined;
+    const url = from.peers.get(to) ?? from.remotes.get(to);
+    const isReachable = this.#isOpen(from) && url !== undefined && this.#isUp(from.id, Number(to));
+    const endpoint = this.#endpoints.get(Number(to));
+    return isReachable && endpoint?.url === url ? endpoint : undefined;
   }
 
   #carry(from: Endpoint, to: Endpoint, arrive: () => void): void {
@@ -154,7 +162,7 @@ export class Network {
       this.#carry(to, from, () => from.receiver.removed());
       return false;
     }
-    to.peers.add(BigInt(from.id));
+    to.remotes.set(BigInt(from.id), from.url);
     try {
       const count = entriesReadBy(() => to.receiver.process(message));
       if (count > MAX_ENTRIES_READ)

@@ -27,8 +27,12 @@ export const FAULTS = [
   "cutLink",
 ] as const;
 
-export type Call = (typeof CALLS)[number];
-export type Fault = (typeof FAULTS)[number];
+/** These belong to the parts of the library that a program need not use. */
+export const OPTIONAL_CALLS = ["addNonVoter", "promoteMember"] as const;
+export const OPTIONAL_FAULTS = ["move"] as const;
+
+export type Call = (typeof CALLS | typeof OPTIONAL_CALLS)[number];
+export type Fault = (typeof FAULTS | typeof OPTIONAL_FAULTS)[number];
 
 /** A time in milliseconds is the longest that is drawn, and a rate is a probability. */
 export type Plan = {
@@ -74,12 +78,15 @@ export type Plan = {
   /** The late member's operator lists other first members. */
   readonly hasWrongMembers: boolean;
   readonly scarcity: Scarcity;
+  /** How often a replica starts with the option `quickRestart`. */
+  readonly quickRate: number;
 };
 
 export function drawPlan(prng: Prng): Plan {
   const own = prng.fork("scarcity");
   const scarcity = drawScarcity(own);
-  const plan = drawFaults(prng);
+  const parts = prng.fork("parts");
+  const plan = withOptionalParts(drawFaults(prng), parts);
   const { demand, disks } = scarcity;
   const loadOptions = { snapshotEvery: own.pick([100, undefined]), snapshotEveryBytes: 1 << 26, timeoutMs: 7_000 };
   return {
@@ -91,7 +98,22 @@ export function drawPlan(prng: Prng): Plan {
   };
 }
 
-function drawFaults(prng: Prng): Omit<Plan, "scarcity"> {
+function withOptionalParts(plan: Omit<Plan, "scarcity" | "quickRate">, prng: Prng): Omit<Plan, "scarcity"> {
+  if (prng.chance(0.5)) return { ...plan, quickRate: 0 };
+  const times = <T>(kind: T, counts: readonly number[]): T[] => new Array<T>(prng.pick(counts)).fill(kind);
+  const quickRate = prng.pick([0, 0.8, 1, 1]);
+  const calls = prng.chance(0.5) ? OPTIONAL_CALLS.flatMap((call) => times(call, [1, 1, 3])) : [];
+  const stops = quickRate > 0 ? times<Fault>("stop", [1, 2, plan.faults.length]) : [];
+  return {
+    ...plan,
+    quickRate,
+    calls: [...plan.calls, ...calls],
+    faults: [...plan.faults, ...stops, ...times<Fault>("move", [0, 0, 1, 2])],
+    limits: { ...plan.limits, suspendMs: prng.pick([300, 3_000]) },
+  };
+}
+
+function drawFaults(prng: Prng): Omit<Plan, "scarcity" | "quickRate"> {
   const weighted = <T>(kinds: readonly T[]): T[] =>
     kinds.flatMap((kind) => new Array<T>(prng.pick([0, 0, 1, 1, 4])).fill(kind));
   const changesMembers = prng.chance(0.6);

@@ -1,4 +1,5 @@
 /** Checks that a cluster serves again in time: after its faults have ended, and after a planned stop. */
+import { futureVotersOf } from "../../members.ts";
 import type { Callers } from "./callers.ts";
 import type { Fleet, Serving } from "./fleet.ts";
 import type { Site } from "./site.ts";
@@ -52,7 +53,7 @@ function waitingFor({ ledger, sites, serving, leading }: Fleet, { pending }: Cal
   for (const id of ledger.members.urls.keys()) {
     if (!sites.has(Number(id))) continue;
     if (!serving.some((run) => run.id === Number(id) && !run.isStopping)) return `member ${id} does not run`;
-    if (ledger.members.learners.has(id)) return `learner ${id} is not promoted`;
+    if (futureVotersOf(ledger.members).includes(id)) return `learner ${id} is not promoted`;
   }
   // These calls can wait for a member that never starts, and have a timeout.
   const call = pending.find((kind) => kind !== "transferLeadership");
@@ -70,8 +71,10 @@ async function tryCalls(fleet: Fleet, callers: Callers): Promise<string | undefi
       () => true,
       () => false,
     );
+  const mustServe = ({ id }: Serving): boolean =>
+    ledger.voters.includes(id) || ledger.members.nonVoters.has(BigInt(id));
   for (const run of serving)
-    if (ledger.voters.includes(run.id) && !(await unlessExited(fleet, run, use(run))))
+    if (mustServe(run) && !(await unlessExited(fleet, run, use(run))))
       return `a command or a read fails at replica ${run.id}`;
   return undefined;
 }
@@ -101,7 +104,7 @@ export async function checkHandover(fleet: Fleet, callers: Callers): Promise<voi
     .filter(({ id, isStopping }) => voters.includes(id) && !isStopping);
   const hasCurrent = staying.some(({ replica }) => replica?.status()?.applied === committed);
   const isChanging = callers.pending.some((call) => call === "removeMember" || call === "transferLeadership");
-  if (staying.length <= voters.length / 2 || !hasCurrent || isChanging) return;
+  if (staying.length <= voters.length / 2 || !hasCurrent || isChanging || fleet.untoldMoves > 0) return;
   context.note("handover");
   context.conditions = "calm";
   let hasServed = false;

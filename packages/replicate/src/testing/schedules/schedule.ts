@@ -128,6 +128,8 @@ class Schedule {
     switch (fault) {
       case "stop":
         return site.stop();
+      case "move":
+        return this.fleet.move(site);
       case "crash":
         return site.crash();
       case "crashInWrite":

@@ -57,6 +57,8 @@ export type SiteDeps = {
   readonly ledger: Ledger;
   readonly network: Network;
   readonly placeOf: (id: number) => Pick<ReplicaOptions<number>, "members" | "join" | "cluster">;
+  /** Returns the new URLs of the replicas that have moved. */
+  readonly moved: () => Record<number, string>;
   /** Returns the replicas that have not saved which storage this one has. */
   readonly strangers: () => number[];
   /** Called when a replica has started although it has lost data. */
@@ -78,6 +80,7 @@ export class Site {
   /** The option `members`, until the operator has corrected it. */
   wrongMembers: Record<number, string> | undefined;
   readonly #deps: SiteDeps;
+  readonly #shelf = new Map<string, number[]>();
   readonly #hasStates: boolean;
   readonly #speed: number;
   #diskBytes: number;
@@ -120,10 +123,12 @@ export class Site {
     this.disk.capacityBytes = this.#diskBytes;
     this.disk.onFull = (path, missing) => this.#diskIsFull(run, path, missing);
     context.note("start", `${id} with version ${version}`);
+    const { quickRate } = context.plan;
     const options: ReplicaOptions<number, Command> = {
       id,
       ...placeOf(id),
-      ...(wrongMembers && { members: wrongMembers }),
+      members: this.#withMoves(wrongMembers ?? placeOf(id).members),
+      quickRestart: quickRate > 0 && context.prng.chance(quickRate) ? run.journal.quickRestart(this.#shelf) : undefined,
       ...context.plan.options,
       machine: run.journal.machine,
       codec: jsonCodec(),
@@ -139,6 +144,7 @@ export class Site {
     void openReplica(options, this.hostOn(loop))
       .then((replica) => {
         run.replica = replica;
+        this.updateUrls();
         return replica.ended;
       })
       .catch((error: Error): ReplicaEnd => ({ reason: "failed", error }))
@@ -150,6 +156,16 @@ export class Site {
     if (run?.replica === undefined) return;
     run.isStopping = true;
     run.loop.post(() => void run.replica?.stop());
+  }
+
+  /** Tells the running replica where the others are now. */
+  updateUrls(): void {
+    const { run } = this;
+    const urls = this.#deps.moved();
+    if (run === undefined || Object.keys(urls).length === 0) return;
+    const failed = (error: unknown): unknown =>
+      hasCode(error, "Stopped") || this.#deps.context.fail("progress", `setUrls() fails with: ${messageOf(error)}`);
+    run.loop.post(() => void run.replica?.setUrls(this.#deps.moved()).catch(failed));
   }
 
   /** Ends the process, with or without a power cut. It is restarted after a while. */
@@ -171,6 +187,7 @@ export class Site {
     const { context } = this.#deps;
     this.crash();
     this.undamaged ??= this.disk.clone();
+    if (this.#shelf.size > 0 && context.prng.chance(0.3)) this.#shelf.clear();
     const records = peersOn(this.disk);
     do context.note("damaged", `${this.id}: ${damage(this.disk, this.older, context.prng)}`);
     while (context.prng.chance(0.3));
@@ -218,6 +235,11 @@ export class Site {
     };
   }
 
+  #withMoves(members: Readonly<Record<number, string>>): Record<number, string> {
+    const moved = this.#deps.moved();
+    return Object.fromEntries(Object.entries(members).map(([id, url]) => [id, moved[Number(id)] ?? url]));
+  }
+
   #watchedStorage(run: Run): OpenStorage {
     const open = this.storageOn(run.loop);
     return async (owner) => {
@@ -229,7 +251,8 @@ export class Site {
       const watched = this.#deps.ledger.watch(this.id, audited(storage, { ...this.#deps, disk: this.disk }));
       const save: typeof watched.save = (...parts) => {
         run.hasWritten = true;
-        if (run.replica !== undefined) this.undamaged = undefined;
+        // A replica that has resumed has not read the state of its snapshot, which may be damaged.
+        if (run.replica !== undefined && !run.journal.hasResumed) this.undamaged = undefined;
         return watched.save(...parts);
       };
       const savePeerInfo = async (bytes: Uint8Array): Promise<void> => {
@@ -271,6 +294,7 @@ export class Site {
     ledger.checkServed(`the leader task of replica ${this.id}`, run.journal, ledger.countBeforeTerm(task.term));
     await new Promise((aborted) => task.signal.addEventListener("abort", aborted));
     await run.loop.sleep(context.delay(300));
+    if (run.journal.isSuspended) context.fail("reads", `replica ${this.id} suspends its machine under its leader task`);
   }
 
   #ended(end: ReplicaEnd): void {

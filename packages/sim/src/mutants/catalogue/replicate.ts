@@ -1,4 +1,4 @@
-/** Bugs that `quorate/replicate` once had. They run in its own random schedules. */
+/** Bugs that `quorate/replicate` once had, or could have. They run in its own random schedules. */
 import type { Mutant } from "../mutant.ts";
 
 export const REPLICATE_MUTANTS: readonly Mutant[] = [
@@ -104,5 +104,23 @@ export const REPLICATE_MUTANTS: readonly Mutant[] = [
     module: "replicate/dist/storage/state-files.js",
     find: "space?.forState(file) ?? file",
     replace: "file",
+  },
+  {
+    name: "replicate-resume-after-failure",
+    bug: "A replica suspends its machine after a command has failed halfway, and the next start keeps that state.",
+    expects: "states",
+    arena: "replicate",
+    module: "replicate/dist/restart/doubts.js",
+    find: "if (hasFailed)",
+    replace: "if (false)",
+  },
+  {
+    name: "replicate-record-without-ids",
+    bug: "The record of a clean stop lacks the command ids, so the replica applies a retry again.",
+    expects: "states",
+    arena: "replicate",
+    module: "replicate/dist/commands/machine-runner.js",
+    find: "return this.#serialize(async () => undefined);",
+    replace: "this.#ids.clear(); return this.#serialize(async () => undefined);",
   },
 ];

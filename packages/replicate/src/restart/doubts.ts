@@ -1,0 +1,39 @@
+/**
+ * Decides whether a restart may keep the machine's files. Snapshots and the log can always rebuild the state, so any
+ * doubt rules that out. Each function returns its first doubt, or undefined.
+ */
+import { lastRunOf } from "../peers/peer-store.ts";
+import type { Restored } from "../ports.ts";
+import type { StopRecord } from "./stop-record.ts";
+
+/** A replica that has stopped applying commands. */
+export type Stopped = {
+  /** Anything has failed, also after the call of `stop`. The last command may then be half applied. */
+  readonly hasFailed: boolean;
+  readonly wasRestoring: boolean;
+  readonly hasDiverged: boolean;
+  readonly appliedIndex: number;
+};
+
+const DIVERGED = "its state differs from another replica's";
+
+export function doubtAtStop({ hasFailed, wasRestoring, hasDiverged, appliedIndex }: Stopped): string | undefined {
+  if (hasFailed) return "it has failed";
+  if (wasRestoring) return "it was restoring a snapshot";
+  if (hasDiverged) return DIVERGED;
+  return appliedIndex === 0 ? "it has applied nothing" : undefined;
+}
+
+export function doubtAtStart(record: StopRecord, restored: Restored, version: number | undefined): string | undefined {
+  const { index, term } = record;
+  const { storageId, hasDiverged } = lastRunOf(restored);
+  if (record.storageId !== storageId) return "the record of its stop belongs to another storage";
+  if (record.version !== version) return `the machine's version has changed from ${record.version} to ${version}`;
+  if (hasDiverged) return DIVERGED;
+  const { snapshot, entries, hardState } = restored;
+  const start = snapshot?.metadata.index ?? 0;
+  if (start > index) return `its snapshot at index ${start} is newer than the state at index ${index}`;
+  const last = index === start ? snapshot?.metadata : entries[index - start - 1];
+  const isCommitted = last?.term === term && index <= Math.max(hardState.commit, start);
+  return isCommitted ? undefined : `its log lacks the committed entry ${index}, at which it stopped`;
+}

@@ -1,0 +1,176 @@
+/** The cases of `quickRestart` that the random schedules lack, or in which they cannot tell a resume from a rebuild. */
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { statusIn } from "../peers/status.ts";
+import { simulate } from "../simulation/simulate.ts";
+import { Cluster, loggerInto, type Overrides, Shelved, text, textOf } from "../testing/cluster.ts";
+
+async function setUp(shared: Overrides = {}) {
+  const [cluster, shelf, lines] = [new Cluster(shared), new Map<string, string[]>(), [] as string[]];
+  const start = async (id: number, changes: Partial<Shelved> = {}, overrides: Overrides = {}) => {
+    const machine = Object.assign(new Shelved(shelf), changes);
+    await cluster.world.kill(id);
+    await cluster.start(id, { make: () => machine, quickRestart: machine, logger: loggerInto(lines), ...overrides });
+    return machine;
+  };
+  const stop = (id: number) => cluster.world.until(cluster.at(id).stop());
+  for (const id of [1, 2, 3]) await start(id);
+  await cluster.lead(1);
+  await cluster.say(3, "a");
+  return { cluster, shelf, start, stop, log: () => lines.join("\n") };
+}
+
+describe("replicate/quick-restart", () => {
+  it("keeps the state, the results, the outcomes and the members since the snapshot", async () => {
+    const { cluster, start, stop } = await setUp();
+    await cluster.world.until(cluster.at(3).snapshot());
+    await cluster.say(3, "b", { id: "b" });
+    await assert.rejects(cluster.say(3, "no", { id: "no" }));
+    await cluster.world.until(cluster.at(3).removeMember(2));
+    await stop(3);
+    const machine = await start(3);
+    assert.deepEqual([machine.words, machine.restored], [["a", "b"], 0]);
+    assert.equal(await cluster.say(3, "b", { id: "b" }), "a b");
+    await assert.rejects(cluster.say(3, "no", { id: "no" }), { name: "Rejection" });
+    await cluster.lead(3);
+    await stop(1);
+    await start(1, {}, { quickRestart: undefined });
+    assert.equal(await cluster.say(3, "c"), "a b c");
+    await cluster.wait(1_000);
+    for (const id of [1, 3]) assert.deepEqual(cluster.at(id).status()?.diverged, []);
+  });
+
+  const stops: [string, Partial<Shelved>, RegExp][] = [
+    ["throws", { suspend: () => assert.fail("no space") }, /suspending failed: no space/],
+    ["hangs", { suspend: () => new Promise(() => undefined) }, /suspend\(\) took more than 30000 ms/],
+    ["keeps no files", { suspend: () => undefined }, /resume\(\) has returned false/],
+  ];
+  for (const [name, changes, reason] of stops)
+    it(`stops, and then rebuilds, if suspend ${name}`, async () => {
+      const { cluster, start, stop, log } = await setUp();
+      await start(3, changes);
+      await cluster.wordsAt(3);
+      await stop(3);
+      assert.deepEqual(await cluster.ended(3), { reason: "stopped" });
+      assert.equal((await start(3)).hasResumed, false);
+      assert.equal(await cluster.wordsAt(3), "a");
+      assert.match(log(), reason);
+    });
+
+  it("rebuilds for another version, and after a run without the option", async () => {
+    const { cluster, start, stop, log } = await setUp();
+    await stop(3);
+    assert.equal((await start(3, { version: 2 })).hasResumed, false);
+    assert.match(log(), /version has changed from 1 to 2/);
+    await cluster.wordsAt(3);
+    await stop(3);
+    await start(3, { version: 2 }, { quickRestart: undefined });
+    await stop(3);
+    assert.equal((await start(3, { version: 2 })).hasResumed, false);
+  });
+
+  it("rebuilds if a command fails halfway after the call of stop", async () => {
+    const { cluster, start, stop, log } = await setUp();
+    function apply(this: Shelved, command: Uint8Array) {
+      this.words.push(textOf(command));
+      if (this.words.length < 2) return "";
+      void cluster.at(3).stop();
+      throw new Error("halfway");
+    }
+    await start(3, { apply });
+    await cluster.say(1, "b");
+    await cluster.ended(3);
+    await stop(3);
+    await start(3);
+    assert.equal(await cluster.wordsAt(3), "a b");
+    assert.match(log(), /because it has failed/);
+  });
+
+  for (const evidence of ["outcomes", "digests"])
+    for (const isNoticed of [true, false])
+      it(`cures different ${evidence} by a restart, if they are noticed ${isNoticed ? "before" : "after"} a stop`, async () => {
+        const { cluster, start, stop } = await setUp();
+        function digest(this: Shelved) {
+          return this.words.filter((word) => word === "wrong").join();
+        }
+        const restart = (id: number, changes = {}) => start(id, { digest, ...changes }, { digestEvery: 1 });
+        function apply(this: Shelved, command: Uint8Array) {
+          if (textOf(command) !== "no") return Shelved.prototype.apply.call(this, command);
+          this.words.push("wrong");
+          return evidence === "outcomes" ? "" : Shelved.prototype.apply.call(this, command);
+        }
+        for (const id of [1, 2]) await restart(id);
+        const faulty = evidence === "outcomes" ? { apply, digest: () => "" } : { apply };
+        await restart(3, faulty);
+        await cluster.say(3, "b");
+        await cluster.wait(500);
+        if (!isNoticed) cluster.world.filter = (message) => (statusIn(message) ? undefined : message);
+        await cluster.say(3, "no").catch(() => undefined);
+        if (!isNoticed) {
+          await stop(3);
+          assert.equal((await restart(3, faulty)).hasResumed, true);
+          cluster.world.filter = (message) => message;
+        }
+        await cluster.wait(1_000);
+        assert.equal(cluster.at(3).status()?.diverged.length, 2);
+        await stop(3);
+        await restart(3);
+        assert.equal(await cluster.wordsAt(3), "a b");
+      });
+
+  for (const [name, resume] of [
+    ["throws", () => assert.fail("unreadable")],
+    ["returns nothing", () => undefined],
+  ] as const)
+    it(`fails one start if resume ${name}`, async () => {
+      const { cluster, start, stop } = await setUp();
+      await stop(3);
+      await assert.rejects(start(3, { resume }), /unreadable|gives true or false/);
+      assert.equal((await start(3)).hasResumed, false);
+      assert.equal(await cluster.wordsAt(3), "a");
+    });
+
+  it("needs a version, and calls no method of a machine without the option", async () => {
+    const { cluster, shelf, start, stop } = await setUp();
+    await assert.rejects(start(3, { version: undefined }), /needs a state machine with a version/);
+    await start(3, {}, { quickRestart: undefined });
+    await cluster.wordsAt(3);
+    await stop(3);
+    assert.equal(shelf.size, 0);
+  });
+
+  describe("in simulate", () => {
+    const run = (changesFor: (shelf: Map<string, string[]>) => Partial<Shelved>) => {
+      const shelf = new Map<string, string[]>();
+      const machine = () => Object.assign(new Shelved(shelf), changesFor(shelf));
+      return simulate({ seed: 1, commands: 30, machine, quickRestart: (own) => own, command: () => text("a") });
+    };
+
+    it("accepts a correct machine", async () => {
+      assert.ok((await run(() => ({}))).resumes > 0);
+    });
+
+    it("finds a part of the state that suspend forgets", async () => {
+      const forgetful = (shelf: Map<string, string[]>) => ({
+        suspend(this: Shelved, token: string) {
+          shelf.set(token, this.words.slice(1));
+        },
+      });
+      await assert.rejects(run(forgetful), /seed 1: resume\(\) does not give the state/);
+    });
+
+    it("finds a token that is not given up, and files that are not found", async () => {
+      const keeping = (shelf: Map<string, string[]>) => ({
+        resume(this: Shelved, token: string) {
+          this.words = [...shelf.get(token)!];
+          return true;
+        },
+      });
+      await assert.rejects(run(keeping), /accepts a token for the second time/);
+      await assert.rejects(
+        run(() => ({ resume: () => false })),
+        /has not found the files/,
+      );
+    });
+  });
+});
