@@ -1,8 +1,8 @@
 // The state machine: seat reservations in SQLite. Replace the schema and the statements with your own.
-// The file is only a working copy. Each start begins with an empty one, which the library fills from its own storage.
+// The file is only a working copy. A start takes over that of a clean stop, or the library fills an empty one.
 import { createHash } from "node:crypto";
-import { createReadStream, mkdirSync, mkdtempSync } from "node:fs";
-import { rm, writeFile } from "node:fs/promises";
+import { createReadStream, existsSync, mkdirSync, mkdtempSync } from "node:fs";
+import { open as openFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { backup, DatabaseSync } from "node:sqlite";
 import { Rejection } from "quorate/replicate";
@@ -21,9 +21,11 @@ export class Database {
   version = 1;
   #db;
   #files = 0;
+  #parent;
 
   constructor(parent) {
     mkdirSync(parent, { recursive: true });
+    this.#parent = parent;
     this.folder = mkdtempSync(join(parent, "copy-"));
     this.#db = open(this.#newPath());
     this.#db.exec(SCHEMA);
@@ -62,12 +64,29 @@ export class Database {
   }
 
   async restoreStream(chunks) {
-    const [old, path] = [this.#db.location(), this.#newPath()];
+    const path = this.#newPath();
     await writeFile(path, chunks);
-    const restored = open(path);
+    await this.#switchTo(path);
+  }
+
+  async suspend(token) {
+    const path = this.#db.location();
+    // This moves SQLite's own log into the file, and unlike close(), it reports a failure.
+    const [{ busy }] = this.query("PRAGMA wal_checkpoint(TRUNCATE)");
+    if (busy) throw new Error("another connection is using the database");
     this.#db.close();
-    this.#db = restored;
-    await remove(old);
+    await sync(path);
+    await rename(path, join(this.#parent, `${token}.db`));
+  }
+
+  async resume(token) {
+    const [kept, path] = [join(this.#parent, `${token}.db`), this.#newPath()];
+    if (!existsSync(kept)) return false;
+    await rename(kept, path);
+    // Otherwise a power cut could give the file its old name back, after it has changed.
+    await sync(this.#parent);
+    await this.#switchTo(path);
+    return true;
   }
 
   // Equal databases can have different bytes, so this hashes the rows. It blocks while it reads them all.
@@ -79,8 +98,16 @@ export class Database {
   }
 
   async close() {
-    this.#db.close();
+    if (this.#db.isOpen) this.#db.close();
     await rm(this.folder, { recursive: true, force: true });
+  }
+
+  async #switchTo(path) {
+    const [old, next] = [this.#db.location(), open(path)];
+    next.exec("SELECT 1 FROM seats LIMIT 1"); // This throws if the file is empty or cut short.
+    this.#db.close();
+    this.#db = next;
+    await remove(old);
   }
 
   #newPath() {
@@ -93,6 +120,11 @@ function open(path) {
   // A working copy need not survive a crash. In WAL mode, a snapshot's reader does not block the commands.
   db.exec("PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL");
   return db;
+}
+
+async function sync(path) {
+  const file = await openFile(path);
+  await file.sync().finally(() => file.close());
 }
 
 function remove(path) {

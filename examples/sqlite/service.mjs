@@ -11,7 +11,8 @@ import { Database } from "./database.mjs";
 const USAGE = "node service.mjs start ID PORT | join ID PORT | restore ID FILE | inspect ID | recover ID OLD_CLUSTER";
 const [action, idText, argument] = process.argv.slice(2);
 const id = Number(idText);
-const { cluster, members, tlsFiles } = JSON.parse(readFileSync("cluster.json", "utf8"));
+const readCluster = () => JSON.parse(readFileSync("cluster.json", "utf8"));
+const { cluster, members, tlsFiles, allowHttp } = readCluster();
 const stored = (name) => ({ id, cluster: name, storage: replicate.fileStorage(`data/${name}-${id}`) });
 const logger = { debug() {}, info() {}, warn: console.warn, error: console.error };
 const place = { ...stored(cluster), members, logger };
@@ -35,8 +36,10 @@ function api(replica, machine) {
     "GET /seats": () => replica.read().then(() => machine.query("SELECT seat, guest FROM seats ORDER BY seat")),
     "GET /status": () => replica.status(),
     "GET /backup": (_query, response) => replica.read().then(() => pipeline(replica.backup(), response)),
-    "POST /add": ({ member, url }) => replica.addMember(Number(member), url),
+    "POST /add": ({ member, url, voter }) => replica.addMember(Number(member), url, { voter: voter !== "false" }),
+    "POST /promote": ({ member }) => replica.promoteMember(Number(member)),
     "POST /remove": ({ member }) => replica.removeMember(Number(member)),
+    "POST /reload": () => replica.setUrls(readCluster().members),
   };
   return createServer(async (request, response) => {
     try {
@@ -57,13 +60,14 @@ async function serve(machine) {
     ...place,
     join: action === "join",
     machine,
+    quickRestart: machine,
     codec,
-    transport: replicate.httpTransport({ tlsFiles }),
+    transport: replicate.httpTransport({ tlsFiles, allowHttp }),
     digestEvery: 10_000,
     leaderTask: (leader) => expireHolds(machine, leader),
   });
   for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => replica.stop());
-  // This process now has the storage's lock, so any other working copy was left by a crash.
+  // This process now has the storage's lock, so any other working copy is left over.
   const copies = readdirSync(work).map((name) => join(work, name));
   for (const copy of copies) if (copy !== machine.folder) await rm(copy, { recursive: true, force: true });
   const server = api(replica, machine);

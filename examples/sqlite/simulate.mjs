@@ -8,6 +8,7 @@ for (const seed of process.argv.length > 2 ? process.argv.slice(2).map(Number) :
     seed,
     machine: () => new Database(tmpdir()),
     close: (machine) => machine.close(),
+    quickRestart: (machine) => machine,
     codec: jsonCodec(),
     command: (random) => ({
       name: ["hold", "hold", "book", "expire"][random(4)],

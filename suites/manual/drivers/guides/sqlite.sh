@@ -1,6 +1,6 @@
 # Lives through the example's year, and checks the data after each step.
 # Needs: sqlite
-for ports in 7001/2380 7002/12380 7003/22380 7011/2381 7012/12381 7013/22381 7014/32381; do
+for ports in 7001/2380 7002/12380 7003/22380 7013/22381 7014/32381; do
   substitute ":${ports%/*}" ":${ports#*/}"
 done
 for ports in 8001/2379 8002/12379 8003/22379 8004/32379; do
