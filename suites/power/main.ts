@@ -13,7 +13,7 @@ import { enterMountNamespace, whyNoPowerCuts } from "./namespace.ts";
 import { compile } from "./programs.ts";
 import { Round, type Scenario } from "./round.ts";
 import { backup, backupRestore, restoreFrom, snapshotRestore } from "./scenarios/backups.ts";
-import { raftexample, replicate } from "./scenarios/libraries.ts";
+import { quickRestart, raftexample, replicate } from "./scenarios/libraries.ts";
 import {
   compaction,
   defragmentation,
@@ -45,6 +45,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   "auto-tls": autoTls,
   dev,
   replicate,
+  "quick-restart": quickRestart,
   raftexample,
   survivor,
   "large-defragmentation": (round) => defragmentation(round, true),

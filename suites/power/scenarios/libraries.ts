@@ -1,16 +1,25 @@
 /** Power cuts at all three members of raftexample, and of a service on `quorate/replicate` that has the same API. */
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { urlOf } from "@quorate/harness";
 import { freePort, MEMBER_MAIN, request, type Spawned, WriteLoad, type Writer } from "@quorate/testkit";
 import type { Disk } from "../disk.ts";
-import type { Round } from "../round.ts";
+import type { Condition, Round } from "../round.ts";
 
 const WRITES = 60;
 /** So a round has a first start, appends, and several snapshots. */
 const SNAPSHOT_COUNT = 15;
 
 type Place = { readonly id: number; readonly disk: Disk; readonly port: number; readonly peerUrl: string };
+
+/** It arms the trap, and returns the condition for its end. It may replace an element of `processes`. */
+type Procedure = (service: {
+  readonly load: { readonly acknowledged: number };
+  readonly places: readonly Place[];
+  readonly processes: Spawned[];
+  readonly start: (place: Place) => Spawned;
+}) => Promise<Condition>;
 
 export function raftexample(round: Round): Promise<void> {
   return cutService(round, MEMBER_MAIN);
@@ -20,7 +29,25 @@ export function replicate(round: Round): Promise<void> {
   return cutService(round, join(import.meta.dirname, "replica-main.js"));
 }
 
-async function cutService(round: Round, main: string): Promise<void> {
+/** One replica stops cleanly and starts again under writes, and keeps the file of its machine. */
+export function quickRestart(round: Round): Promise<void> {
+  return cutService(round, join(import.meta.dirname, "replica-main.js"), async ({ load, places, processes, start }) => {
+    const place = places[0]!;
+    await round.until("the cluster has accepted writes", () => load.acknowledged >= SNAPSHOT_COUNT / 2, processes);
+    await round.until("the replica has applied one", async () => !(await writerAt(place).put("probe", 0)), processes);
+    round.arm(place.disk.path);
+    const [first] = processes;
+    first!.child.kill("SIGTERM");
+    return () => {
+      if (processes[0] === first && first!.child.exitCode === 0) processes[0] = start(place);
+      const log = readFileSync(join(round.folder, "member-1.log"), "utf8");
+      assert.doesNotMatch(log, /rebuilds/);
+      return /resumed the state.*start snapshot/s.test(log);
+    };
+  });
+}
+
+async function cutService(round: Round, main: string, procedure?: Procedure): Promise<void> {
   const places: Place[] = [];
   for (const id of [1, 2, 3])
     places.push({ id, disk: await round.newDisk(), port: await freePort(), peerUrl: urlOf(await freePort()) });
@@ -30,8 +57,10 @@ async function cutService(round: Round, main: string): Promise<void> {
   const disks = places.map(({ disk }) => disk);
   const load = new WriteLoad({ writers: places.map(writerAt), pauseMs: 20, readAll });
   round.onClose(() => load.stop());
-  round.arm(round.prng.pick(disks).path);
-  await round.cut(disks, places.map(start), () => load.acknowledged >= WRITES);
+  if (procedure === undefined) round.arm(round.prng.pick(disks).path);
+  const started = places.map(start);
+  const isDone = await procedure?.({ load, places, processes: started, start });
+  await round.cut(disks, started, isDone ?? (() => load.acknowledged >= WRITES));
   await load.stop();
   // Any two members must have every write, so the third returns later.
   for (const group of [places.slice(0, 2), places.slice(2)]) {

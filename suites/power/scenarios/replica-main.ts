@@ -3,26 +3,19 @@ import { createServer, type IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import { parseArgs } from "node:util";
 import { fileStorage, httpTransport, jsonCodec, startReplica } from "@quorate/replicate";
-
-type Pair = [key: string, value: string];
+import { FileMachine, type Pair } from "./file-machine.ts";
 
 const flag = { type: "string", default: "" } as const;
 const { values } = parseArgs({
   options: { id: flag, port: flag, cluster: flag, "data-dir": flag, "snapshot-count": flag },
 });
 
-let store = new Map<string, string>();
+const machine = new FileMachine(`${values["data-dir"]}-work`);
 const replica = await startReplica({
   id: Number(values.id),
   members: Object.fromEntries(values.cluster.split(",").map((url, i) => [i + 1, url])),
-  machine: {
-    version: 1,
-    apply: ([key, value]: Pair) => store.set(key, value).size,
-    snapshot: () => Buffer.from(JSON.stringify([...store])),
-    restore(bytes: Uint8Array) {
-      store = new Map(JSON.parse(Buffer.from(bytes).toString()) as Pair[]);
-    },
-  },
+  machine,
+  quickRestart: machine,
   codec: jsonCodec<Pair>(),
   storage: fileStorage(values["data-dir"]),
   transport: httpTransport(),
@@ -39,7 +32,8 @@ async function handle(request: IncomingMessage): Promise<[status: number, body?:
     return [204];
   }
   await replica.read();
-  return [store.has(key) ? 200 : 404, store.get(key)];
+  const value = machine.get(key);
+  return [value === undefined ? 404 : 200, value];
 }
 
 createServer((request, response) => {
@@ -49,5 +43,7 @@ createServer((request, response) => {
   );
 }).listen(Number(values.port), "127.0.0.1");
 
-console.error("the replica has ended:", await replica.ended);
-process.exit(1);
+process.once("SIGTERM", () => void replica.stop());
+const end = await replica.ended;
+console.error("the replica has ended:", end);
+process.exit(end.reason === "stopped" ? 0 : 1);
