@@ -69,5 +69,11 @@ export const BENCHMARKS: Catalogue = {
       takes: "5 min",
       run: ["etcd/replicas-main.js"],
     },
+    restart: {
+      does: "restarts a replica with 1 GB in SQLite; fails if its stop takes 5 s, or its start 2 s",
+      needs: "Node 24",
+      takes: "1 min",
+      run: ["restart-main.js"],
+    },
   },
 };
