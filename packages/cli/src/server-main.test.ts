@@ -4,7 +4,8 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { createConfigHost, readConfig } from "@quorate/server";
-import { fixturePath, tempFolder } from "@quorate/testkit";
+import { fixturePath, freePort, tempFolder } from "@quorate/testkit";
+import { Ctl, skipWithoutTerminal } from "./testing/node-ctl.ts";
 
 const BIN = join(import.meta.dirname, "../../../bin/quorate");
 const PACKAGE = join(import.meta.dirname, "../package.json");
@@ -35,6 +36,15 @@ describe("cli/server-main", { concurrency: 2 }, () => {
     assert.deepEqual([outcome.code, outcome.err], [0, ""]);
     assert.equal(outcome.out.split("\n")[0], "etcd Version: 3.5.30");
     assert.match(outcome.out, new RegExp(`\\(Quorate ${version.replaceAll(".", "\\.")}\\)`));
+  });
+
+  it("says in a plain line that it starts a member, only on a terminal", { skip: skipWithoutTerminal() }, async () => {
+    // A file is no data directory, so the member exits.
+    const env = { ETCD_DATA_DIR: PACKAGE, ETCD_LISTEN_PEER_URLS: `http://127.0.0.1:${await freePort()}` };
+    const ctl = new Ctl(env);
+    assert.match((await ctl.onTerminal().ended).out, /^Starting one member.*quorate --help.*quorate dev.*\r\n\{/);
+    assert.match((await ctl.onTerminal("--name=m1").ended).out, /^\{/);
+    assert.match((await ctl.run()).err, /^\{/);
   });
 
   it("prints the usage on standard output", () => {

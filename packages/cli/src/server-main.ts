@@ -18,6 +18,8 @@ import { exitOnSignals, failOnUncaught, type ProcessHost, runToEnd } from "./nod
 
 const EXIT_FAILED = 1;
 const CALLER = "server/server-main.ts";
+const WITHOUT_ARGUMENTS =
+  "Starting one member, as etcd does. `quorate --help` lists the commands, and `quorate dev` runs a cluster to try.";
 
 async function main(): Promise<void> {
   const reading = readConfig(process.argv.slice(2), process.env, createConfigHost(VERSION));
@@ -32,6 +34,7 @@ async function main(): Promise<void> {
     else logRefusal(reading.message);
     return;
   }
+  if (process.argv.length === 2 && process.stderr.isTTY) process.stderr.write(`${WITHOUT_ARGUMENTS}\n`);
   const { config, warnings, startLine } = reading;
   let log: NodeLog;
   try {
