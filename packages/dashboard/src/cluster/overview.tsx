@@ -3,6 +3,7 @@ import { idToHex } from "@quorate/base";
 import { type DescribeUser, diagnose, observationsOf, withLargestUsers } from "@quorate/diagnosis";
 import type { ClusterReport, ReportedMember } from "@quorate/proto";
 import type { ComponentChildren } from "preact";
+import { escapeText } from "../ui/bytes.ts";
 import { Members } from "./members.tsx";
 import { Problems } from "./problems.tsx";
 import { Summary } from "./summary.tsx";
@@ -27,7 +28,13 @@ export function Overview({ report, isStale = false, describeUser, actionsOf }: O
   );
 }
 
-export function subtitleOf({ header, clusterVersion }: ClusterReport): string {
-  const version = clusterVersion === "" ? "" : `, etcd cluster version ${clusterVersion}`;
-  return `ID ${idToHex(header?.clusterId ?? 0n)}${version}`;
+export function subtitleOf({ header, clusterVersion, members }: ClusterReport): string {
+  const releases = [...new Set(members.flatMap(({ report }) => report?.quorateVersion || []))].sort().join(" and ");
+  const parts = [
+    releases && `Quorate ${releases}`,
+    // The cluster's version always ends in 0, unlike the members' versions in the table.
+    clusterVersion && `etcd API ${clusterVersion.replace(/\.0$/, "")}`,
+    `ID ${idToHex(header?.clusterId ?? 0n)}`,
+  ];
+  return escapeText(parts.filter(Boolean).join(", "));
 }

@@ -71,6 +71,7 @@ describeInBrowser("dashboard/cluster/process-cluster", { flags: ["--auto-defrag=
     assert.deepEqual({ lines: Math.round(lines), overflow }, { lines: 1, overflow: 0 });
     const versions = (await row.locator("[data-title=Version]").textContent()) ?? "";
     assert.match(versions, /^Quorate \d+\.\d+\.\S+etcd API 3\./);
+    await page.getByText(/^Quorate \d+\.\d+\.\d+, etcd API 3\.\d, ID \w+$/).waitFor();
   });
 
   it("moves the leader from a follower's page, but only after a confirmation", async (t) => {

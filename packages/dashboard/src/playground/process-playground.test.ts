@@ -55,6 +55,12 @@ function coveredByToken(page: Page): Promise<string[]> {
 }
 
 describeInBrowser("dashboard/playground", { size: 1 }, (lab) => {
+  it("shows the text of a step on a phone's first screen", async (t) => {
+    const page = await lab.open(t, "#/playground/tour?step=14", { context: { viewport: { width: 375, height: 667 } } });
+    await page.locator(".pg-step-what").waitFor();
+    assert.deepEqual(await offScreen(page.locator(".pg-header, .pg-steps, .pg-step h2, .pg-step-what")), []);
+  });
+
   it("elects a leader, replicates, and replaces the entry of an isolated leader, message by message", async (t) => {
     const page = await lab.open(t, "#/playground");
     await button(page, "Run").waitFor();
