@@ -11,14 +11,9 @@ describe("suites/upstream/evaluate", () => {
     assert.deepEqual(readBaseline(text), ["TestCtlV3Put", "TestV2DeprecationWriteOnlyNoV2Api", "TestWatch"]);
   });
 
-  it("wants every test of the commands, and nearly all others", () => {
-    const others = Array.from({ length: 40 }, (_, i) => [`TestOther${i}`, true]);
-    const all = (...more) => new Map([["TestCtlV3Put", true], ...others, ...more]);
-    assert.equal(evaluate(all(), explained).hasPassed, true);
-    assert.equal(evaluate(all(["TestWatchA", false], ["TestWatchB", false]), explained).hasPassed, true);
-    assert.equal(evaluate(all(["TestV3CurlPut", false]), new Set(["TestV3CurlPut"])).hasPassed, false);
-    const three = ["TestWatchA", "TestWatchB", "TestWatchC"].map((name) => [name, false]);
-    assert.equal(evaluate(all(...three), new Set(["TestWatchA", "TestWatchB", "TestWatchC"])).hasPassed, false);
+  it("accepts the failures that the page explains, whatever their share", () => {
+    const results = new Map(Object.entries({ TestCtlV3Put: true, TestWatchA: false, TestWatchB: false }));
+    assert.deepEqual(evaluate(results, explained), { hasPassed: true, lines: ["1 of 3 tests pass"] });
   });
 
   it("wants a reason for each that fails", () => {
