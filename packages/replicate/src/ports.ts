@@ -97,7 +97,10 @@ export type Restored = {
  */
 export type OpenTransport = (self: Identity, receiver: Receiver) => Promise<ReplicaTransport>;
 
-/** Sends messages to the other replicas. It may lose messages, but must not change or duplicate them. */
+/**
+ * Sends messages to the other replicas. It may lose messages, but must not change or duplicate them. If it reorders
+ * them, concurrent commands may be applied in another order than that of their calls.
+ */
 export type ReplicaTransport = {
   /** Sends or drops each message without blocking. Use `encodeMessage` from `quorate/raft` to serialize a message. */
   readonly send: (messages: readonly Message[]) => void;

@@ -41,7 +41,7 @@ export type Leader = {
   readonly term: number;
   readonly isSelf: boolean;
   readonly receipt: Receipt | undefined;
-  /** The round trips that every command needs. */
+  /** The round trips and the disk sync that every command needs. */
   readonly distanceMs: number;
 };
 

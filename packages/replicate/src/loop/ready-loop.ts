@@ -32,6 +32,7 @@ import type { Host } from "../ports.ts";
 import { Snapshots, type SnapshotsDeps } from "../snapshots/snapshots.ts";
 import { TransferPauses } from "../snapshots/transfer-pauses.ts";
 import { ApplyQueue } from "./apply-queue.ts";
+import { DiskLatency } from "./disk-latency.ts";
 import { Publisher, type PublisherDeps } from "./publisher.ts";
 import { ELECTION_TICKS } from "./start-raft.ts";
 
@@ -78,6 +79,7 @@ export type StartPoint = {
 
 export class ReadyLoop {
   readonly snapshots: Snapshots;
+  readonly diskLatency: DiskLatency;
   readonly #deps: ReadyLoopDeps;
   readonly #appends: AppendLine;
   readonly #publisher: Publisher;
@@ -94,6 +96,7 @@ export class ReadyLoop {
   constructor(deps: ReadyLoopDeps, start: StartPoint, host: Pick<Host, "now" | "nextTurn" | "limits">) {
     this.#deps = deps;
     this.#forwardBytes = host.limits.forwardBytes;
+    this.diskLatency = new DiskLatency(host.now);
     this.#publisher = new Publisher(deps, start);
     this.snapshots = new Snapshots(deps, start, {
       applied: () => (this.#stopped || this.#applies.isRestoring ? undefined : this.#publisher),
@@ -235,7 +238,10 @@ export class ReadyLoop {
   #append(append: Append): void {
     if (append.snapshot !== undefined) this.snapshots.received(append.snapshot.metadata.index);
     this.#backlog.add(append);
-    this.#unsavedBytes += payloadsSize(append.entries);
+    const bytes = payloadsSize(append.entries);
+    const isAlone = this.#unsavedBytes === 0 && this.unapplied <= 0 && append.snapshot === undefined;
+    if (isAlone && bytes > 0 && bytes <= this.#forwardBytes) this.diskLatency.begin(append);
+    this.#unsavedBytes += bytes;
     this.#appends.add(append);
     this.#trace("wal.save", append.entries);
   }
@@ -245,6 +251,7 @@ export class ReadyLoop {
     if (this.#stopped) return;
     const { snapshot, entries, responses } = append;
     this.#backlog.remove(append);
+    this.diskLatency.end(append);
     this.#unsavedBytes -= payloadsSize(entries);
     this.#deps.log.save({ ...append, snapshot: snapshot && { ...snapshot, data: undefined } });
     if (snapshot !== undefined) {

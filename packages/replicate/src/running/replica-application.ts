@@ -255,12 +255,12 @@ export class ReplicaApplication<Result, Command> implements Application<ReadyLoo
     const status = this.#member().status();
     if (status === undefined || status.lead === NONE) return this.proposals.follow(undefined);
     const { id, lead, hardState } = status;
-    const { peers } = this.#member();
+    const { peers, loop } = this.#member();
     this.proposals.follow({
       term: hardState.term,
       isSelf: lead === id,
       receipt: peers.statusOf(lead)?.receipt,
-      distanceMs: peers.distances.commitMs(lead),
+      distanceMs: peers.distances.commitMs(lead) + loop.diskLatency.ms,
     });
   }
 

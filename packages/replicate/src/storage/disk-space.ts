@@ -39,7 +39,7 @@ export type WithSpace = {
 };
 
 export function withSpace(storage: ReplicaStorage): Partial<WithSpace> {
-  return storage as Partial<WithSpace>;
+  return "space" in storage && storage.space instanceof DiskSpace ? (storage as Partial<WithSpace>) : {};
 }
 
 export class DiskSpace {
