@@ -1,7 +1,7 @@
 # All alerts for Quorate; add this file to `rule_files`. Scrape every member, and the address that `quorate backup run`
 # gets in --listen-metrics. Voters belong to one cluster if they agree in the labels cluster, namespace and job.
 # A rule on one of etcd's metrics also requires one of Quorate's, so that it ignores Kubernetes' own etcd.
-# docs/guides/deploy.md has a configuration, and docs/reference/monitoring.md says what to do about each alert.
+# docs/guides/deploy.md has a configuration, and docs/reference/alerts.md says what to do about each alert.
 groups:
   # The chart replaces this group, because it knows how many pods there should be.
   - name: quorate-targets
