@@ -31,8 +31,8 @@ export interface Waiting {
 
 /** The budget of a connection's client, which all connections from its address share. */
 export type ClientBudget = {
-  /** Whether the client may have more unread responses. */
-  readonly admitsMore: () => boolean;
+  /** Whether this connection, which has `unreadBytes` of unread responses, may have more. */
+  readonly admitsMore: (unreadBytes: number) => boolean;
   readonly addUnread: (bytes: number) => void;
 };
 
@@ -171,7 +171,8 @@ export class Workload {
   }
 
   get #isBackedUp(): boolean {
-    return this.#responseBytes * 2 > this.#maxAnswerBytes || this.#options.budget?.admitsMore() === false;
+    const bytes = this.#responseBytes;
+    return bytes * 2 > this.#maxAnswerBytes || this.#options.budget?.admitsMore(bytes) === false;
   }
 
   get #hasCapacity(): boolean {

@@ -109,6 +109,26 @@ describe("api/client memory", () => {
     withSeed("client-memory", ({ seed }) => fc.assert(property, { seed, numRuns: 50 }));
   });
 
+  it("admits other clients of an address whose watches are stalled", async (t) => {
+    const lab = new UsersLab(t);
+    const memory = Object.assign(lab.server, { clientMemory: newMemory() }).clientMemory;
+    memory.update({ heap: { limitBytes: 1e9, dataBytes: 0 }, process: { limitBytes: 8e6, dataBytes: 0 } });
+    const keys = Array.from({ length: 8 }, (_, i) => Uint8Array.of(i + 1));
+    const create = (key) => ({ requestUnion: { kind: "createRequest", value: newWatchCreateRequest({ key }) } });
+    for (const key of keys) {
+      const watch = lab.send(WatchService.watch, create(key));
+      await watch.until(1);
+      watch.pause();
+    }
+    for (let i = 0; i < 200; i++) {
+      await lab.ok(KVService.put, newPutRequest({ key: keys[i % keys.length], value: new Uint8Array(30_000) }));
+      lab.services.afterStep();
+    }
+    assert.equal(memory.shortage, 0);
+    assert.ok(memory.open(at(""), "connections"));
+    assert.equal((await lab.send(WatchService.watch, create(keys[0])).until(1))[0]?.canceled, false);
+  });
+
   it("stops queueing events for a large holder that does not read, and delivers them all later", async (t) => {
     const lab = new UsersLab(t);
     const memory = Object.assign(lab.server, { clientMemory: newMemory() }).clientMemory;

@@ -7,6 +7,9 @@
  * stop before the end of the reserve, and smaller holders can always go on. These are the dynamic thresholds that
  * switches use for their buffers (Choudhury and Hahne, 1998).
  *
+ * Unread responses can wait at no loss, and an honest client has many of them in a burst. So they are held back well
+ * below the budget, where nothing else of their holder is refused yet.
+ *
  * Nothing that is open is ever closed here.
  */
 import { type ClientCosts, HELD_KINDS, type HeldKind } from "./costs.ts";
@@ -36,12 +39,19 @@ const PROCESS_PER_HEAP_BYTE = 2;
  * still renew its leases, and an operator on the same machine can still connect.
  */
 const MINOR_PART = { connections: 1 / 10, others: 1 / 32 };
+/**
+ * Unread responses stop at these shares of the memory that everything else leaves free. Queued events stop first,
+ * because their watches can catch up from the store, whereas a caller waits for each response.
+ */
+const UNREAD_SHARE = { queuedEvents: 0.2, responses: 0.4 };
 /** The budget counts as nearly used from the first of these parts, until its use falls below the second. */
 const NEAR = { from: 0.7, until: 0.6 };
 
 class Holder {
   readonly name: HolderName;
   readonly bytes: Bytes = { heap: 0, process: 0 };
+  /** The part of `bytes` that is of the kind "events". */
+  readonly unread: Bytes = { heap: 0, process: 0 };
   readonly counts: Record<HeldKind, number> = noneOfEach();
   readonly processBytes: Record<HeldKind, number> = noneOfEach();
 
@@ -54,6 +64,10 @@ class Holder {
 export interface Holding {
   /** Whether the holder may have more of this kind. */
   admits(kind: HeldKind): boolean;
+  /** Whether a watch stream that its client does not read may queue more events. */
+  admitsQueuedEvents(): boolean;
+  /** Whether a connection that has `unreadBytes` of unread responses may get a further large one. */
+  admitsResponse(unreadBytes: number): boolean;
   /** How many things of this kind the holder has, in all its connections and calls. */
   countOf(kind: HeldKind): number;
   /** Adds things of a kind, or removes them if the numbers are negative. The bytes come on top of their usual cost. */
@@ -137,6 +151,8 @@ export class ClientMemory {
 
   readonly #ledger: Ledger = {
     admits: (holder, kind) => this.#admits(holder, kind),
+    admitsQueuedEvents: (holder) => LIMITS.every((limit) => this.#unreadLeft(holder, "queuedEvents", limit) > 0),
+    admitsResponse: (holder, unreadBytes) => this.#admitsResponse(holder, unreadBytes),
     heapBytesOf: (kind) => this.costs.heap[kind],
     book: (holder, kind, { count, heap, process }) => {
       holder.counts[kind] += count;
@@ -146,6 +162,8 @@ export class ClientMemory {
       this.#held.heap += heap;
       this.#held.process += process;
       if (kind !== "events") return;
+      holder.unread.heap += heap;
+      holder.unread.process += process;
       this.#unread.heap += heap;
       this.#unread.process += process;
     },
@@ -160,8 +178,27 @@ export class ClientMemory {
     return this.#fits(holder, kind, "heap") && this.#fits(holder, kind, "process");
   }
 
+  /**
+   * A holder that has read everything always gets a response, whatever the others leave unread. A connection takes at
+   * most half of what its holder has left, so that a stalled one leaves capacity for the others.
+   */
+  #admitsResponse(holder: Holder, unreadBytes: number): boolean {
+    return holder.unread.process === 0 || unreadBytes < this.#unreadLeft(holder, "responses", "process");
+  }
+
+  /** How many more unread bytes the holder may have. As in the reserve, a large holder leaves a part to the others. */
+  #unreadLeft({ unread }: Holder, use: keyof typeof UNREAD_SHARE, limit: Limit): number {
+    const allUnread = this.#unread[limit];
+    return UNREAD_SHARE[use] * (this.#free(limit) + allUnread) - allUnread - RESERVE * unread[limit];
+  }
+
+  /** What is left of the budget and the reserve together. */
+  #free(limit: Limit): number {
+    return (1 + RESERVE) * this.#budget[limit] - this.#held[limit];
+  }
+
   #fits({ bytes, processBytes }: Holder, kind: HeldKind, limit: Limit): boolean {
-    const free = (1 + RESERVE) * this.#budget[limit] - this.#held[limit];
+    const free = this.#free(limit);
     // Unread responses grow without being admitted, so they can pass the reserve. They must not lock out clients that
     // read theirs.
     const left = processBytes.events > 0 ? free : Math.max(free, (free + this.#unread[limit]) / 2);
@@ -176,6 +213,8 @@ type Amount = Bytes & { count: number };
 /** What a holding needs of its `ClientMemory`. */
 type Ledger = {
   admits(holder: Holder, kind: HeldKind): boolean;
+  admitsQueuedEvents(holder: Holder): boolean;
+  admitsResponse(holder: Holder, unreadBytes: number): boolean;
   heapBytesOf(kind: HeldKind): number;
   book(holder: Holder, kind: HeldKind, amount: Readonly<Amount>): void;
   forgetIfEmpty(holder: Holder): void;
@@ -195,6 +234,14 @@ class OpenHolding implements Holding {
 
   admits(kind: HeldKind): boolean {
     return this.#holder === undefined || this.#ledger.admits(this.#holder, kind);
+  }
+
+  admitsQueuedEvents(): boolean {
+    return this.#holder === undefined || this.#ledger.admitsQueuedEvents(this.#holder);
+  }
+
+  admitsResponse(unreadBytes: number): boolean {
+    return this.#holder === undefined || this.#ledger.admitsResponse(this.#holder, unreadBytes);
   }
 
   countOf(kind: HeldKind): number {

@@ -1,6 +1,6 @@
 /**
  * Counts the watches of one stream in the budget of its client, and also the events that queue up while the client does
- * not read. If the client holds too much, that queue takes no more. Its watches then catch up from the store later.
+ * not read. If too much is unread, that queue takes no more. Its watches then catch up from the store later.
  */
 import type { EventBatch, WatchStream } from "@quorate/mvcc";
 import type { Holding } from "./client-memory.ts";
@@ -36,6 +36,7 @@ export class HeldWatches {
     }
     if (!isBlocked && stream.onQueued === undefined) return;
     stream.onQueued = isBlocked ? (stream.onQueued ?? ((batch) => this.#queued(holding, batch))) : undefined;
+    stream.isFrozen = isBlocked ? (stream.isFrozen ?? (() => !holding.admitsQueuedEvents())) : undefined;
     const [events, bytes] = isBlocked ? [stream.queued, Math.min(this.#eventBytes, stream.queuedBytes)] : [0, 0];
     this.#addEvents(holding, events - this.#events, bytes - this.#eventBytes);
   }
@@ -51,6 +52,5 @@ export class HeldWatches {
     this.#eventBytes += bytes;
     // The events are in memory twice: as rows, and encoded for the response.
     holding.add("events", count, 0, 2 * bytes);
-    this.#stream.isFrozen = this.#stream.onQueued !== undefined && !holding.admits("events");
   }
 }

@@ -35,7 +35,10 @@ export function heldConnections(
     budgetOf(socket) {
       const holding = holdings.get(keyOf(socket));
       if (holding === undefined) return undefined;
-      return { admitsMore: () => holding.admits("events"), addUnread: (bytes) => holding.add("events", 0, 0, bytes) };
+      return {
+        admitsMore: (unreadBytes) => holding.admitsResponse(unreadBytes),
+        addUnread: (bytes) => holding.add("events", 0, 0, bytes),
+      };
     },
   };
 }

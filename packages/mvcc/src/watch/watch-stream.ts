@@ -117,8 +117,8 @@ export class WatchStream implements WatcherQueue {
   starved = false;
   /** Called when a response with events has been queued. */
   onQueued: ((batch: EventBatch) => void) | undefined = undefined;
-  /** While the server sets this flag, the queue counts as full of events. */
-  isFrozen = false;
+  /** While this returns true, the queue counts as full of events. */
+  isFrozen: (() => boolean) | undefined = undefined;
   readonly #store: WatchedStore;
   readonly #options: WatchStreamOptions;
   readonly #watchers: Map<number, Watcher> = new Map<number, Watcher>();
@@ -166,14 +166,14 @@ export class WatchStream implements WatcherQueue {
   get hasRoom(): boolean {
     const { maxQueuedEvents, maxQueuedBytes } = this.#options;
     const most = BASE_QUEUED_EVENTS + QUEUED_EVENTS_PER_WATCHER * this.#watchers.size;
-    return !this.isFrozen && this.#queuedEvents < Math.min(maxQueuedEvents, most) && this.#queuedBytes < maxQueuedBytes;
+    return !this.isFrozen?.() && this.#queuedEvents < Math.min(maxQueuedEvents, most) && this.#queuedBytes < maxQueuedBytes;
   }
 
   /** True if the queue has space for another response to a watcher that is catching up on past events. */
   get hasRoomForHistory(): boolean {
     const { maxQueuedEvents, maxQueuedBytes } = this.#options;
     return (
-      !this.isFrozen &&
+      !this.isFrozen?.() &&
       this.#queuedEvents < Math.min(maxQueuedEvents, MAX_HISTORY_EVENTS) &&
       this.#queuedBytes < Math.min(maxQueuedBytes, MAX_HISTORY_BYTES)
     );

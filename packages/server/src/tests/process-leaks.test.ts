@@ -67,7 +67,7 @@ describe("server/process: a client that leaks", { skip: skipWithoutLinux("127.0.
   });
 
   it("is refused soon if it leaves large responses unread on many connections", async (t) => {
-    const flags = [`--memory-limit-bytes=${300 * 2 ** 20}`];
+    const flags = [`--memory-limit-bytes=${160 * 2 ** 20}`];
     const member = await (await LabCluster.startFor(t, { mode: "spawned", size: 1, flags })).leader();
     await member.client.ok(KVService.put, put(`${LEAK_PREFIX}large`, "v".repeat(1_000_000)));
     const leak = new Leak(member.place.clientPort);

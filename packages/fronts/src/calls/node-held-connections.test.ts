@@ -1,0 +1,71 @@
+/** The connections of one address share a budget for unread responses. */
+import assert from "node:assert/strict";
+import { describe, it, type TestContext } from "node:test";
+import { ClientMemory, MEMBER_COSTS } from "@quorate/api";
+import { bytesMethod, GrpcClient, GrpcServer, Router, StatusCode } from "@quorate/grpc";
+import { KVService } from "@quorate/proto";
+import { until } from "@quorate/testkit";
+import { heldConnections } from "./node-held-connections.ts";
+
+const HOST = "127.0.0.1";
+const READ = bytesMethod(KVService.range.path, KVService.range);
+const RESPONSE = new Uint8Array(500_000);
+const BUDGET = 8_000_000;
+const SMALL_WINDOWS = { streamWindowBytes: 65_535, maxWindowBytes: 65_535 };
+const ignore = (): void => {};
+
+async function startServer(t: TestContext) {
+  const memory = new ClientMemory(MEMBER_COSTS, { info: ignore, warn: ignore });
+  // The data takes all memory, which leaves clients their minimum of 8%.
+  const limitBytes = BUDGET / 0.08;
+  memory.update({ heap: { limitBytes: 1e10, dataBytes: 0 }, process: { limitBytes, dataBytes: limitBytes } });
+  /** For each request in order, whether its first attempt was deferred. */
+  const deferred: boolean[] = [];
+  const served = { count: 0 };
+  const router = new Router().handle(READ, (_, call) => {
+    const read = (): void => {
+      if (call.defersRead(RESPONSE.length, read)) return;
+      served.count++;
+      call.respond(RESPONSE);
+    };
+    read();
+    deferred.push(!call.isFinished);
+  });
+  // Without ticks, a deferred read continues only if it is woken.
+  const server = new GrpcServer({ router, tickMs: 1e9, ...heldConnections(memory, false) });
+  const { port } = await server.listen(0, HOST);
+  t.after(() => server.close(0));
+  const connect = (): GrpcClient => {
+    const client = new GrpcClient({ host: HOST, port, limits: SMALL_WINDOWS });
+    t.after(() => client.close());
+    return client;
+  };
+  /** Starts a read, and leaves its response unread. The result reads it, and resolves to the status code. */
+  const begin = async (client: GrpcClient): Promise<() => Promise<number>> => {
+    const count = deferred.length;
+    let code: number | undefined;
+    const call = client.stream(READ, {}, { onMessage: ignore, onStatus: (status) => (code = status.code) });
+    call.pause();
+    call.send(new Uint8Array());
+    await until(() => deferred.length > count || code !== undefined, "the request has arrived");
+    assert.equal(code, undefined, `request ${count} is accepted`);
+    return async () => {
+      call.resume();
+      await until(() => code !== undefined, `response ${count} has arrived`);
+      return code ?? StatusCode.Unknown;
+    };
+  };
+  return { memory, deferred, served, connect, begin };
+}
+
+describe("fronts/held connections", () => {
+  it("serves the other connections of an address while one reads nothing", async (t) => {
+    const { deferred, connect, begin } = await startServer(t);
+    const [stalled, other] = [connect(), connect()];
+    for (let i = 0; i < 40; i++) await begin(stalled);
+    assert.equal(deferred.at(-1), true);
+    const finish = await begin(other);
+    assert.equal(deferred.at(-1), false);
+    assert.equal(await finish(), StatusCode.OK);
+  });
+});
