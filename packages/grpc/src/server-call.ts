@@ -128,6 +128,12 @@ export class ServerCall<Req = unknown, Res = unknown>
     return true;
   }
 
+  override writeBytes(bytes: Uint8Array): boolean {
+    const hasCapacity = super.writeBytes(bytes);
+    if (hasCapacity) this.#onMessagesSent();
+    return hasCapacity;
+  }
+
   /** @deprecated Use `defersRead`. */
   waitsForRoom(byteLength: number, again: () => void): boolean {
     return this.defersRead(byteLength, again);
@@ -187,6 +193,7 @@ export class ServerCall<Req = unknown, Res = unknown>
     if (this.finished) return;
     this.#inbox?.block(false);
     this.holding?.setUnread(0);
+    if (this.method.descriptor.isServerStreaming) this.#onMessagesSent();
     this.onDrain?.();
   }
 
@@ -307,6 +314,11 @@ export class ServerCall<Req = unknown, Res = unknown>
     this.finished = true;
     if (this.#observed) this.method.observer?.handled(code, this.#started);
     this.#inbox?.close();
+    if (this.#reservedBytes > 0) this.#reserve(0);
+  }
+
+  /** A stream reserves memory for one message at a time, or waiting streams could block each other forever. */
+  #onMessagesSent(): void {
     if (this.#reservedBytes > 0) this.#reserve(0);
   }
 

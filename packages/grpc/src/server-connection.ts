@@ -92,7 +92,7 @@ export class ServerConnection implements Role<Exchange, Head> {
   /** Checks the connection's timeouts. Call it about once a second. */
   tick(nowMs: number): void {
     this.connection.tick(nowMs);
-    // A read may wait for the client to read on its other connections.
+    // A read may wait for memory that other clients hold, whose release does not wake it.
     if (this.#context.workload.hasQueuedReads) this.#context.workload.admit();
   }
 

@@ -33,6 +33,8 @@ export interface Waiting {
 export type ClientBudget = {
   /** Whether this connection, which has `unreadBytes` of unread responses, may have more. */
   readonly admitsMore: (unreadBytes: number) => boolean;
+  /** Calls `wake` once, when the client has read enough on any of its connections. */
+  readonly onceRead: (wake: () => void) => void;
   readonly addUnread: (bytes: number) => void;
 };
 
@@ -116,6 +118,7 @@ export class Workload {
   /** Calls `read` when there is capacity for its response. The limit on running calls also bounds this queue. */
   waitToRead(call: Waiting, read: () => void): void {
     this.#reads.set(call, read);
+    this.#options.budget?.onceRead(this.#wake);
   }
 
   /** Removes a finished call. Returns true if it had a queued read, which is dropped. */
@@ -139,12 +142,15 @@ export class Workload {
       if (this.#isBackedUp) break;
       this.#reads.delete(call);
       read();
+      // The next connection of this client must see the response, or all that were woken would get one.
+      this.#report();
     }
     for (const call of first(this.#calls, CALLS_PER_TURN)) {
       if (!this.#hasCapacity) break;
       this.#leaveQueue(call);
       call.run();
     }
+    if (this.#reads.size > 0) this.#options.budget?.onceRead(this.#wake);
     if ((this.#reads.size > 0 && !this.#isBackedUp) || (this.#calls.size > 0 && this.#hasCapacity)) this.#wake();
   }
 

@@ -54,6 +54,8 @@ class Holder {
   readonly unread: Bytes = { heap: 0, process: 0 };
   readonly counts: Record<HeldKind, number> = noneOfEach();
   readonly processBytes: Record<HeldKind, number> = noneOfEach();
+  /** The callbacks of `onceRead`. There is no map while none waits. */
+  waiting: Map<Holding, () => void> | undefined;
 
   constructor(name: HolderName) {
     this.name = name;
@@ -68,6 +70,8 @@ export interface Holding {
   admitsQueuedEvents(): boolean;
   /** Whether a connection that has `unreadBytes` of unread responses may get a further large one. */
   admitsResponse(unreadBytes: number): boolean;
+  /** Calls `wake` once, when the holder has read enough for a further response. It must only schedule work. */
+  onceRead(wake: () => void): void;
   /** How many things of this kind the holder has, in all its connections and calls. */
   countOf(kind: HeldKind): number;
   /** Adds things of a kind, or removes them if the numbers are negative. The bytes come on top of their usual cost. */
@@ -166,6 +170,7 @@ export class ClientMemory {
       holder.unread.process += process;
       this.#unread.heap += heap;
       this.#unread.process += process;
+      if (process < 0) this.#wake(holder);
     },
     forgetIfEmpty: ({ name: { user, address }, counts }) => {
       if (HELD_KINDS.some((kind) => counts[kind] > 0)) return;
@@ -184,6 +189,13 @@ export class ClientMemory {
    */
   #admitsResponse(holder: Holder, unreadBytes: number): boolean {
     return holder.unread.process === 0 || unreadBytes < this.#unreadLeft(holder, "responses", "process");
+  }
+
+  #wake(holder: Holder): void {
+    const { waiting } = holder;
+    if (waiting === undefined || !this.#admitsResponse(holder, 0)) return;
+    holder.waiting = undefined;
+    for (const wake of waiting.values()) wake();
   }
 
   /** How many more unread bytes the holder may have. As in the reserve, a large holder leaves a part to the others. */
@@ -244,6 +256,12 @@ class OpenHolding implements Holding {
     return this.#holder === undefined || this.#ledger.admitsResponse(this.#holder, unreadBytes);
   }
 
+  onceRead(wake: () => void): void {
+    if (this.#holder === undefined) return;
+    this.#holder.waiting ??= new Map();
+    this.#holder.waiting.set(this, wake);
+  }
+
   countOf(kind: HeldKind): number {
     return this.#holder?.counts[kind] ?? 0;
   }
@@ -270,6 +288,7 @@ class OpenHolding implements Holding {
     const holder = this.#holder;
     if (holder === undefined) return;
     this.#holder = undefined;
+    holder.waiting?.delete(this);
     for (const kind of HELD_KINDS) {
       const own = this.#amounts[kind];
       if (own) this.#ledger.book(holder, kind, { count: -own.count, heap: -own.heap, process: -own.process });

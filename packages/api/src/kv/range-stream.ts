@@ -80,8 +80,9 @@ export class RangeStreams {
     });
   }
 
-  #send(progress: Progress, call: StreamCall): void {
-    this.#reads.add(call, (store) => this.#sending(store, progress, call));
+  /** @param isReserved the connection has reserved memory for the next piece, which therefore must not wait. */
+  #send(progress: Progress, call: StreamCall, isReserved = false): void {
+    this.#reads.add(call, (store) => this.#sending(store, progress, call, isReserved));
   }
 
   /** The client has left too much unread on its other calls. */
@@ -92,13 +93,13 @@ export class RangeStreams {
   }
 
   /** Sends pieces until the client's buffers are full. */
-  *#sending(store: Store, progress: Progress, call: StreamCall): Work<void> {
+  *#sending(store: Store, progress: Progress, call: StreamCall, isReserved: boolean): Work<void> {
     if (!mayRange(this.#server, progress.request, call)) return;
-    while (!call.isFinished) {
-      if (call.holding?.admits("events") === false) return this.#sendLater(progress, call);
+    for (let mayWait = !isReserved; !call.isFinished; mayWait = true) {
+      if (mayWait && call.holding?.admits("events") === false) return this.#sendLater(progress, call);
       const before = { ...progress };
       const piece = yield* this.#reading(store, progress);
-      if (call.defersRead(byteLength(piece.rows), () => this.#send(progress, call))) {
+      if (call.defersRead(byteLength(piece.rows), () => this.#send(progress, call, true))) {
         // The piece is dropped, and read again when the connection has capacity.
         Object.assign(progress, before);
         return;

@@ -68,4 +68,17 @@ describe("fronts/held connections", () => {
     assert.equal(deferred.at(-1), false);
     assert.equal(await finish(), StatusCode.OK);
   });
+
+  it("defers a burst on many connections without refusing any, and continues as the client reads", async (t) => {
+    const { memory, served, connect, begin } = await startServer(t);
+    const reads: (() => Promise<number>)[] = [];
+    for (let i = 0; i < 40; i++) reads.push(await begin(connect()));
+    assert.equal(memory.shortage, 0);
+    assert.ok(memory.held.process < 0.6 * BUDGET, `${memory.held.process} bytes are held`);
+    const first = served.count;
+    await Promise.all(reads.slice(0, 2).map((finish) => finish()));
+    await until(() => served.count > first, "a deferred read has continued");
+    assert.ok(memory.held.process < 0.6 * BUDGET, `${memory.held.process} bytes are held after two were read`);
+    assert.deepEqual(new Set(await Promise.all(reads.map((finish) => finish()))), new Set([StatusCode.OK]));
+  });
 });

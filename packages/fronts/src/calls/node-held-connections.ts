@@ -37,6 +37,7 @@ export function heldConnections(
       if (holding === undefined) return undefined;
       return {
         admitsMore: (unreadBytes) => holding.admitsResponse(unreadBytes),
+        onceRead: (wake) => holding.onceRead(wake),
         addUnread: (bytes) => holding.add("events", 0, 0, bytes),
       };
     },

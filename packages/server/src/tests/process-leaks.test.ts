@@ -7,6 +7,8 @@ import {
   authenticate,
   enableAuth,
   get,
+  getPrefix,
+  LabClient,
   LabCluster,
   LabProxy,
   LEAK_PREFIX,
@@ -14,9 +16,10 @@ import {
   put,
   runQuorate,
   SERVER_MAIN,
+  watchPrefix,
   workBesideLeak,
 } from "@quorate/harness";
-import { encodeUtf8, KVService, LeaseService, LoadService, LockService } from "@quorate/proto";
+import { encodeUtf8, KVService, LeaseService, LoadService, LockService, WatchService } from "@quorate/proto";
 import { skipWithoutLinux } from "@quorate/testkit";
 import { statusAt } from "../testing/node-status.ts";
 
@@ -75,6 +78,28 @@ describe("server/process: a client that leaks", { skip: skipWithoutLinux("127.0.
     await leak.run("unread-reads", () => leak.refused > 0 || leak.opened > 400);
     assert.equal(leak.refusal, "closed");
     await member.client.ok(KVService.range, get(`${LEAK_PREFIX}large`));
+  });
+
+  it("is not confused with one that streams many lists at once, and reads them", { timeout: 120_000 }, async (t) => {
+    const flags = [`--memory-limit-bytes=${200 * 2 ** 20}`];
+    const member = await (await LabCluster.startFor(t, { mode: "spawned", size: 1, flags })).leader();
+    for (let i = 0; i < 25; i++) await member.client.ok(KVService.put, put(`list/${i}`, "v".repeat(100_000)));
+    const { clientPort } = member.place;
+    const watch = async (client: LabClient) => {
+      const stream = client.stream(WatchService.watch);
+      stream.call.write(watchPrefix("list/"));
+      await stream.until(1);
+      return stream.status?.message;
+    };
+    const list = async (client: LabClient) => {
+      const stream = client.stream(KVService.rangeStream);
+      stream.call.send(getPrefix("list/"));
+      await stream.until(1);
+      assert.equal(await LabClient.with(clientPort, watch), undefined, "a new connection and watch are accepted");
+      assert.equal((await stream.ended).message, "");
+    };
+    await Promise.all(Array.from({ length: 48 }, () => LabClient.with(clientPort, list)));
+    assert.doesNotMatch(member.log, /clients hold nearly all the memory/);
   });
 
   it("cannot take all places of waiting locks, however much memory there is", async (t) => {
