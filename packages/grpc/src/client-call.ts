@@ -85,6 +85,11 @@ export class ClientCall<Req = unknown, Res = unknown> {
     return this.#stream?.queuedBytes ?? 0;
   }
 
+  /** Bytes that have arrived during a pause, and wait for `resume`. */
+  get heldBytes(): number {
+    return this.#held.byteLength;
+  }
+
   /** Sends one message. Returns false if the caller should wait for `onDrain` before it writes more. */
   write(request: Req): boolean {
     assert(!this.#writeEnded, "write comes before end");

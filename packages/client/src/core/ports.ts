@@ -39,6 +39,8 @@ export interface Stream<Req> {
    * `fetch`. Probes then use other sockets, so only this counter shows that the stream is still alive.
    */
   readonly progress?: number;
+  /** The bytes that have arrived during a pause. Absent if the transport cannot tell. */
+  readonly heldBytes?: number;
   /** Sends a further request on the stream. The `fetch` transport cannot do that, and drops the request. */
   write(request: Req): void;
   /** Delivers no messages until `resume`. The member stops sending when the buffers are full. */

@@ -23,6 +23,10 @@ export class StreamSlot<Req> {
     return this.#stream?.progress;
   }
 
+  get heldBytes(): number {
+    return this.#stream?.heldBytes ?? 0;
+  }
+
   pause(): void {
     this.#isPaused = true;
     this.#stream?.pause();

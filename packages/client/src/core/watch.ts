@@ -50,6 +50,8 @@ export type WatchListener = {
 export type StreamControl = { pause(): void; resume(): void; close(): void };
 
 export type WatchControl = StreamControl & {
+  /** The bytes that have arrived during a pause, and wait for `resume`. */
+  readonly heldBytes: number;
   /** Asks the member for a progress response. The member may ignore the request. */
   requestProgress(): void;
 };
@@ -120,6 +122,10 @@ export class ResumingWatch implements WatchControl {
     this.#standby = new Standby(deps.host);
     this.#cursor = new WatchCursor(request.startRevision);
     this.#restores = new RestoreCheck(deps, listener.after);
+  }
+
+  get heldBytes(): number {
+    return (this.#current?.slot.heldBytes ?? 0) + (this.#standby.stream?.slot.heldBytes ?? 0);
   }
 
   start(): void {

@@ -166,7 +166,9 @@ export class WatchStream implements WatcherQueue {
   get hasRoom(): boolean {
     const { maxQueuedEvents, maxQueuedBytes } = this.#options;
     const most = BASE_QUEUED_EVENTS + QUEUED_EVENTS_PER_WATCHER * this.#watchers.size;
-    return !this.isFrozen?.() && this.#queuedEvents < Math.min(maxQueuedEvents, most) && this.#queuedBytes < maxQueuedBytes;
+    return (
+      !this.isFrozen?.() && this.#queuedEvents < Math.min(maxQueuedEvents, most) && this.#queuedBytes < maxQueuedBytes
+    );
   }
 
   /** True if the queue has space for another response to a watcher that is catching up on past events. */

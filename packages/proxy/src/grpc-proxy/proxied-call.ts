@@ -71,11 +71,12 @@ export class ProxiedCall implements MemberNeeds {
       this.#stall?.end();
       this.#upstream?.cancel();
     };
-    const giveUp = (): void => {
+    const heldBytes = (): number => this.#upstream?.heldBytes ?? 0;
+    const onTooMuch = (): void => {
       this.#end(statusOf("ClientHoldsTooMuch"));
       cancel();
     };
-    this.#stall = holding && new Stall(holding, this.#deps.client.host, giveUp);
+    this.#stall = holding && new Stall(holding, this.#deps.client.host, { heldBytes, onTooMuch });
     this.#call.onCancel = cancel;
     this.#call.onDrain = () => {
       this.#stall?.end();
@@ -124,7 +125,7 @@ export class ProxiedCall implements MemberNeeds {
 
   #pause(): void {
     this.#upstream?.pause();
-    this.#stall?.paused(1);
+    this.#stall?.begin();
   }
 
   /**

@@ -83,7 +83,10 @@ export class ProxiedWatches {
     this.#call = call;
     this.#caller = caller;
     this.#holding = holding;
-    this.#stall = new Stall(holding, host, () => this.#fail(TOO_MUCH));
+    this.#stall = new Stall(holding, host, {
+      heldBytes: () => this.#heldBytes(),
+      onTooMuch: () => this.#fail(TOO_MUCH),
+    });
     this.#host = host;
     this.#pool = pool;
   }
@@ -277,7 +280,13 @@ export class ProxiedWatches {
     if (!this.#isBlocked) return;
     this.#paused.add(watch);
     watch.control?.pause();
-    this.#stall.paused(this.#paused.size);
+    this.#stall.begin();
+  }
+
+  #heldBytes(): number {
+    let bytes = 0;
+    for (const { control } of this.#paused) bytes += control?.heldBytes ?? 0;
+    return bytes;
   }
 
   #sendOwn(response: Partial<WatchResponse>): void {
