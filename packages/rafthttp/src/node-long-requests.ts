@@ -41,6 +41,8 @@ export function withInquiries(listener: RequestListener): RequestListener {
 export class LongRequests {
   readonly #dialer: Dialer;
   readonly #lost: RequestWatchdog;
+  readonly #open = new Set<ClientRequest>();
+  #isClosed = false;
 
   /**
    * @param intervalMs How often to ask the receiver about a request that makes no progress.
@@ -55,6 +57,8 @@ export class LongRequests {
 
   /** Starts watching a request. This sets a header, so call it before anything is written to the request. */
   watch(outgoing: ClientRequest, url: string): void {
+    if (this.#isClosed) return abort(outgoing);
+    this.#open.add(outgoing);
     const id = randomUUID();
     let inquiry: ClientRequest | undefined;
     outgoing.setHeader(ID_HEADER, id);
@@ -73,7 +77,14 @@ export class LongRequests {
     outgoing.once("close", () => {
       end();
       inquiry?.destroy();
+      this.#open.delete(outgoing);
     });
+  }
+
+  /** Aborts the requests, also later ones. Raft would wait for a snapshot to an address that the peer has left. */
+  close(): void {
+    this.#isClosed = true;
+    for (const outgoing of this.#open) abort(outgoing);
   }
 
   #inquire(url: string, id: string, done: (result: InquiryResult) => void): ClientRequest {
@@ -87,4 +98,8 @@ export class LongRequests {
     inquiry.on("error", () => inquiry.destroy()).on("close", () => done(result));
     return inquiry.end();
   }
+}
+
+function abort(outgoing: ClientRequest): void {
+  outgoing.destroy(new Error("its peer was removed"));
 }

@@ -205,6 +205,7 @@ export class Peer {
     this.#writers.msgapp.close();
     this.#writers.message.close();
     this.#pipeline.close();
+    this.#longRequests.close();
     this.#prober?.close();
   }
 

@@ -297,6 +297,17 @@ describe("rafthttp/node-snapshot-sender", () => {
     assert.deepEqual(calls, ["close", "close"]);
   });
 
+  it("fails when its peer is removed, so that a new address gets the next one", async () => {
+    const snapshots = new MemoryStore();
+    const resume = snapshots.pause();
+    const [to, from] = await pair({ snapshots });
+    from.transport.addPeer(1n, to.identity.urls);
+    from.transport.sendSnapshot(snapshot(), backendOf(Buffer.from("ab")));
+    await until(() => snapshots.calls.length > 0, "the transfer");
+    from.transport.removePeer(1n);
+    await assertReported(from, "failure").finally(resume);
+  });
+
   it("sends the message alone without a backend", async () => {
     const [to, from] = await pair();
     from.transport.sendSnapshot(snapshot());

@@ -33,6 +33,7 @@ const OPTIONS: readonly (keyof ReplicaOptions<unknown>)[] = [
 /** The members by id, in the same order on every replica. */
 export function membersOf(members: Readonly<Record<number, string>>): ReadonlyMap<bigint, string> {
   if (typeof members !== "object" || members === null) throw bad(`members maps ids to URLs; it is ${nameOf(members)}`);
+  if (members instanceof Map) throw bad("members is a plain object, not a Map");
   const list = Object.entries(members).map(([id, url]): [bigint, string] => [idOf(Number(id)), checkedUrl(url)]);
   if (new Set(list.map(([, url]) => url)).size < list.length) throw bad("two members have the same URL");
   return new Map(list.sort(([a], [b]) => (a < b ? -1 : 1)));

@@ -70,11 +70,14 @@ export class CallerCheck {
   #admitNonVoter(change: ConfChange, requestedMs: number): Admission {
     const { id: self, members, peers, now, tickMs } = this.#deps;
     const hasRun = (id: bigint): boolean => !members.learners.has(id) || peers.records.of(id) !== undefined;
-    const unsure = [...members.urls.keys()].filter(
+    const unsure = [...members.urls.keys()].find(
       (id) => id !== self && hasRun(id) && !peers.statusOf(id)?.keepsNonVoters,
     );
-    if (unsure.length === 0) return { kind: "propose", change };
-    const problem = `member ${unsure.join(", ")} has not reported support for non-voters, which needs quorate 0.7.0`;
+    if (unsure === undefined) return { kind: "propose", change };
+    const problem =
+      peers.statusOf(unsure) === undefined
+        ? `member ${unsure} does not respond, so it is not known whether it supports non-voters`
+        : `member ${unsure} has not reported support for non-voters, which needs quorate 0.7.0`;
     return { kind: now() - requestedMs < ELECTION_TICKS * tickMs ? "wait" : "refuse", problem };
   }
 

@@ -12,16 +12,27 @@ export type Stopped = {
   readonly hasFailed: boolean;
   readonly wasRestoring: boolean;
   readonly hasDiverged: boolean;
+  /** The last snapshot or digest has failed, so the machine's files may be damaged. */
+  readonly wasUnreadable: boolean;
   readonly appliedIndex: number;
 };
 
 const DIVERGED = "its state differs from another replica's";
 
-export function doubtAtStop({ hasFailed, wasRestoring, hasDiverged, appliedIndex }: Stopped): string | undefined {
+export function doubtAtStop(stopped: Stopped): string | undefined {
+  const { hasFailed, wasRestoring, hasDiverged, wasUnreadable, appliedIndex } = stopped;
   if (hasFailed) return "it has failed";
   if (wasRestoring) return "it was restoring a snapshot";
   if (hasDiverged) return DIVERGED;
+  if (wasUnreadable) return "its last snapshot or digest has failed";
   return appliedIndex === 0 ? "it has applied nothing" : undefined;
+}
+
+/** An entry is durable before it is applied. So a shorter log is no reason to rebuild, but proves a loss. */
+export function lossAtStart({ storageId, index }: StopRecord, restored: Restored): string | undefined {
+  const end = restored.entries.at(-1)?.index ?? restored.snapshot?.metadata.index ?? 0;
+  const isLost = storageId === lastRunOf(restored).storageId && end < index;
+  return isLost ? `it stopped at entry ${index}, but its log ends at ${end}` : undefined;
 }
 
 export function doubtAtStart(record: StopRecord, restored: Restored, version: number | undefined): string | undefined {

@@ -1,12 +1,18 @@
 /** The cases of `quickRestart` that the random schedules lack, or in which they cannot tell a resume from a rebuild. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { memoryStorage } from "../memory.ts";
 import { statusIn } from "../peers/status.ts";
+import type { ReplicaStorage } from "../ports.ts";
 import { simulate } from "../simulation/simulate.ts";
+import { Disk } from "../simulation/world.ts";
 import { Cluster, loggerInto, type Overrides, Shelved, text, textOf } from "../testing/cluster.ts";
 
-async function setUp(shared: Overrides = {}) {
-  const [cluster, shelf, lines] = [new Cluster(shared), new Map<string, string[]>(), [] as string[]];
+/** Replica 3 opens its storage through `wrap`. */
+async function setUp(wrap = (storage: ReplicaStorage) => storage) {
+  const [cluster, shelf, lines] = [new Cluster(), new Map<string, string[]>(), [] as string[]];
+  const open = memoryStorage();
+  cluster.world.disks.set(3, new Disk(async (owner) => wrap(await open(owner))));
   const start = async (id: number, changes: Partial<Shelved> = {}, overrides: Overrides = {}) => {
     const machine = Object.assign(new Shelved(shelf), changes);
     await cluster.world.kill(id);
@@ -56,6 +62,42 @@ describe("replicate/quick-restart", () => {
       assert.equal(await cluster.wordsAt(3), "a");
       assert.match(log(), reason);
     });
+
+  it("keeps the storage locked until a suspend that it has given up is over", async () => {
+    let closed = 0;
+    const { cluster, start, stop } = await setUp((storage) => ({ ...storage, close: async () => void closed++ }));
+    await start(3, { suspend: () => cluster.world.sleep(3, 31_000) });
+    await cluster.wordsAt(3);
+    await stop(3);
+    assert.equal(closed, 0);
+    await cluster.wait(1_200);
+    assert.equal(closed, 1);
+  });
+
+  for (const call of ["digest", "snapshot"])
+    it(`rebuilds if the last ${call} has failed, which may mean that the files are damaged`, async () => {
+      const { cluster, start, stop, log } = await setUp();
+      await start(3, { digest: () => "", [call]: () => assert.fail("malformed") }, { digestEvery: 1 });
+      await cluster.say(3, "b");
+      await cluster.world.until(cluster.at(3).snapshot()).catch(() => undefined);
+      await stop(3);
+      assert.equal((await start(3)).hasResumed, false);
+      assert.match(log(), /because its last snapshot or digest has failed/);
+    });
+
+  it("does not start, also at the second attempt, on a log that ends before the stop", async () => {
+    let lost = 0;
+    const { start, stop } = await setUp((storage) => {
+      const entries = storage.restored.entries.slice(0, storage.restored.entries.length - lost);
+      const hardState = { ...storage.restored.hardState, commit: storage.restored.hardState.commit - lost };
+      return { ...storage, restored: { ...storage.restored, entries, hardState } };
+    });
+    await stop(3);
+    lost = 1;
+    for (const _attempt of [1, 2]) await assert.rejects(start(3), { code: "LostData", message: /its log ends at/ });
+    lost = 0;
+    assert.equal((await start(3)).hasResumed, true);
+  });
 
   it("rebuilds for another version, and after a run without the option", async () => {
     const { cluster, start, stop, log } = await setUp();
@@ -123,9 +165,12 @@ describe("replicate/quick-restart", () => {
     ["returns nothing", () => undefined],
   ] as const)
     it(`fails one start if resume ${name}`, async () => {
-      const { cluster, start, stop } = await setUp();
+      const { cluster, shelf, start, stop } = await setUp();
       await stop(3);
-      await assert.rejects(start(3, { resume }), /unreadable|gives true or false/);
+      const machine = Object.assign(new Shelved(shelf), { resume });
+      const startIt = () => start(3, {}, { make: () => machine, quickRestart: machine });
+      await assert.rejects(startIt(), /unreadable|gives true or false/);
+      await assert.rejects(startIt(), { code: "BadOption", message: /start with a new machine/ });
       assert.equal((await start(3)).hasResumed, false);
       assert.equal(await cluster.wordsAt(3), "a");
     });
@@ -159,11 +204,26 @@ describe("replicate/quick-restart", () => {
       await assert.rejects(run(forgetful), /seed 1: resume\(\) does not give the state/);
     });
 
+    it("finds a machine that ignores the token", async () => {
+      const careless = {
+        suspend(this: Shelved) {
+          return Shelved.prototype.suspend.call(this, "kept");
+        },
+        resume(this: Shelved) {
+          return Shelved.prototype.resume.call(this, "kept");
+        },
+      };
+      await assert.rejects(
+        run(() => careless),
+        /accepts a token that suspend\(\) has never got/,
+      );
+    });
+
     it("finds a token that is not given up, and files that are not found", async () => {
       const keeping = (shelf: Map<string, string[]>) => ({
         resume(this: Shelved, token: string) {
-          this.words = [...shelf.get(token)!];
-          return true;
+          this.words = [...(shelf.get(token) ?? [])];
+          return shelf.has(token);
         },
       });
       await assert.rejects(run(keeping), /accepts a token for the second time/);

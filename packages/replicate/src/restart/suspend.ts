@@ -16,9 +16,12 @@ export type SuspendDeps = {
   readonly runner: Pick<MachineRunner<unknown, unknown>, "stateBytes" | "withoutState">;
   readonly quickRestart: QuickRestart;
   readonly version: number;
+  readonly digestError: string | undefined;
   readonly store: StopRecordStore;
   readonly host: Host;
   readonly logger: Logger;
+  /** Receives a call of `suspend` that was given up, and may still move the machine's files. It never rejects. */
+  readonly onOverdue: (call: Promise<void>) => void;
 };
 
 /** Call this once nothing uses the machine any more. It never rejects, because a failure loses only time. */
@@ -26,8 +29,9 @@ export async function suspend(deps: SuspendDeps): Promise<void> {
   const { member, logger } = deps;
   const { hasFailed, appliedIndex, loop, peers } = member;
   const hasDiverged = peers.divergences.list().length > 0;
+  const wasUnreadable = deps.digestError !== undefined || loop.snapshots.hasFailed;
   const doubt =
-    doubtAtStop({ hasFailed, wasRestoring: loop.isRestoring, hasDiverged, appliedIndex }) ??
+    doubtAtStop({ hasFailed, wasRestoring: loop.isRestoring, hasDiverged, wasUnreadable, appliedIndex }) ??
     (await setAside(deps).catch((error: unknown) => `suspending failed: ${messageOf(error)}`));
   if (doubt === undefined) logger.info(`suspended the state at index ${appliedIndex}`);
   else logger.warn(`the next start of this replica rebuilds the state, because ${doubt}`);
@@ -37,7 +41,7 @@ async function setAside(deps: SuspendDeps): Promise<undefined> {
   const { member, runner, quickRestart, version, store, host } = deps;
   const { voters, learners } = member.loop.confState;
   const token = toHex(host.newRandomId()) + toHex(host.newRandomId());
-  await inTime(host, async () => quickRestart.suspend(token));
+  await inTime(deps, async () => quickRestart.suspend(token));
   const record = encodeStopRecord({
     token,
     storageId: member.peers.storageId,
@@ -54,9 +58,13 @@ async function setAside(deps: SuspendDeps): Promise<undefined> {
 }
 
 /** A call that is given up may still set its files aside, but no record has their token. */
-function inTime({ after, limits }: Host, work: () => Promise<unknown>): Promise<unknown> {
+function inTime({ host, onOverdue }: SuspendDeps, work: () => Promise<unknown>): Promise<unknown> {
+  const { suspendMs } = host.limits;
   return new Promise((resolve, reject) => {
-    const cancel = after(limits.suspendMs, () => reject(new Error(`suspend() took more than ${limits.suspendMs} ms`)));
-    void work().then(resolve, reject).then(cancel);
+    const cancel = host.after(suspendMs, () => {
+      onOverdue(call);
+      reject(new Error(`suspend() took more than ${suspendMs} ms; the storage stays locked until it is over`));
+    });
+    const call = work().then(resolve, reject).then(cancel);
   });
 }

@@ -70,7 +70,7 @@ export type Application<L extends Loop = Loop> = {
   /** Fails all pending requests; resolves once their callers are notified. */
   readonly stop: () => Promise<void>;
   /** The last step before the storage is closed. Nothing is applied any more. */
-  readonly suspend?: () => Promise<void>;
+  readonly suspend?: (onOverdue: (call: Promise<void>) => void) => Promise<void>;
 };
 
 /** The state with which a member starts. */
@@ -454,7 +454,11 @@ export class RaftMember<L extends Loop = Loop> {
     await Promise.all([application.stop(), this.loop.stop(), this.peers.stop()]);
     await transport.close();
     // The failure of a removed member is reported as its removal, and it never starts again.
-    if (!this.members.removed.has(this.#options.id) && this.#end?.reason !== "removed") await application.suspend?.();
+    const isRemoved = this.members.removed.has(this.#options.id) || this.#end?.reason === "removed";
+    let overdue: Promise<void> | undefined;
+    if (!isRemoved) await application.suspend?.((call) => (overdue = call));
+    // A late `suspend` could take away the files of the next run, so the storage's lock keeps that run from starting.
+    if (overdue !== undefined) return void overdue.then(() => storage.close()).catch(() => undefined);
     // After a failure, closing is likely to fail too. Ignore that error, so that the original cause is reported.
     if (isGraceful) await storage.close();
     else await storage.close().catch(() => undefined);

@@ -185,21 +185,23 @@ export class ReplicaApplication<Result, Command> implements Application<ReadyLoo
     return new Promise((done) => this.#parts.host.nextTurn(done));
   }
 
-  async suspend(): Promise<void> {
+  async suspend(onOverdue: (call: Promise<void>) => void): Promise<void> {
     const { quickRestart, logger } = this.#options;
     const { storage, host } = this.#parts;
     const store = storage.stopRecord;
     if (quickRestart === undefined || store === undefined) return;
     // The leader task may still read the machine's files.
     await this.leadership.taskSettled();
-    const { runner, version } = this;
+    const { runner, version, digestError } = this;
     await suspend({
       member: this.#member(),
       runner,
       quickRestart,
       version,
+      digestError,
       store,
       host,
+      onOverdue,
       logger: logger ?? silentLogger,
     });
   }

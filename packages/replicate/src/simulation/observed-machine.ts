@@ -157,22 +157,23 @@ export class ObservedMachine<Command> implements StateMachine<unknown> {
   async #resume(quickRestart: QuickRestart): Promise<true> {
     const { observations } = this.#deps;
     const { token, index, wasRestored } = observations.suspended!;
+    await this.#checkRefused(toHex(nodeHost.newRandomId()), "it accepts a token that suspend() has never got");
     if (!(await hasResumed(quickRestart, token)))
       throw new Error("it has not found the files that another machine's suspend() has just set aside");
     this.#index = index;
     this.#wasRestored = wasRestored;
     observations.resumes++;
     await this.#observeState(BAD_RESUME);
-    await this.#checkSpent(token);
+    await this.#checkRefused(token, "it accepts a token for the second time");
     return true;
   }
 
-  /** An old copy of a replica's folder would bring a used token back, although its files have changed. */
-  async #checkSpent(token: string): Promise<void> {
+  /** Only the token tells the right files from old ones, and an old copy of a replica's folder brings a used one back. */
+  async #checkRefused(token: string, problem: string): Promise<void> {
     const { machine, quickRestart, close } = this.#deps.create();
     try {
       const empty = await stateOf(machine);
-      if (await hasResumed(quickRestart!, token)) throw new Error("it accepts a token for the second time");
+      if (await hasResumed(quickRestart!, token)) throw new Error(problem);
       if ((await stateOf(machine)) !== empty) throw new Error("it changes the machine, although it returns false");
     } finally {
       await close();

@@ -108,6 +108,11 @@ export class Snapshots {
     return this.#problem;
   }
 
+  /** True if the last attempt to take a snapshot has failed. */
+  get hasFailed(): boolean {
+    return this.#failures > 0;
+  }
+
   /** Records that a snapshot from the leader is being saved, so that no older local snapshot is saved after it. */
   received(index: number): void {
     this.#receivedIndex = index;

@@ -52,6 +52,7 @@ describe("replicate/node-moves", () => {
     const one = running.get(1)!;
     await assert.rejects(one.setUrls({ 2: "http://127.0.0.1:1", 3: "https://127.0.0.1:1" }), /needs certificates/);
     await assert.rejects(one.setUrls({ 2: members[3]! }), /which member 3 has/);
+    await assert.rejects(one.setUrls(new Map([[2, members[2]]])), /not a Map/);
     assert.deepEqual(one.status()?.members, members);
     for (const id of IDS) await move(id, `http://127.0.0.1:${await freePort()}`, { tls, allowHttp: true });
     for (const id of IDS) await move(id, members[id]!.replace("http", "https"), { tls });

@@ -187,7 +187,7 @@ describe("replicate/node-start-replica", () => {
     await Promise.all(replicas.map((replica) => replica.stop()));
     await assert.rejects(startReplica({ ...(await options("plain")), transport }), {
       code: "BadOption",
-      message: "certificates are for URLs with https, and needed for these",
+      message: "certificates are for URLs with https; during a change to https, set allowHttp",
     });
   });
 });

@@ -38,6 +38,14 @@ describe("replicate/non-voters", () => {
     await assert.rejects(cluster.at(2).addMember(6, url(6), { voter: "false" }), { code: "BadOption" });
   });
 
+  it("are refused without blaming the release of a member that is down", async () => {
+    const { cluster, until } = await withNonVoter();
+    await cluster.world.kill(3);
+    await cluster.restart(2);
+    await cluster.wordsAt(2);
+    await assert.rejects(until(cluster.at(2).addMember(5, url(5), { voter: false })), /member 3 does not respond/);
+  });
+
   it("do not make the removal of the last voter wait", async () => {
     const { cluster, until } = await withNonVoter([1]);
     await cluster.join(4);

@@ -51,8 +51,9 @@ export function httpTransport(options: HttpTransportOptions = {}): OpenTransport
   const address = options.listen === undefined ? undefined : listenAddress(options.listen);
   return async (self, receiver) => {
     const hasCertificates = (tls ?? tlsFiles) !== undefined;
-    if (isSecure(self.url) ? !hasCertificates : hasCertificates && !allowHttp)
-      throw bad("certificates are for URLs with https, and needed for these");
+    if (isSecure(self.url) && !hasCertificates) throw bad(`the URL ${self.url} needs tls or tlsFiles`);
+    if (!isSecure(self.url) && hasCertificates && !allowHttp)
+      throw bad("certificates are for URLs with https; during a change to https, set allowHttp");
     const certificates = tlsFiles
       ? certificateFiles(tlsFiles, self.logger)
       : tls && fixedCertificates(tls, self.logger);
