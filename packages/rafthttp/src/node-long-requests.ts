@@ -101,5 +101,5 @@ export class LongRequests {
 }
 
 function abort(outgoing: ClientRequest): void {
-  outgoing.destroy(new Error("its peer was removed"));
+  outgoing.destroy(new Error("its peer was removed or has moved"));
 }

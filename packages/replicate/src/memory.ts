@@ -39,10 +39,9 @@ class MemoryLog {
         save: async (bytes) => {
           this.#stopRecord = bytes;
         },
-        take: async () => {
-          const bytes = this.#stopRecord;
+        read: async () => this.#stopRecord,
+        remove: async () => {
           this.#stopRecord = undefined;
-          return bytes;
         },
       },
       save: async (hardState, entries) => this.#save(hardState, entries),

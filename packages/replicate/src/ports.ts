@@ -49,15 +49,17 @@ export type ReplicaStorage = {
   readonly savePeerInfo?: (bytes: Uint8Array) => Promise<void>;
   /** Stores large machine states separately from raft's snapshots. If this is missing, snapshots are held in memory. */
   readonly states?: StateStore;
-  /** The option `quickRestart` needs this. */
+  /** The option `quickRestart` needs this, and `savePeerInfo`. */
   readonly stopRecord?: StopRecordStore;
 };
 
 /** Holds one record of up to some tens of MB, from a clean stop until the next start. A rejection is not fatal. */
 export type StopRecordStore = {
   readonly save: (bytes: Uint8Array) => Promise<void>;
-  /** Returns the record, if there is one, after deleting it durably. Throws if it is damaged. */
-  readonly take: () => Promise<Uint8Array | undefined>;
+  /** Returns the record, if there is one. Throws if it is damaged. */
+  readonly read: () => Promise<Uint8Array | undefined>;
+  /** Deletes the record durably, if there is one. */
+  readonly remove: () => Promise<void>;
 };
 
 /** Stores large states of the machine, by the index of their snapshot. The storage's `release` removes older states. */

@@ -50,7 +50,10 @@ export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array 
   readonly snapshotVersion?: number | undefined;
 };
 
-/** Keeps a machine's own files across a clean stop. A token is a new string of letters and digits at each stop. */
+/**
+ * Keeps a machine's own files across a clean stop. A token is a new string of letters and digits at each stop.
+ * Raise the machine's `version` whenever the layout of its files changes, or you correct `apply`.
+ */
 export type QuickRestart = {
   /**
    * Syncs and closes the machine's files, and sets them aside under the token. It may return a promise. The replica

@@ -58,8 +58,8 @@ export class Addresses {
     for (const [id, url] of new Map([...members.urls, ...this.#configured])) {
       this.#warnIfMoved(id, url);
       if (id === self || members.removed.has(id) || this.#dialled.has(id)) continue;
-      this.#dialled.add(id);
       transport.addPeer(id, url);
+      this.#dialled.add(id);
     }
   }
 

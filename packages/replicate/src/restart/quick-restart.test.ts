@@ -1,12 +1,13 @@
 /** The cases of `quickRestart` that the random schedules lack, or in which they cannot tell a resume from a rebuild. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { memoryStorage } from "../memory.ts";
+import { StorageError } from "@quorate/storage";
+import { memoryNetwork, memoryStorage, startReplica } from "../library.ts";
 import { statusIn } from "../peers/status.ts";
-import type { ReplicaStorage } from "../ports.ts";
+import type { OpenStorage, OpenTransport, ReplicaStorage } from "../ports.ts";
 import { simulate } from "../simulation/simulate.ts";
 import { Disk } from "../simulation/world.ts";
-import { Cluster, loggerInto, type Overrides, Shelved, text, textOf } from "../testing/cluster.ts";
+import { Cluster, loggerInto, type Overrides, Shelved, text, textOf, url } from "../testing/cluster.ts";
 
 /** Replica 3 opens its storage through `wrap`. */
 async function setUp(wrap = (storage: ReplicaStorage) => storage) {
@@ -85,7 +86,50 @@ describe("replicate/quick-restart", () => {
       assert.match(log(), /because its last snapshot or digest has failed/);
     });
 
-  it("does not start, also at the second attempt, on a log that ends before the stop", async () => {
+  it("rebuilds if a snapshot fails during the stop, but not if one has lacked space", async () => {
+    const { cluster, start, stop } = await setUp();
+    const noSpace = new StorageError("NoSpace", "the disk is full", {});
+    for (const error of [noSpace, new Error("malformed")]) {
+      const snapshot = () => cluster.world.sleep(3, error === noSpace ? 0 : 2_000).then(() => Promise.reject(error));
+      await start(3, { snapshot });
+      await cluster.say(3, "b");
+      cluster
+        .at(3)
+        .snapshot()
+        .catch(() => undefined);
+      await cluster.wait(100);
+      await stop(3);
+      assert.equal((await start(3)).hasResumed, error === noSpace);
+    }
+  });
+
+  for (const usesOption of [true, false])
+    it(`applies no command twice if a transport fails a start, ${usesOption ? "with" : "without"} the option`, async () => {
+      const [shelf, storage, network] = [new Map<string, string[]>(), memoryStorage(), memoryNetwork()];
+      const startWith = (machine: Shelved, transport = network.transport) => {
+        const quickRestart = usesOption ? machine : undefined;
+        return startReplica({ id: 1, members: { 1: url(1) }, machine, quickRestart, storage, transport });
+      };
+      const first = await startWith(new Shelved(shelf));
+      await first.propose(text("a"));
+      await first.addMember(2, url(2), { voter: false });
+      await first.snapshot();
+      await first.propose(text("b"));
+      await first.stop();
+      const machine = new Shelved(shelf);
+      const broken: OpenTransport = async (...args) => ({
+        ...(await network.transport(...args)),
+        addPeer: () => assert.fail("no route"),
+      });
+      await assert.rejects(startWith(machine, broken), /no route/);
+      if (usesOption) return assert.rejects(startWith(machine), /start with a new machine/);
+      const second = await startWith(new Shelved(shelf));
+      await second.read();
+      await second.stop();
+      assert.deepEqual(machine.words, ["a"]);
+    });
+
+  it("does not start, also without the option, on a log that ends before the stop", async () => {
     let lost = 0;
     const { start, stop } = await setUp((storage) => {
       const entries = storage.restored.entries.slice(0, storage.restored.entries.length - lost);
@@ -94,7 +138,8 @@ describe("replicate/quick-restart", () => {
     });
     await stop(3);
     lost = 1;
-    for (const _attempt of [1, 2]) await assert.rejects(start(3), { code: "LostData", message: /its log ends at/ });
+    for (const overrides of [{}, { quickRestart: undefined }, {}])
+      await assert.rejects(start(3, {}, overrides), { code: "LostData", message: /its log ends at/ });
     lost = 0;
     assert.equal((await start(3)).hasResumed, true);
   });
@@ -184,6 +229,18 @@ describe("replicate/quick-restart", () => {
     assert.equal(shelf.size, 0);
   });
 
+  it("needs a storage that remembers its id", async () => {
+    const open = memoryStorage();
+    const storage: OpenStorage = async (owner) => ({ ...(await open(owner)), savePeerInfo: undefined });
+    const machine = new Shelved(new Map());
+    const options = { id: 1, members: { 1: url(1) }, machine, quickRestart: machine, storage };
+    const starting = startReplica({ ...options, transport: memoryNetwork().transport });
+    await assert.rejects(
+      starting.then((replica) => replica.stop()),
+      /with stopRecord and savePeerInfo/,
+    );
+  });
+
   describe("in simulate", () => {
     const run = (changesFor: (shelf: Map<string, string[]>) => Partial<Shelved>) => {
       const shelf = new Map<string, string[]>();
@@ -202,6 +259,26 @@ describe("replicate/quick-restart", () => {
         },
       });
       await assert.rejects(run(forgetful), /seed 1: resume\(\) does not give the state/);
+    });
+
+    it("finds a new layout of the files, unless the version is raised", async () => {
+      const upgradeTo = (version: number) => {
+        const shelf = new Map<string, string[]>();
+        function suspend(this: Shelved, token: string) {
+          shelf.set(token, ["header", ...this.words]);
+        }
+        const old = () => Object.assign(new Shelved(shelf), { suspend });
+        return simulate({
+          seed: 1,
+          commands: 10,
+          machine: () => Object.assign(new Shelved(shelf), { version }),
+          quickRestart: (own) => own,
+          command: () => text("a"),
+          upgradeFrom: { machine: old, quickRestart: (own) => own },
+        });
+      };
+      await assert.rejects(upgradeTo(1), /misreads the files of the old version/);
+      await upgradeTo(2);
     });
 
     it("finds a machine that ignores the token", async () => {

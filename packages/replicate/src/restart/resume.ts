@@ -9,48 +9,58 @@ import { isEmpty } from "../loop/start-raft.ts";
 import type { ReplicaStorage } from "../ports.ts";
 import type { QuickRestart, ReplicaOptions } from "../replica.ts";
 import { doubtAtStart, lossAtStart } from "./doubts.ts";
-import { decodeStopRecord, encodeStopRecord, type StopRecord } from "./stop-record.ts";
+import { decodeStopRecord, type StopRecord } from "./stop-record.ts";
 
-/** The machines whose `resume` has failed. They may hold a part of their files, so nothing can be built on them. */
+const REMEDY = "put its newest log back, or replace it. The only voter can continue through recoverReplica";
+
+/** The machines of failed starts that may have taken over files. A replay of the log would add to that state. */
 const spoiled = new WeakSet<object>();
 
-/** Returns the record if the machine now has its state. Otherwise the machine is still empty. */
-export async function resume<Result, Command>(
-  { id, quickRestart, machine, logger }: ReplicaOptions<Result, Command>,
-  { stopRecord, restored }: ReplicaStorage,
-): Promise<StopRecord | undefined> {
-  if (quickRestart !== undefined && stopRecord === undefined) throw bad("quickRestart needs a storage with stopRecord");
-  if (spoiled.has(machine)) throw bad("the resume() of this machine has failed, so start with a new machine");
+/**
+ * Calls `start` with the record if the machine now has its state. Otherwise the machine is still empty, and `start`
+ * gets undefined.
+ */
+export async function withResumed<Result, Command, Started>(
+  options: ReplicaOptions<Result, Command>,
+  storage: ReplicaStorage,
+  start: (record: StopRecord | undefined) => Started,
+): Promise<Started> {
+  const { quickRestart, machine } = options;
+  if (spoiled.has(machine)) throw bad("a failed start has called this machine's resume(), so start with a new machine");
+  if (quickRestart !== undefined && (storage.stopRecord === undefined || storage.savePeerInfo === undefined))
+    throw bad("quickRestart needs a storage with stopRecord and savePeerInfo");
   // A run without the option discards the record too, because it may have been meant to rebuild a wrong state.
-  const record = await take(stopRecord);
-  if (quickRestart === undefined || isEmpty(restored)) return undefined;
-  const log = logger ?? silentLogger;
-  const rebuild = (doubt: string): undefined => void log.warn(`this replica rebuilds its state, because ${doubt}`);
+  const record = await take(options.id, storage);
+  if (quickRestart === undefined || isEmpty(storage.restored)) return start(undefined);
+  const logger = options.logger ?? silentLogger;
+  const rebuild = (doubt: string): Started => {
+    logger.warn(`this replica rebuilds its state, because ${doubt}`);
+    spoiled.delete(machine);
+    return start(undefined);
+  };
   if (typeof record === "string") return rebuild(record);
-  const loss = lossAtStart(record, restored);
-  if (loss !== undefined) {
-    // The next start must fail too.
-    await stopRecord?.save(encodeStopRecord(record));
-    throw new ReplicaError("LostData", `replica ${id} has lost data: ${loss}; put its newest log back, or replace it`);
-  }
-  const doubt = doubtAtStart(record, restored, machine.version);
+  const doubt = doubtAtStart(record, storage.restored, machine.version);
   if (doubt !== undefined) return rebuild(doubt);
   spoiled.add(machine);
-  const isResumed = await hasResumed(quickRestart, record.token);
+  if (!(await hasResumed(quickRestart, record.token))) return rebuild("resume() has returned false");
+  logger.info(`resumed the state at index ${record.index}`);
+  const started = start(record);
   spoiled.delete(machine);
-  if (!isResumed) return rebuild("resume() has returned false");
-  log.info(`resumed the state at index ${record.index}`);
-  return record;
+  return started;
 }
 
-/** Returns the record, or why there is none. */
-async function take(store: ReplicaStorage["stopRecord"]): Promise<StopRecord | string> {
-  try {
-    const bytes = await store?.take();
-    return bytes === undefined ? "its last stop has not suspended it" : decodeStopRecord(bytes);
-  } catch (error) {
-    return `the record of its stop cannot be used: ${messageOf(error)}`;
-  }
+/** Deletes the record and returns it, or why there is none. A record that proves a loss stays, and fails each start. */
+async function take(id: number, { stopRecord, restored }: ReplicaStorage): Promise<StopRecord | string> {
+  const unusable = (error: unknown): string => `the record of its stop cannot be used: ${messageOf(error)}`;
+  const record = await read(stopRecord).catch(unusable);
+  const loss = typeof record === "string" ? undefined : lossAtStart(record, restored);
+  if (loss !== undefined) throw new ReplicaError("LostData", `replica ${id} has lost data: ${loss}; ${REMEDY}`);
+  return (await stopRecord?.remove().then(() => undefined, unusable)) ?? record;
+}
+
+async function read(store: ReplicaStorage["stopRecord"]): Promise<StopRecord | string> {
+  const bytes = await store?.read();
+  return bytes === undefined ? "its last stop has not suspended it" : decodeStopRecord(bytes);
 }
 
 export async function hasResumed(quickRestart: QuickRestart, token: string): Promise<boolean> {

@@ -5,7 +5,7 @@ import { isEmpty } from "../loop/start-raft.ts";
 import { restoreMarkOf } from "../peers/peer-store.ts";
 import type { Host, ReplicaStorage, ReplicaTransport } from "../ports.ts";
 import type { Replica, ReplicaOptions } from "../replica.ts";
-import { resume } from "../restart/resume.ts";
+import { withResumed } from "../restart/resume.ts";
 import { StateClaims } from "../snapshots/state-claims.ts";
 import { checkingTransfers } from "../snapshots/transfer-checks.ts";
 import { withSpace } from "../storage/disk-space.ts";
@@ -62,8 +62,8 @@ async function startOn<Result, Command>(
     const checked = checkingTransfers(claims?.extend(receiver) ?? receiver, withSpace(storage).space, onFailed);
     transport = await options.transport(identityOf(options), checked);
     // This comes after all that commonly fails, because a program may then try again with the same, empty machine.
-    const resumed = await resume(options, storage);
-    running = new RunningReplica(options, { host, storage, transport, states: claims?.own, check }, resumed);
+    const parts = { host, storage, transport, states: claims?.own, check };
+    running = await withResumed(options, storage, (resumed) => new RunningReplica(options, parts, resumed));
   } catch (error) {
     await transport?.close();
     await storage.close();

@@ -156,6 +156,8 @@ export class RaftMember<L extends Loop = Loop> {
     const appliedIndex = (): number => this.appliedIndex;
     const view = { members, peers: this.peers, recentMembers: this.recentMembers, appliedIndex, transfer, now, tickMs };
     this.addresses = new Addresses({ id, configured: firstMembers, members, transport, logger });
+    // The transport may throw here, and nothing would stop a node that had already started.
+    this.addresses.update();
     this.#callerCheck = new CallerCheck({ ...view, id, addresses: this.addresses, leader: () => this.#leader });
     this.transfers = new LeaderTransfers(view);
     this.node = startRaft({ ...options, limits: host.limits, applied: index }, restored, log, {
@@ -174,7 +176,6 @@ export class RaftMember<L extends Loop = Loop> {
     const start = { confState, appliedIndex: index, snapshotIndex, snapshot, restoring: this.#restoring };
     this.loop = application.createLoop(this.#loopDeps(log), start);
     storage.dropRestoredEntries?.();
-    this.addresses.update();
     this.#timers.push(host.every(tickMs, () => this.#guard(() => this.#tick())));
     host.nextTurn(() => this.#guard(() => this.peers.tick()));
   }

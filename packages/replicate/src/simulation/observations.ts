@@ -24,8 +24,8 @@ export class Observations {
   snapshots = 0;
   restores = 0;
   resumes = 0;
-  /** The machine that was suspended last: the token that it got, and the index of its state. */
-  suspended: { readonly token: string; readonly index: number; readonly wasRestored: boolean } | undefined;
+  /** The machine that was suspended last: the token that it got, and the point of its state. */
+  suspended: ({ readonly token: string } & Pick<Observation, "index" | "generation" | "wasRestored">) | undefined;
   /** The applied commands, by index. */
   readonly commands: Map<number, AppliedCommand> = new Map();
   /** Each generation has its own states, because their snapshots and digests may differ. Their results may not. */

@@ -17,6 +17,7 @@ import { realTurn } from "./world.ts";
 
 const BAD_SNAPSHOT = "a snapshot does not restore to the state at the call of snapshot()";
 const BAD_RESTORE = "a restore does not replace the whole state of a machine that has applied commands";
+const MISREAD_FILES = "resume() misreads the files of the old version; raise the machine's version";
 const BAD_RESUME = "resume() does not give the state that the machine had at the call of suspend()";
 const MISREAD = {
   old: "the old machine misreads a snapshot of the new one, which must declare a snapshotVersion above the old version",
@@ -151,19 +152,22 @@ export class ObservedMachine<Command> implements StateMachine<unknown> {
     await this.#observeState();
     this.#isSuspended = true;
     await quickRestart.suspend(token);
-    this.#deps.observations.suspended = { token, index: this.#index, wasRestored: this.#wasRestored };
+    const { observations, generation } = this.#deps;
+    observations.suspended = { token, generation, index: this.#index, wasRestored: this.#wasRestored };
   }
 
   async #resume(quickRestart: QuickRestart): Promise<true> {
     const { observations } = this.#deps;
-    const { token, index, wasRestored } = observations.suspended!;
+    const { token, index, wasRestored, generation } = observations.suspended!;
+    const isForeign = generation !== this.#deps.generation;
+    if (isForeign) await this.#observeReplay(index);
     await this.#checkRefused(toHex(nodeHost.newRandomId()), "it accepts a token that suspend() has never got");
     if (!(await hasResumed(quickRestart, token)))
       throw new Error("it has not found the files that another machine's suspend() has just set aside");
     this.#index = index;
     this.#wasRestored = wasRestored;
     observations.resumes++;
-    await this.#observeState(BAD_RESUME);
+    await this.#observeState(isForeign ? MISREAD_FILES : BAD_RESUME);
     await this.#checkRefused(token, "it accepts a token for the second time");
     return true;
   }

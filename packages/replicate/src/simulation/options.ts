@@ -39,9 +39,11 @@ export type SimulationOptions<
         readonly machine: () => OldMachine;
         /** Returns the commands until all replicas are upgraded. Default: the new version's `command`. */
         readonly command?: ((random: (n: number) => number) => Command) | undefined;
-        /** The old machines are passed only to this `check` and this `close`. */
+        /** The old machines are passed only to this `check`, `close` and `quickRestart`. */
         readonly check?: ((machine: OldMachine) => void) | undefined;
         readonly close?: ((machine: OldMachine) => unknown) | undefined;
+        /** With this, the old machines stop cleanly, so a new one of the same `version` resumes their files. */
+        readonly quickRestart?: ((machine: OldMachine) => QuickRestart) | undefined;
       }
     | undefined;
 };

@@ -61,7 +61,7 @@ export async function simulate<
   const { upgradeFrom, command, codec } = options;
   const program = programOf<Command, Machine>("the argument of simulate", options);
   if (upgradeFrom === undefined) return new Simulation<Command>({ ...options, program }).run();
-  checkNames("simulate's upgradeFrom", upgradeFrom, ["machine", "command", "check", "close"]);
+  checkNames("simulate's upgradeFrom", upgradeFrom, ["machine", "command", "check", "close", "quickRestart"]);
   const old = programOf<Command, OldMachine>("upgradeFrom", {
     ...upgradeFrom,
     command: upgradeFrom.command ?? command,
@@ -225,6 +225,7 @@ class Simulation<Command> {
   }
 
   async #restartUpgraded(id: number): Promise<void> {
+    if (this.#machines.get(id)?.quickRestart !== undefined) await this.#until(this.#replicas.get(id)!.stop());
     await this.#kill([id]);
     this.#oldPrograms.delete(id);
     await this.#start(id);

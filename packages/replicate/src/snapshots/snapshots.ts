@@ -75,6 +75,7 @@ export class Snapshots {
   #problem: string | undefined;
   /** Failed attempts in a row. */
   #failures = 0;
+  #hasFailed = false;
   /** Ticks until a failed snapshot is retried. `#repairTicks` likewise delays replacing an unreadable snapshot. */
   #retryTicks = 0;
   #repairTicks = 0;
@@ -108,9 +109,9 @@ export class Snapshots {
     return this.#problem;
   }
 
-  /** True if the last attempt to take a snapshot has failed. */
+  /** True if a snapshot has failed since the last one that was saved, and not for lack of space or for a stop. */
   get hasFailed(): boolean {
-    return this.#failures > 0;
+    return this.#hasFailed;
   }
 
   /** Records that a snapshot from the leader is being saved, so that no older local snapshot is saved after it. */
@@ -127,6 +128,7 @@ export class Snapshots {
     this.#isUnreadable = false;
     this.#problem = undefined;
     this.#failures = 0;
+    this.#hasFailed = false;
     this.#retryTicks = 0;
     for (const request of this.#requests)
       if (request.index <= index && this.#requests.delete(request)) request.resolve(snapshot);
@@ -234,6 +236,7 @@ export class Snapshots {
   }
 
   #retryLater(index: number, error: unknown): undefined {
+    this.#hasFailed ||= index >= this.#receivedIndex && !hasCode(error, "NoSpace") && !hasCode(error, "Stopped");
     if (!this.#deps.isTransient?.(error)) throw error;
     // No retry is needed if a newer snapshot from the leader has replaced the state that was being saved.
     if (index < this.#receivedIndex) return;

@@ -32,15 +32,12 @@ export function stopRecordFile(files: FileSystem, dir: string, space: DiskSpace,
       await space.makeRoom(bytes.length);
       await writeChecked(files, dir, STOP_RECORD_NAME, bytes);
     },
-    take: async () => {
-      if (!isThere) return undefined;
+    read: async () => (isThere ? dataIn(await readWhole(files, path), path, "") : undefined),
+    remove: async () => {
+      if (!isThere) return;
       isThere = false;
-      try {
-        return dataIn(await readWhole(files, path), path, "");
-      } finally {
-        await files.remove(path);
-        await files.syncDir(dir);
-      }
+      await files.remove(path);
+      await files.syncDir(dir);
     },
   };
 }
