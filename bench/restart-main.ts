@@ -55,7 +55,10 @@ async function measure(folder: string, stateMb: number): Promise<boolean> {
     const [found] = await once(child, "message");
     if (rows === 0 && found !== 1) throw new Error("the replica lacks the last command");
   };
-  const end = (signal: NodeJS.Signals): Promise<unknown> => Promise.all([once(child, "exit"), child.kill(signal)]);
+  const end = (signal: NodeJS.Signals): Promise<unknown> => {
+    child.kill(signal);
+    return once(child, "exit");
+  };
   await start(stateMb * ROWS_PER_MB);
   let next = 0;
   const client = async (): Promise<void> => {

@@ -1,7 +1,7 @@
 // The state machine: seat reservations in SQLite. Replace the schema and the statements with your own.
 // The file is only a working copy. A start takes over that of a clean stop, or the library fills an empty one.
 import { createHash } from "node:crypto";
-import { createReadStream, existsSync, mkdirSync, mkdtempSync } from "node:fs";
+import { createReadStream, existsSync, mkdirSync, mkdtempSync, statSync } from "node:fs";
 import { open as openFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { backup, DatabaseSync } from "node:sqlite";
@@ -16,6 +16,8 @@ const STATEMENTS = new Map([
   ["expire", "DELETE FROM seats WHERE until <= :now"],
 ]);
 const SQLITE_CONSTRAINT = 19;
+// This also throws for an empty file, which has no table.
+const SIZE = "SELECT page_count * page_size AS bytes, (SELECT 1 FROM seats) FROM pragma_page_count, pragma_page_size";
 
 export class Database {
   version = 1;
@@ -104,7 +106,8 @@ export class Database {
 
   async #switchTo(path) {
     const [old, next] = [this.#db.location(), open(path)];
-    next.exec("SELECT 1 FROM seats LIMIT 1"); // This throws if the file is empty or cut short.
+    const { bytes } = next.prepare(SIZE).get();
+    if (statSync(path).size !== bytes) throw new Error(`${path} is cut short`);
     this.#db.close();
     this.#db = next;
     await remove(old);

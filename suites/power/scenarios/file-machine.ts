@@ -49,5 +49,9 @@ export class FileMachine {
 
 async function sync(path: string): Promise<void> {
   const file = await open(path);
-  await file.sync().finally(() => file.close());
+  try {
+    await file.sync();
+  } finally {
+    await file.close();
+  }
 }

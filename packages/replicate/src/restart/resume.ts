@@ -11,7 +11,9 @@ import type { QuickRestart, ReplicaOptions } from "../replica.ts";
 import { doubtAtStart, lossAtStart } from "./doubts.ts";
 import { decodeStopRecord, type StopRecord } from "./stop-record.ts";
 
-const REMEDY = "put its newest log back, or replace it. The only voter can continue through recoverReplica";
+const REMEDY =
+  "put its newest log back, or replace it. If it is the only voter, use recoverReplica, which loses the missing " +
+  "entries unless you recover from a non-voter that has them";
 
 /** The machines of failed starts that may have taken over files. A replay of the log would add to that state. */
 const spoiled = new WeakSet<object>();

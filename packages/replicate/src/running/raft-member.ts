@@ -457,7 +457,10 @@ export class RaftMember<L extends Loop = Loop> {
     // The failure of a removed member is reported as its removal, and it never starts again.
     const isRemoved = this.members.removed.has(this.#options.id) || this.#end?.reason === "removed";
     let overdue: Promise<void> | undefined;
-    if (!isRemoved) await application.suspend?.((call) => (overdue = call));
+    const onOverdue = (call: Promise<void>): void => {
+      overdue = call;
+    };
+    if (!isRemoved) await application.suspend?.(onOverdue);
     // A late `suspend` could take away the files of the next run, so the storage's lock keeps that run from starting.
     if (overdue !== undefined) return void overdue.then(() => storage.close()).catch(() => undefined);
     // After a failure, closing is likely to fail too. Ignore that error, so that the original cause is reported.

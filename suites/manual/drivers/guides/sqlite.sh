@@ -24,6 +24,14 @@ cp simulate.mjs wrong
 sed 's/:now + 600000/random() % 1000/' database.mjs > wrong/database.mjs
 if node wrong/simulate.mjs 1 > wrong.log 2>&1; then false; fi
 logs wrong "replicas have diverged"
+node --input-type=module <<'END'
+import { rejects } from "node:assert/strict";
+import { statSync, truncateSync } from "node:fs";
+import { Database } from "./database.mjs";
+await new Database("cut").suspend("token");
+truncateSync("cut/token.db", statSync("cut/token.db").size - 1);
+await rejects(new Database("cut").resume("token"), /is cut short/);
+END
 
 section "Back up"
 section "Move to new addresses"
