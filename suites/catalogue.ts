@@ -63,7 +63,7 @@ export const SUITES: Catalogue = {
     machines: {
       does: "follows the production guides on virtual machines; the parts are systemd, docker and kubernetes",
       needs: "an idle machine with x64, root, a registry, and .ci/install node releases etcd machines",
-      takes: "90 min",
+      takes: "100 min",
       run: ["machines/main.js"],
     },
     manual: {
