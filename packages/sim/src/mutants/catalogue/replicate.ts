@@ -90,7 +90,7 @@ export const REPLICATE_MUTANTS: readonly Mutant[] = [
     bug: "Quorate 0.6.0: a large forwarded command delayed the responses to heartbeats, and caused elections.",
     expects: "leaders",
     arena: "replicate",
-    firstSeed: 40,
+    firstSeed: 219,
     module: "rafthttp/dist/peer-state.js",
     find: "m.type === MessageType.MsgProp",
     replace: "false",
