@@ -135,12 +135,9 @@ fill_memory() {
   done
   false
 }
-# delete_jobs COMMAND... waits until the command has emptied `jobs/`. It may time out, because an emulated member can
-# need longer for a large deletion than it lets a client wait.
-delete_jobs() {
-  "$@" 2>&1 | tee deletion.log || logs deletion "may or may not have been applied"
-  await has_no_jobs
-}
+# may_time_out COMMAND... is for a large deletion or compaction, which can take an emulated member longer than a client
+# waits. Check its result afterwards.
+may_time_out() { "$@" 2>&1 | tee slow.log || logs slow "may or may not have been applied"; }
 has_no_jobs() { local keys; keys=$(quorate get --prefix jobs/ --keys-only --limit 1) && test -z "$keys"; }
 
 show_logs() {

@@ -128,8 +128,9 @@ memory_limit() {
   # in one request. The part for systemd does that.
   fill_memory jobs other
   await shows "has reached its memory limit"
-  delete_jobs quorate del --prefix jobs/ --yes
-  quorate compact "$(revision)" --physical
+  may_time_out quorate del --prefix jobs/ --yes
+  await has_no_jobs
+  may_time_out quorate compact "$(revision)" --physical
   await quorate put kept again
   not grep OOMKilled <<< "$(field_of pods '.items[*].status.containerStatuses')"
 }

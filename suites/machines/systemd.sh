@@ -213,9 +213,10 @@ memory_max() {
   fill_memory jobs
   await shows "m1 has reached its memory limit"
   page guides/recover
-  delete_jobs block_on 9 Memory 1
+  may_time_out block_on 9 Memory 1
+  await has_no_jobs
   substitute 4711 "$(revision)"
-  block_on 9 Memory 2
+  may_time_out block_on 9 Memory 2
   await quorate put kept again
   test "$(remote 1 systemctl show --value --property NRestarts quorate)" = 0
 }
