@@ -459,6 +459,16 @@ describe("replicate/membership changes", () => {
     await cluster.world.until(read);
   });
 
+  it("does not end a first member that meets one with a wrong list before the others", async () => {
+    const cluster = new Cluster();
+    await cluster.start(3, { members: { 2: url(2), 3: url(3) } });
+    await cluster.start(1);
+    await cluster.wait(1_000);
+    await cluster.start(2);
+    assert.equal(await cluster.say(1, "a"), "a");
+    await assertFails(cluster, 3, { code: "BadOption", message: /first members/ });
+  });
+
   it("ends a replica whose log begins with other first members than the leader's", async () => {
     const members = { ...MEMBERS, 4: url(4) };
     const other = await Cluster.of([2, 3, 4], { members });

@@ -14,7 +14,7 @@
  * - old-copy: the peer holds a vote, an acknowledgement or a commit of this replica that its log lacks.
  * - not-restored: it is founding, and the peer was restored.
  * - outnumbered: most of its voters differ from it in their restore, and none of those is founding.
- * - must-join: it is founding, and the peer's cluster does not have it as a voter.
+ * - must-join: it is founding, and the peer's cluster has begun without it as a voter.
  * - late-founder: it is founding, and the peer has already written other first members.
  * - cannot-follow: a leader began with other first members, and this log has nothing but its own first members, or
  *   lists one at an index where the leader has an entry of a later term.
@@ -41,7 +41,7 @@
  */
 import { type Message, MessageType } from "@quorate/proto";
 import { type Members, votersOf } from "../../members.ts";
-import type { PeerRecord, PeerStatus, StartCheck } from "../status.ts";
+import type { PeerRecord, PeerStatus } from "../status.ts";
 import { contradictsFirstMembers, FOUNDING_TERM, isFoundingEntry } from "./first-members.ts";
 import type { LineageStatus } from "./lineage.ts";
 import { isWiped, type LogHolder, mayHaveOtherVoters, missingFromLog } from "./lost-data.ts";
@@ -96,7 +96,7 @@ const FROM_LEADER: readonly MessageType[] = [MessageType.MsgApp, MessageType.Msg
 export function decidePeer(self: Self, peer: Peer, arrival: Arrival): Verdict {
   if (isMessage(arrival)) return onMessage(self, peer, arrival);
   if (isOfOtherFounding(self, arrival)) return onOtherFounding(self, peer.id, arrival);
-  const verdict = peer.hasAccepted ? ACCEPT : onStartCheck(self, peer.id, arrival.startCheck);
+  const verdict = peer.hasAccepted ? ACCEPT : onStartCheck(self, peer.id, arrival);
   if (verdict.kind !== "accept" || !self.lineage.isFounding || !hasOtherFirstMembers(self, arrival)) return verdict;
   return arrival.isFounding ? { kind: "ignore", reason: "founding-apart" } : { kind: "end", reason: "late-founder" };
 }
@@ -122,10 +122,11 @@ function onOtherFounding(self: Self, id: bigint, status: PeerStatus): Verdict {
 }
 
 /** Reads the result of the peer's `checkPeerStart`. */
-function onStartCheck(self: Self, id: bigint, check: StartCheck | undefined): Verdict {
+function onStartCheck(self: Self, id: bigint, { startCheck: check, isFounding }: PeerStatus): Verdict {
   if (check?.run !== self.run) return UNCHECKED;
   if (check.problem === "lostData") return { kind: "end", reason: "wiped" };
-  if (check.problem === "mustJoin" && self.lineage.isFounding) return { kind: "end", reason: "must-join" };
+  // A peer that is founding too may be the one with the wrong list.
+  if (check.problem === "mustJoin" && self.lineage.isFounding && !isFounding) return { kind: "end", reason: "must-join" };
   const missing = missingFromLog(self, id, check.report);
   return missing === undefined ? ACCEPT : { kind: "end", reason: "old-copy", missing };
 }
