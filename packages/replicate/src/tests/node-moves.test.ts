@@ -50,6 +50,8 @@ describe("replicate/node-moves", () => {
     };
     for (const id of IDS) await start(id, {});
     const one = running.get(1)!;
+    // A replica learns the members from its log.
+    await one.read();
     await assert.rejects(one.setUrls({ 2: "http://127.0.0.1:1", 3: "https://127.0.0.1:1" }), /needs certificates/);
     await assert.rejects(one.setUrls({ 2: members[3]! }), /which member 3 has/);
     await assert.rejects(one.setUrls(new Map([[2, members[2]]])), /not a Map/);

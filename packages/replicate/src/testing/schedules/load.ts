@@ -84,9 +84,12 @@ export class Load {
   async #repeat(): Promise<void> {
     const { clock, prng } = this.#fleet.context;
     while (!this.#isStopped) {
+      const dueMs = clock.nowMs + this.patienceMs;
       if (!(await this.#call())) await clock.sleep(1 + prng.below(this.patienceMs / 4));
-      // Nothing else would limit the number of commands.
+      // Nothing else would limit the number of commands. An only voter does not wait for the links to its non-voters.
       else if (this.costMs === 0) await clock.sleep(this.patienceMs);
+      else if (this.applyMs === 0 && this.#fleet.ledger.voters.length === 1)
+        await clock.sleep(Math.max(0, dueMs - clock.nowMs));
     }
   }
 

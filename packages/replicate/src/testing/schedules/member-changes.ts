@@ -1,4 +1,4 @@
-/** Adds, promotes and removes members, starts the new ones, and checks each change against the calls that asked for it. */
+/** Adds, promotes and removes members, starts the new ones, and checks each change against its calls. */
 import { hasCode, messageOf } from "@quorate/base";
 import { type ConfChange, ConfChangeType } from "@quorate/proto";
 import type { CallOptions } from "../../replica.ts";
@@ -97,6 +97,8 @@ export class MemberChanges {
         `${kind} member ${id} leaves the voters ${voters}, of which only [${responders}] responded`,
       );
     if (!kind.startsWith("adding")) return;
+    // A wrong list may have made the early replica a voter. Its storage is then on record, and must not be deleted.
+    if (ledger.hasMetWrongMembers && this.#fleet.sites.has(id)) return;
     this.#fleet.sites.get(id)?.retire();
     this.#fleet.sites.delete(id);
     if (context.goesWrong(context.plan.absentRate)) return;
