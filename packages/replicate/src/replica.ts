@@ -61,8 +61,8 @@ export type QuickRestart = {
    */
   readonly suspend: (token: string) => unknown;
   /**
-   * Gives the empty machine the files of this token, and returns true. It must durably give up the token before they can
-   * change. If there are no such files, it returns false and leaves the machine empty. If it throws, the start fails.
+   * Gives the empty machine the files of this token, and returns true. It must durably give up the token before they
+   * can change. Without such files, it returns false and leaves the machine empty. If it throws, the start fails.
    */
   readonly resume: (token: string) => boolean | Promise<boolean>;
 };
@@ -236,8 +236,8 @@ export type Replica<Result, Command = Uint8Array> = {
   /** Removes a member. The call is refused if too few of the remaining voters are reachable to form a quorum. */
   removeMember(id: number, options?: CallOptions): Promise<void>;
   /**
-   * Dials the listed members at these URLs from now on. It affects only this replica, and only until it stops, so change
-   * `members` too. This replica's own entry is ignored.
+   * Dials the listed members at these URLs from now on. It affects only this replica, and only until it stops, so
+   * change `members` too. This replica's own entry is ignored.
    */
   setUrls(urls: Readonly<Record<number, string>>): Promise<void>;
   /**

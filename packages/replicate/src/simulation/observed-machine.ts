@@ -7,7 +7,6 @@ import type { OwnBytes } from "../codec.ts";
 import { checkedDigest } from "../commands/machine-runner.ts";
 import { Rejection } from "../errors.ts";
 import { fromJson, toJson } from "../json.ts";
-import { nodeHost } from "../node-host.ts";
 import type { QuickRestart, StateMachine } from "../replica.ts";
 import { hasResumed } from "../restart/resume.ts";
 import { splitLength, withLength } from "../snapshots/snapshot-data.ts";
@@ -38,6 +37,10 @@ export type Subject<Command> = {
   readonly close: () => unknown;
   readonly quickRestart: QuickRestart | undefined;
 };
+
+function unseededToken(): string {
+  return toHex(crypto.getRandomValues(new Uint8Array(8)));
+}
 
 export type ObservedMachineDeps<Command> = {
   readonly generation: Generation;
@@ -148,7 +151,7 @@ export class ObservedMachine<Command> implements StateMachine<unknown> {
 
   /** The token is made unique, because another run of the same seed may use the same folder. */
   async #suspend(quickRestart: QuickRestart, seeded: string): Promise<void> {
-    const token = seeded + toHex(nodeHost.newRandomId());
+    const token = seeded + unseededToken();
     await this.#observeState();
     this.#isSuspended = true;
     await quickRestart.suspend(token);
@@ -161,7 +164,7 @@ export class ObservedMachine<Command> implements StateMachine<unknown> {
     const { token, index, wasRestored, generation } = observations.suspended!;
     const isForeign = generation !== this.#deps.generation;
     if (isForeign) await this.#observeReplay(index);
-    await this.#checkRefused(toHex(nodeHost.newRandomId()), "it accepts a token that suspend() has never got");
+    await this.#checkRefused(unseededToken(), "it accepts a token that suspend() has never got");
     if (!(await hasResumed(quickRestart, token)))
       throw new Error("it has not found the files that another machine's suspend() has just set aside");
     this.#index = index;
@@ -172,7 +175,7 @@ export class ObservedMachine<Command> implements StateMachine<unknown> {
     return true;
   }
 
-  /** Only the token tells the right files from old ones, and an old copy of a replica's folder brings a used one back. */
+  /** Only the token tells the right files from old ones. An old copy of a replica's folder has a used one. */
   async #checkRefused(token: string, problem: string): Promise<void> {
     const { machine, quickRestart, close } = this.#deps.create();
     try {

@@ -26,8 +26,8 @@ export type SimulationOptions<
   /** Called when a machine is no longer used. A promise is awaited. */
   readonly close?: ((machine: Machine) => unknown) | undefined;
   /**
-   * Returns the option `quickRestart` for a machine. The replicas then also stop cleanly, so all machines must set their
-   * files aside in the same place.
+   * Returns the option `quickRestart` for a machine. The replicas then also stop cleanly, so all machines must set
+   * their files aside in the same place.
    */
   readonly quickRestart?: ((machine: Machine) => QuickRestart) | undefined;
   /**

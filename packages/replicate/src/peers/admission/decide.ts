@@ -126,7 +126,8 @@ function onStartCheck(self: Self, id: bigint, { startCheck: check, isFounding }:
   if (check?.run !== self.run) return UNCHECKED;
   if (check.problem === "lostData") return { kind: "end", reason: "wiped" };
   // A peer that is founding too may be the one with the wrong list.
-  if (check.problem === "mustJoin" && self.lineage.isFounding && !isFounding) return { kind: "end", reason: "must-join" };
+  if (check.problem === "mustJoin" && self.lineage.isFounding && !isFounding)
+    return { kind: "end", reason: "must-join" };
   const missing = missingFromLog(self, id, check.report);
   return missing === undefined ? ACCEPT : { kind: "end", reason: "old-copy", missing };
 }
