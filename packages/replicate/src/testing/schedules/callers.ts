@@ -39,6 +39,8 @@ export class Callers {
     const controller = context.goesWrong(context.plan.abortRate) ? new AbortController() : undefined;
     if (controller !== undefined) run.loop.after(context.delay(500), () => controller.abort());
     const failed = (error: unknown): void => {
+      // A replica that has resumed meets the damage of its snapshot only when it reads it.
+      if (call === "backup" && hasCode(error, "Corrupt") && this.#fleet.sites.get(run.id)?.undamaged) return;
       if (!(error instanceof ReplicaError) && !hasCode(error, "NoSpace") && !messageOf(error).includes(INJECTED))
         context.fail("progress", `${call}() at replica ${run.id} fails with: ${messageOf(error)}`);
     };

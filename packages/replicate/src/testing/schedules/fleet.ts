@@ -60,6 +60,7 @@ export class Fleet {
       strangers: () =>
         [...this.sites.values()].filter((other) => !hasOnRecord(other.disk, id)).map((other) => other.id),
       moved: () => this.moved,
+      sites: () => this.sites.values(),
       placeOf: () => ({ cluster: this.name, join, members: membersOf(join ? this.sites.keys() : founders) }),
       onLoss: (run) => this.#losses.started(run, ledger),
     });

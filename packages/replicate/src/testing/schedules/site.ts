@@ -61,6 +61,7 @@ export type SiteDeps = {
   readonly moved: () => Record<number, string>;
   /** Returns the replicas that have not saved which storage this one has. */
   readonly strangers: () => number[];
+  readonly sites: () => Iterable<Site>;
   /** Called when a replica has started although it has lost data. */
   readonly onLoss: (run: Run) => void;
 };
@@ -328,6 +329,14 @@ export class Site {
   #correctMembers({ message }: Error): void {
     if (this.wrongMembers !== undefined && message.includes("under a new id")) this.service = "refused";
     else if (promisedOn(this.disk).lastIndex === 0) this.wrongMembers = undefined;
+    if (message.includes("is not among")) for (const site of this.#deps.sites()) site.#stopWrongCluster();
+  }
+
+  /** A replica that lists only itself begins at once. It then refuses the right ones, if they have not begun yet. */
+  #stopWrongCluster(): void {
+    if (Object.keys(this.wrongMembers ?? {}).length !== 1 || this.service !== "wanted") return;
+    this.service = "refused";
+    this.crash(false);
   }
 
   /** If two replicas lack their records, one may know the other only by a temporary id, as the README says. */
