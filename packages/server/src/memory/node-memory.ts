@@ -24,6 +24,10 @@ const TOMBSTONE_OVERHEAD_BYTES = 36;
  */
 const LIMIT_BYTES_PER_EVENT = 1_500;
 const MIN_REVISION_EVENTS = 1_000;
+/** The limit of events allows for keys of this length. The rest of a longer key needs a reserve. */
+const EVENT_KEY_BYTES = 256;
+/** How often a deleted key is in memory on its way to a watcher, as measured with keys of 100 KB. */
+const EVENT_COPIES = 4;
 /** How often the memory limit is read again, because a container can be resized while it runs. */
 const LIMIT_REFRESH_MS = 10_000;
 
@@ -48,7 +52,9 @@ export class NodeMemory implements MemoryPort {
     const pinnedBytes = isFullyCompacted && size > 0 ? indexBytes * (1 - living / size) : 0;
     // Reserve enough memory to delete every key at once. A deletion is atomic, so it cannot be split. If it ran out of
     // memory, a restart would replay it and crash again.
-    const reservedBytes = TOMBSTONE_COPIES * (livingKeyBytes + living * TOMBSTONE_OVERHEAD_BYTES);
+    const reservedBytes =
+      TOMBSTONE_COPIES * (livingKeyBytes + living * TOMBSTONE_OVERHEAD_BYTES) +
+      EVENT_COPIES * Math.max(0, livingKeyBytes - living * EVENT_KEY_BYTES);
     const heap = getHeapStatistics();
     const heapDataBytes = lessor.size * LEASE_BYTES + indexBytes * HEAP_PER_INDEX_BYTE;
     const residentBytes = anonymousBytes() ?? heap.total_physical_size + heap.external_memory;

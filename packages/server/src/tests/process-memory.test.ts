@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { statusOf } from "@quorate/api";
 import {
@@ -17,6 +18,7 @@ import {
   scatteredPuts,
   swap,
   urlOf,
+  watchPrefix,
 } from "@quorate/harness";
 import {
   AuthService,
@@ -29,6 +31,7 @@ import {
   newAuthUserAddRequest,
   newCampaignRequest,
   newTxnRequest,
+  WatchService,
 } from "@quorate/proto";
 
 const REFUSED = `8 ${statusOf("NoMemory").message}`;
@@ -133,5 +136,30 @@ describe("server/process: the memory limit", () => {
     await deleteAll(small.client);
     await compactAll(small.client);
     for (const member of cluster.members) await acceptsWritesAgain(member);
+  });
+
+  it("stays within it while all of its long keys are deleted under a watch", async (t) => {
+    const limitMib = 640;
+    const flags = [LONG_REQUESTS, `--memory-limit-bytes=${limitMib * 2 ** 20}`];
+    const member = await (await LabCluster.startFor(t, { mode: "spawned", size: 1, flags })).leader();
+    const keys = await fill(2, 5_000, (n) =>
+      member.client.call(KVService.put, put(`jobs/${n}/`.padEnd(100_000, "x"), "")),
+    );
+    const watch = member.client.stream(WatchService.watch);
+    watch.call.write(watchPrefix("jobs/"));
+    await watch.until(1);
+    let peakMib = 0;
+    const sampler = setInterval(() => {
+      const kib = /^RssAnon:\s*(\d+)/m.exec(readFileSync(`/proc/${member.process.child.pid}/status`, "utf8"))?.[1];
+      peakMib = Math.max(peakMib, Number(kib) / 1024);
+    }, 5);
+    try {
+      await deleteAll(member.client);
+      assert.equal((await watch.until(2))[1]?.events.length, keys);
+      await compactAll(member.client);
+    } finally {
+      clearInterval(sampler);
+    }
+    assert.ok(peakMib > 0 && peakMib < limitMib, `${peakMib} MiB with ${keys} keys`);
   });
 });
