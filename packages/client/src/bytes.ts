@@ -25,7 +25,12 @@ export type StoredBytes = ReturnType<Uint8Array["slice"]>;
 export const RANGE_OPTIONS: readonly string[] = ["prefix", "from", "to", "key"];
 
 /** The lowest key. As the end of a range it means that there is no end. */
-const ZERO = new Uint8Array(1);
+export const ZERO: Uint8Array = new Uint8Array(1);
+
+/** A member refuses an empty key, so a range from the beginning starts at the lowest key. */
+export function orLowestKey(key: Uint8Array): Uint8Array {
+  return key.length === 0 ? ZERO : key;
+}
 /** For strings of at least this length, `TextEncoder` is faster than `encodeUtf8`. */
 const LONG_TEXT = 200;
 const encoder = new TextEncoder();
@@ -75,7 +80,7 @@ export function intervalOf(range: Bytes | KeyRange): Interval {
     );
   if (key !== undefined) return { key: keyOf(key), rangeEnd: undefined };
   const start = prefix === undefined ? bytesOf(from!, "start of the range") : bytesOf(prefix, "prefix");
-  const first = start.length === 0 ? ZERO : start;
+  const first = orLowestKey(start);
   if (prefix !== undefined) return { key: first, rangeEnd: prefixEnd(start) };
   if (to === undefined) return { key: first, rangeEnd: ZERO };
   const end = keyOf(to, "end of the range");

@@ -1,6 +1,7 @@
 /** A JSON tokenizer over bytes. Numbers stay text, so no digit is lost, and no object is built from user input. */
 
 import { MAX_DEPTH } from "@quorate/proto";
+import { lenientUtf8, strictUtf8 } from "./decoders.ts";
 import { JsonError } from "./json-error.ts";
 import { Char, endOfPlain, isWhitespace, isWord, JsonExtent } from "./json-extent.ts";
 import { bytesOf } from "./long-text.ts";
@@ -13,9 +14,6 @@ const NUMBER = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
 const LINE_BREAKS = /[\r\n]/g;
 const LINE_FEED = 0x0a;
 const LONE_SURROGATE = /\p{Surrogate}/u;
-
-const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-const lenient = new TextDecoder("utf-8", { ignoreBOM: true });
 
 export class JsonTokens {
   readonly #text: Uint8Array;
@@ -81,7 +79,7 @@ export class JsonTokens {
     if (plain === undefined) return this.#escaped();
     if (plain.some((character) => character < 0x20)) this.failAt(start, "invalid character in string", "syntax error ");
     try {
-      return utf8.decode(plain);
+      return strictUtf8.decode(plain);
     } catch {
       return this.failAt(start, "invalid UTF-8 in string", "syntax error ");
     }
@@ -119,7 +117,7 @@ export class JsonTokens {
   tokenAt(at: number): string {
     const isShort = isWord(this.#text[at] ?? 0) || this.#text[at] === Char.Quote;
     const end = isShort ? this.#endOf(at) : at + 1;
-    return lenient.decode(this.#text.subarray(at, Math.min(end, at + MAX_QUOTED_BYTES)));
+    return lenientUtf8.decode(this.#text.subarray(at, Math.min(end, at + MAX_QUOTED_BYTES)));
   }
 
   /** Throws a JsonError that reports the next token as unexpected. */
@@ -138,7 +136,7 @@ export class JsonTokens {
       line++;
       lineStart = i + 1;
     }
-    const column = lenient.decode(this.#text.subarray(lineStart, at)).length + 1;
+    const column = lenientUtf8.decode(this.#text.subarray(lineStart, at)).length + 1;
     throw new JsonError("BadJson", `proto: ${kind}(line ${line}:${column}): ${what}`);
   }
 
@@ -181,7 +179,7 @@ export class JsonTokens {
 
   #parse(start: number, end: number): unknown {
     try {
-      return JSON.parse(utf8.decode(this.#text.subarray(start, end)));
+      return JSON.parse(strictUtf8.decode(this.#text.subarray(start, end)));
     } catch {
       this.#at = start;
       return this.unexpected();
@@ -197,7 +195,7 @@ export class JsonTokens {
   #word(): string {
     const start = this.next();
     while (this.#at < this.#text.length && isWord(this.#text[this.#at]!)) this.#at++;
-    return lenient.decode(this.#text.subarray(start, this.#at));
+    return lenientUtf8.decode(this.#text.subarray(start, this.#at));
   }
 }
 

@@ -5,9 +5,11 @@
  * The input must keep the elements of a repeated field together, and must omit zero values. Quorate's protobuf encoder
  * does both.
  */
+
 import { assert, concatBytes, EMPTY_BYTES } from "@quorate/base";
 import { encodeUtf8, Reader, WireType } from "@quorate/proto";
 import { type Base64, WEB_BASE64 } from "./base64.ts";
+import { lenientUtf8 } from "./decoders.ts";
 import { JsonBuffer } from "./json-buffer.ts";
 import { Char } from "./json-extent.ts";
 import { type FieldType, type JsonField, type JsonMessage, jsonMessage } from "./json-schema.ts";
@@ -18,8 +20,6 @@ const MAX_HEAD_BYTES = 16;
 
 const LINE_START = '{"result":';
 const LINE_END = "}\n";
-
-const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
 export type JsonForm = {
   /** For streams: wraps the JSON in `{"result":...}` and ends it with a newline. */
@@ -187,7 +187,7 @@ export class JsonPrinter {
       case "bool":
         return text.word(String(r.bool()));
       case "string":
-        return text.string(utf8.decode(r.view()));
+        return text.string(lenientUtf8.decode(r.view()));
       case "bytes":
         return text.base64(r.view(), this.#base64);
       case "enum": {

@@ -2,6 +2,7 @@
  * A namespace shows only the keys under a prefix. The prefix is added to the keys in requests, and stripped from the
  * keys in responses. This file implements both the client's `namespace` and the gRPC proxy's `--namespace`.
  */
+
 import { prefixEnd } from "@quorate/base";
 import {
   type Compare,
@@ -21,6 +22,7 @@ import {
   type WatchCreateRequest,
   WatchService,
 } from "@quorate/proto";
+import { orLowestKey } from "../bytes.ts";
 import type { RequestOptions } from "./call.ts";
 import type { RpcMethod } from "./ports.ts";
 import type { Interval } from "./requests.ts";
@@ -123,9 +125,6 @@ function translation<Req, Res>(
   return [method.path, { request, response } as Translation];
 }
 
-/** The lowest key. As a range end it means "all keys from here on". */
-const FIRST_KEY = new Uint8Array(1);
-
 class Namespace {
   readonly #prefix: Uint8Array;
   /** The exclusive end of the namespace. */
@@ -158,7 +157,7 @@ class Namespace {
   /** A watch without a key starts at the lowest key. */
   readonly watchIn = (request: WatchCreateRequest): WatchCreateRequest => ({
     ...request,
-    key: this.#add(request.key.length === 0 ? FIRST_KEY : request.key),
+    key: this.#add(orLowestKey(request.key)),
     rangeEnd: this.#endIn(request.rangeEnd) ?? request.rangeEnd,
   });
 

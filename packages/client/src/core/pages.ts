@@ -1,6 +1,7 @@
 /**
  * Reads a range of keys in pages, all at the revision of the first page. A restore between two pages causes an error.
  */
+
 import { concatBytes } from "@quorate/base";
 import {
   type KeyValue,
@@ -11,6 +12,7 @@ import {
   SortOrder,
   SortTarget,
 } from "@quorate/proto";
+import { ZERO } from "../bytes.ts";
 import { ClientError, clusterChanged } from "./errors.ts";
 import type { History } from "./history-tracker.ts";
 import type { Interval } from "./requests.ts";
@@ -27,7 +29,6 @@ const MAX_GROWTH = 8;
 const PAGE_BYTES = 4 * 1024 * 1024;
 /** On a slow link, pages stop growing once reading a page takes this fraction of the timeout. */
 const MAX_TIME_SHARE = 1 / 3;
-const ZERO = new Uint8Array(1);
 
 export type PageOptions = {
   readonly pageSize?: number | undefined;
