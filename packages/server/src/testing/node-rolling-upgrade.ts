@@ -55,7 +55,7 @@ export function testUpgradeFrom({ name, program, skip, hasId }: Origin): void {
     assert.deepEqual(load.problems, []);
     for (const member of members) {
       assert.deepEqual(await load.lostWrites(member.client), []);
-      assert.doesNotMatch(member.log, /another history|history mismatch|runs twice/);
+      assert.equal(member.log.match(/^.*(another history|history mismatch|runs twice).*$/gm), null);
     }
     assert.equal(await haveEqualHashes(members), true);
     await untilStatus(cluster, []);
