@@ -46,6 +46,12 @@ END
 # Each node has a zone of its own, and twelve local volumes. A volume is used only once.
 make_node() {
   as_root "$1" <<END
+# The emulator forgets its address translations at every switch of process, so these settings make switches rare.
+mkdir -p /etc/systemd/system/service.d
+printf '[Service]\nTimerSlackNSec=20ms\n' > /etc/systemd/system/service.d/slack.conf
+printf 'w /sys/kernel/debug/sched/%s - - - - %s\n' base_slice_ns 40000000 features NO_WAKEUP_PREEMPTION > /etc/tmpfiles.d/switches.conf
+systemd-tmpfiles --create switches.conf
+systemctl daemon-reload
 cat > /etc/kubeconfig <<FILE
 $(< "$KUBECONFIG")
 FILE
@@ -75,7 +81,7 @@ cat > /etc/cni/net.d/pods.conflist <<FILE
   "ipam": { "type": "host-local", "subnet": "10.244.$1.0/24" } }] }
 FILE
 unit() { printf '[Service]\nExecStart=/media/suite/%s --kubeconfig /etc/kubeconfig\nRestart=always\nRestartSec=3\n[Install]\nWantedBy=multi-user.target\n' "\$*" > /etc/systemd/system/\$1.service; }
-unit kubelet --config /etc/kubelet.yaml --node-ip 10.0.0.$1 --node-labels topology.kubernetes.io/zone=zone$1
+unit kubelet --config /etc/kubelet.yaml --housekeeping-interval 1m --node-ip 10.0.0.$1 --node-labels topology.kubernetes.io/zone=zone$1
 unit kube-proxy --cluster-cidr 10.244.0.0/16 --conntrack-max-per-core 0
 echo br_netfilter > /etc/modules-load.d/pods.conf
 echo net.ipv4.ip_forward=1 > /etc/sysctl.d/pods.conf
