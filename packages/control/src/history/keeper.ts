@@ -27,7 +27,7 @@ import { type LogBounds, startsInTermOne } from "@quorate/raftkit";
 import { isBlankLog } from "../lost-disk/guard.ts";
 import type { Log, PeerGet } from "../ports.ts";
 import type { RepairHttpRequest, RepairHttpResponse } from "../repair/protocol.ts";
-import { conflicts, type HistoryLabel, parseLabel } from "./label.ts";
+import { conflicts, type HistoryLabel, lacksStoredId, parseLabel } from "./label.ts";
 import { OwnHistory } from "./own-history.ts";
 import { describeHistory, type HistoryRecord, type KnownHistory } from "./record.ts";
 import {
@@ -205,6 +205,15 @@ export class HistoryKeeper implements HistoryView {
     // The last poll of the peers' history records may have missed this conflicting peer, so schedule another poll.
     this.#schedule.surveyAfterPause(this.#deps.server.now());
     return false;
+  }
+
+  /**
+   * Returns true if a request that is not admitted may only be late: its sender can have stored the history ID while
+   * the request was on its way. The survey that `admits` schedules finds out, and reports a real conflict.
+   */
+  mayBeLate(header: string | undefined): boolean {
+    const label = parseLabel(header);
+    return label !== undefined && lacksStoredId(label, this.label);
   }
 
   /** Serves `HISTORY_PATH`. */

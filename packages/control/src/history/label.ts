@@ -9,7 +9,8 @@
  * - A's data and B's data began at different revisions.
  * - B has seen A store an ID, so A's data directory must have been replaced since.
  *
- * Members of the same history never conflict, because the rules use only facts that were durable before they were sent.
+ * The current labels of one history never conflict, because the rules use only facts that were durable before they were
+ * sent. The label of a request that was sent before A had its ID can conflict, if the request arrives late.
  */
 import { idFromHex, idToHex } from "@quorate/base";
 import { fieldsOf } from "../repair/json-fields.ts";

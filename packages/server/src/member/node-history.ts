@@ -36,9 +36,12 @@ export class HistoryFile {
 /** If the peer's history ID conflicts with this member's, as after a restore, refuses its request and returns true. */
 export function refuseOtherHistory(keeper: HistoryKeeper, request: IncomingMessage, response: ServerResponse): boolean {
   const { url = "", headers } = request;
-  if (isOpenToOtherHistories(url) || keeper.admits(headers[HISTORY_HEADER]?.toString())) return false;
+  const header = headers[HISTORY_HEADER]?.toString();
+  if (isOpenToOtherHistories(url) || keeper.admits(header)) return false;
+  // The sender warns of a 412.
+  const [status, text] = keeper.mayBeLate(header) ? [503, "the request has no history ID"] : [412, "history mismatch"];
   response.on("error", () => response.destroy());
-  response.writeHead(412, { "Content-Type": "text/plain; charset=utf-8", Connection: "close" });
-  response.end("history mismatch\n");
+  response.writeHead(status, { "Content-Type": "text/plain; charset=utf-8", Connection: "close" });
+  response.end(`${text}\n`);
   return true;
 }

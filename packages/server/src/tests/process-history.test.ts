@@ -5,6 +5,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writ
 import { join } from "node:path";
 import { afterEach, before, describe, it } from "node:test";
 import { promisify } from "node:util";
+import { formatLabel, HISTORY_HEADER } from "@quorate/control";
 import { getPrefix, type LabMember, put, restoreFlags, SERVER_MAIN, suiteCluster, urlOf } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 
@@ -181,6 +182,21 @@ describe("server/process-history", () => {
     await cluster.boot(m1);
     await agreed();
     assert.deepEqual([idOf(dirOf(m1)), await countOf(m1, "new/")], [idOf(dirOf(m2)), 1]);
+  });
+
+  it("does not accuse a peer whose request was sent before that peer had the ID", async () => {
+    await run([m1, m2], "real");
+    const { header } = await m2.client.ok(KVService.range, getPrefix("none"));
+    const statusFor = async (history) => {
+      const label = formatLabel({ clusterId: header.clusterId, memberId: header.memberId, history });
+      const response = await fetch(`${urlOf(m1.place.peerPort)}/members`, { headers: { [HISTORY_HEADER]: label } });
+      await response.arrayBuffer();
+      return response.status;
+    };
+    const beginning = { origin: "bootstrap", since: new Date().toISOString() };
+    assert.equal(await statusFor({ kind: "unmarked" }), 503);
+    assert.equal(await statusFor({ kind: "new", ...beginning }), 503);
+    assert.equal(await statusFor({ kind: "known", ...beginning, id: 7n, holders: [] }), 412);
   });
 
   it("refuses a WAL directory of another history than the data directory", async () => {
