@@ -31,6 +31,7 @@ export const ZERO: Uint8Array = new Uint8Array(1);
 export function orLowestKey(key: Uint8Array): Uint8Array {
   return key.length === 0 ? ZERO : key;
 }
+
 /** For strings of at least this length, `TextEncoder` is faster than `encodeUtf8`. */
 const LONG_TEXT = 200;
 const encoder = new TextEncoder();
