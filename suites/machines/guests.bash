@@ -113,9 +113,9 @@ backup_has() {
   curl --silent --max-time 10 "$1:2381/metrics" | awk "/^quorate_backup_revision / { saved = \$2 } END { exit saved < $2 }"
 }
 
-# Between these two, a client writes new keys. `check_writes` fails if one that was acknowledged is missing.
+# Between these two, a client writes a new key every PAUSE_MS. `check_writes` fails if one that was acknowledged is missing.
 start_writes() {
-  node "$ROOT/suites/dist/machines/writer-main.js" "writes/$SECONDS/" > writer.log 2>&1 &
+  node "$ROOT/suites/dist/machines/writer-main.js" "writes/$SECONDS/" "${PAUSE_MS:-500}" > writer.log 2>&1 &
   PID[writer]=$!
   await logs writer writing
 }

@@ -2,18 +2,19 @@
 source "$ROOT/suites/machines/nodes.bash"
 ln -s "$ROOT/contrib" .
 page guides/kubernetes
-# Five members must fit on three small nodes.
+# Five members must fit on three small nodes, and on the two real cores that emulate them.
 SMALL='minReadySeconds: 2
+extraArgs: [--heartbeat-interval=1000, --election-timeout=10000]
 resources: { requests: { cpu: 100m, memory: 256Mi }, limits: { memory: 256Mi } }'
 
 show_logs() { kubectl get pods --output wide; kubectl get events | tail -n 30; kubectl logs --selector app.kubernetes.io/instance=quorate --prefix | cut -c 1-400; }
 # use_members COUNT makes `quorate` connect to that many members.
 use_members() { ETCDCTL_ENDPOINTS=$(seq --separator , --format quorate-%g.quorate.default.svc:2379 0 $(($1 - 1))); export ETCDCTL_ENDPOINTS; }
 write_to_service() { ETCDCTL_ENDPOINTS=quorate-client.default.svc:2379 start_writes; }
-change() { helm upgrade quorate contrib/chart --reuse-values --timeout 10m --set "$1" > /dev/null; }
+change() { helm upgrade quorate "${CHART:-contrib/chart}" --reuse-values --timeout 10m --set "$1" > /dev/null; }
 # settle [COUNT] waits until all pods are current and ready, and their members healthy.
 settle() {
-  kubectl rollout status statefulset/quorate --timeout 15m | tail -n 1
+  kubectl rollout status statefulset/quorate --timeout 25m | tail -n 1
   use_members "${1:-3}"
   await is_healthy "${1:-3}"
 }
@@ -114,12 +115,16 @@ restore_from_the_backups_volume() {
 }
 
 five_members_and_back() {
-  write_to_service
-  change replicas=5
+  # Two cores can only just emulate five idle members, so the backup pauses, and probes and writes are rare.
+  cp -rL contrib/chart calm-chart
+  sed -i -E 's/(period|timeout)Seconds: 5$/\1Seconds: 15/; s/timeoutSeconds: 10$/timeoutSeconds: 30/' calm-chart/templates/{members.yaml,_pods.tpl}
+  PAUSE_MS=5000 write_to_service
+  CHART=calm-chart change replicas=5,backup.enabled=false
   settle 5
   change replicas=3
   settle
   check_writes
+  change backup.enabled=true
   await is_backed_up "$(revision)"
 }
 

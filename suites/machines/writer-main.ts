@@ -9,7 +9,7 @@ import { type Client, ClientError, createClient } from "@quorate/client";
 import { WriteLoad, type Writer } from "@quorate/testkit";
 
 const { ETCDCTL_ENDPOINTS = "", ETCDCTL_CACERT, ETCDCTL_CERT = "", ETCDCTL_KEY = "" } = process.env;
-const [prefix = ""] = process.argv.slice(2);
+const [prefix = "", pauseMs] = process.argv.slice(2);
 const readTls = (ca: string) => ({
   ca: readFileSync(ca),
   cert: readFileSync(ETCDCTL_CERT),
@@ -43,7 +43,8 @@ async function nextAcknowledgement(): Promise<void> {
   for (const before = load.acknowledged; load.acknowledged === before; ) await sleep(50);
 }
 
-const load = new WriteLoad({ writers: [{ keyOf: (value) => `${prefix}${value}`, put }], pauseMs: 500, readAll });
+const writers = [{ keyOf: (value: number) => `${prefix}${value}`, put }];
+const load = new WriteLoad({ writers, pauseMs: Number(pauseMs), readAll });
 const stopped = once(process, "SIGTERM");
 await nextAcknowledgement();
 console.log("writing");
