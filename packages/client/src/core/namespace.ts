@@ -6,13 +6,13 @@
 import { prefixEnd } from "@quorate/base";
 import {
   type Compare,
-  type ElectionService,
+  ElectionService,
   type Event,
   type KeyValue,
   KVService,
   type LeaderKey,
   LeaseService,
-  type LockService,
+  LockService,
   type RangeRequest,
   type RangeResponse,
   type RequestOp,
@@ -45,7 +45,7 @@ export type MaybeAbsolute<Request> = Request & { readonly isAbsolute?: true };
 export function inNamespace(rpc: Rpc, prefix: Uint8Array): Rpc {
   if (prefix.length === 0) return rpc;
   const space = new Namespace(prefix);
-  const translations = translationsInto(prefix);
+  const translations = clientTranslations(space);
   return {
     host: rpc.host,
     history: rpc.history,
@@ -68,10 +68,12 @@ export function inNamespace(rpc: Rpc, prefix: Uint8Array): Rpc {
 
 /** Returns the translation for each method that carries keys, indexed by the method's path. */
 export function translationsInto(prefix: Uint8Array): ReadonlyMap<string, Translation> {
-  const kv = KVService;
-  const lock = byName<typeof LockService>("/v3lockpb.Lock/");
-  const election = byName<typeof ElectionService>("/v3electionpb.Election/");
   const space = new Namespace(prefix);
+  return new Map([...clientTranslations(space), ...lockTranslations(space)]);
+}
+
+function clientTranslations(space: Namespace): ReadonlyMap<string, Translation> {
+  const kv = KVService;
   return new Map([
     translation(kv.range, space.interval, space.rangeOut),
     translation(kv.rangeStream, space.interval, (response) => {
@@ -92,25 +94,24 @@ export function translationsInto(prefix: Uint8Array): ReadonlyMap<string, Transl
       ...response,
       keys: response.keys.filter(space.holds).map(space.strip),
     })),
-    translation(lock("lock"), space.nameIn, space.keyOut),
-    translation(lock("unlock"), space.keyIn, same),
-    translation(election("campaign"), space.nameIn, (response) => ({
-      ...response,
-      leader: response.leader && space.keyOut({ ...response.leader, name: space.strip(response.leader.name) }),
-    })),
-    translation(election("proclaim"), space.leaderIn, same),
-    translation(election("resign"), space.leaderIn, same),
-    translation(election("leader"), space.nameIn, space.leaderOut),
-    translation(election("observe"), space.nameIn, space.leaderOut),
   ]);
 }
 
-/**
- * Returns stubs of a service's methods that have only a path and types. Only the proxy uses the Lock and Election
- * services, and importing them would add their codecs to every bundle of the client.
- */
-function byName<Service>(prefix: string): <Name extends keyof Service & string>(name: Name) => Service[Name] {
-  return (name) => ({ path: prefix + name.charAt(0).toUpperCase() + name.slice(1) }) as Service[typeof name];
+/** Only the proxy uses the Lock and Election services, so a bundle of the client leaves these out. */
+function lockTranslations(space: Namespace): ReadonlyMap<string, Translation> {
+  const [lock, election] = [LockService, ElectionService];
+  return new Map([
+    translation(lock.lock, space.nameIn, space.keyOut),
+    translation(lock.unlock, space.keyIn, same),
+    translation(election.campaign, space.nameIn, (response) => ({
+      ...response,
+      leader: response.leader && space.keyOut({ ...response.leader, name: space.strip(response.leader.name) }),
+    })),
+    translation(election.proclaim, space.leaderIn, same),
+    translation(election.resign, space.leaderIn, same),
+    translation(election.leader, space.nameIn, space.leaderOut),
+    translation(election.observe, space.nameIn, space.leaderOut),
+  ]);
 }
 
 function same<T>(message: T): T {
