@@ -74,6 +74,8 @@ export class Connection<C extends Channel = Channel> {
   #progress: number | undefined;
   #calls = 0;
   #silentTicks = 0;
+  /** True if the last probe has timed out, and nothing has arrived since. */
+  #isProbeLost = false;
   #ticksUntilProbe = 0;
   #examineTicks = 0;
   #avoidUntilMs = Number.NEGATIVE_INFINITY;
@@ -123,6 +125,7 @@ export class Connection<C extends Channel = Channel> {
   responded(): void {
     this.responses++;
     this.#silentTicks = -1;
+    this.#isProbeLost = false;
     if (!this.isSilent) return;
     this.isSilent = false;
     this.#onRevived();
@@ -150,13 +153,15 @@ export class Connection<C extends Channel = Channel> {
     const { host, alwaysChecksLeader } = this.#deps;
     if (alwaysChecksLeader || this.#isSuspect) this.leader.send(this.channel, options.timeoutMs);
     this.isProbing = true;
-    this.#silentTicks = 0;
+    // After a slow round trip, the limit of silence is longer than a probe's timeout. So it spans several probes.
+    if (!this.#isProbeLost) this.#silentTicks = 0;
     this.#ticksUntilProbe = alwaysChecksLeader ? LEADER_CHECK_TICKS : IDENTIFY_TICKS;
     const sentMs = host.now();
     probe(this.channel, options, (end) => {
       this.isProbing = false;
       if (end.kind === "ok") this.identified = { response: end.response, sentMs };
       const outcome = probeOutcomeOf(end);
+      this.#isProbeLost = outcome === "timeout";
       if (outcome === "member" || outcome === "learner") this.#onProbeAnswered(host.now() - sentMs);
       done(end);
     });

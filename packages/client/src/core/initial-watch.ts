@@ -8,7 +8,9 @@ import type { StreamControl, WatchListener } from "./watch.ts";
 export function watchFromList(rpc: Rpc, request: WatchCreateRequest, listener: WatchListener): StreamControl {
   const range = { key: request.key, rangeEnd: request.rangeEnd.length === 0 ? undefined : request.rangeEnd };
   let watch: StreamControl | undefined;
-  const cancelList = operationOf(persist(rpc.host, () => listAll(rpc, range)))((result) => {
+  // No caller has set a deadline, and on a slow link a page may need longer than the client's timeout.
+  const listed = persist(rpc.host, (failures) => listAll(rpc, range, rpc.timeoutMs * (failures + 1)));
+  const cancelList = operationOf(listed)((result) => {
     if (result.error !== undefined) return listener.onError(result.error);
     const { rows, ...after } = result.value;
     watch = rpc.watch({ ...request, startRevision: after.revision + 1 }, { ...listener, after });

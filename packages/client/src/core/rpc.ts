@@ -71,12 +71,12 @@ export function readForWrite(rpc: Rpc, request: Partial<RangeRequest>, timeoutMs
 /** Retries a task while its errors are retryable. By default, those are outages and errors that a new login may fix. */
 export function* persist<T>(
   host: Host,
-  task: () => Task<T>,
+  task: (failures: number) => Task<T>,
   isRetryable: (error: ClientError) => boolean = isRecoverable,
 ): Task<T> {
   for (let failures = 0; ; failures++) {
     try {
-      return yield* task();
+      return yield* task(failures);
     } catch (error) {
       if (!(error instanceof ClientError && isRetryable(error))) throw error;
       yield* perform(pauseAfter(host, error, failures));
