@@ -41,6 +41,8 @@ const RETENTION_ADVICE =
 const TIMEOUT = uncertain("Timeout", "otherMember");
 const LOST = uncertain("Unavailable", "otherMember");
 const NOT_SERVED = refused("Unavailable", "otherMember");
+/** The client has used up its memory at the member. Unlike most refusals, that can last. */
+export const NO_ROOM: Failure = refused("Unavailable", "otherMember");
 
 /** The known failures, which are recognized by the start of the error message. */
 const BY_MESSAGE: readonly (readonly [start: string, failure: Failure])[] = [
@@ -52,7 +54,7 @@ const BY_MESSAGE: readonly (readonly [start: string, failure: Failure])[] = [
   [CLUSTER_CHANGED, refused("ClusterChanged")],
   ["quorate: the member does not know its history ID yet", NOT_SERVED],
   ["quorate: the member is catching up", NOT_SERVED],
-  ["quorate: this client holds too much memory", NOT_SERVED],
+  ["quorate: this client holds too much memory", NO_ROOM],
   ["quorate: the audit log cannot be written", NOT_SERVED],
   ["raft proposal dropped", NOT_SERVED],
   ["etcdserver: unhealthy cluster", refused("Unavailable", "later")],

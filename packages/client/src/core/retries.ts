@@ -128,7 +128,7 @@ export class Retries {
   }
 
   /** Waits before the next attempt. The first retry is not delayed. Throws if the deadline has passed. */
-  *backOff(cause: ClientError): Task<void> {
+  *backOff(cause: ClientError, maxMs?: number): Task<void> {
     // Choose the error to throw if the deadline passes. The first rejection of a token is a normal expiry, so it is
     // reported as a timeout. The auth error is reported only if the new token was rejected too.
     const isExpiry = cause instanceof LoginError && !this.#hasReplacedToken;
@@ -136,7 +136,7 @@ export class Retries {
     this.#hasReplacedToken = cause instanceof LoginError;
     this.#hasWaited = true;
     if (this.remainingMs < 1) throw error;
-    if (this.#failures > 0) return yield* this.#pause(error);
+    if (this.#failures > 0) return yield* this.#pause(error, maxMs);
     this.#lastError = error;
     this.#failures++;
   }
@@ -166,10 +166,10 @@ export class Retries {
     return race(pool.changed, pool.lost);
   }
 
-  *#pause(error: ClientError): Task<void> {
+  *#pause(error: ClientError, maxMs?: number): Task<void> {
     const { host, pool } = this.#deps;
     this.#lastError = error;
-    yield* this.wait(race(delay(host, backoffMs(host, this.#failures++)), pool.changed));
+    yield* this.wait(race(delay(host, backoffMs(host, this.#failures++, maxMs)), pool.changed));
   }
 
   #overdue(): ClientError {

@@ -25,7 +25,7 @@ export const DONE: Result<undefined> = { value: undefined };
 
 const FIRST_BACKOFF_MS = 20;
 const MAX_BACKOFF_MS = 500;
-const MAX_REFUSAL_BACKOFF_MS = 5_000;
+export const MAX_REFUSAL_BACKOFF_MS: number = 5_000;
 const MAX_CONFLICT_BACKOFF_MS = 200;
 
 export function ignore(): void {}

@@ -11,13 +11,22 @@ import { type Cancel, StatusCode } from "@quorate/base";
 import { type Event, type WatchCreateRequest, type WatchResponse, WatchService } from "@quorate/proto";
 import type { CallDeps } from "./call.ts";
 import { ClientError, isRecoverable } from "./errors.ts";
-import { classify, type Failure, statusOfReason } from "./failures.ts";
+import { classify, type Failure, NO_ROOM, statusOfReason } from "./failures.ts";
 import type { Status } from "./ports.ts";
 import { type EarlierRead, RestoreCheck } from "./restore-check.ts";
 import { Retries, type Route } from "./retries.ts";
 import { Standby } from "./standby.ts";
 import { StreamSilence } from "./stream-silence.ts";
-import { ignore, type Operation, operationOf, pauseAfter, perform, race, type Task } from "./task.ts";
+import {
+  ignore,
+  MAX_REFUSAL_BACKOFF_MS,
+  type Operation,
+  operationOf,
+  pauseAfter,
+  perform,
+  race,
+  type Task,
+} from "./task.ts";
 import { type Advance, WatchCursor } from "./watch-cursor.ts";
 import { WatchStream } from "./watch-stream.ts";
 
@@ -228,7 +237,8 @@ export class ResumingWatch implements WatchControl {
     if (!this.#retries.learn(route, failure) && !isRecoverable(error)) throw error;
     if (error.code !== "Unauthenticated" && status !== BEHIND) this.#listener.onInterrupted?.(error);
     this.#failures++;
-    yield* this.#retries.backOff(error);
+    // Thousands of watches that kept asking for memory would slow down those that have found room.
+    yield* this.#retries.backOff(error, failure === NO_ROOM ? MAX_REFUSAL_BACKOFF_MS : undefined);
   }
 
   /** Returns undefined after a failure that may pass. */

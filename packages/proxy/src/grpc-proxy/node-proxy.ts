@@ -47,6 +47,7 @@ export async function startProxy(request: ProxyRequest, logger: StructuredLogger
   const { memory, stop } = openClientMemory(logger);
   const router = proxyRouter({
     memory,
+    logger,
     client,
     members: new MemberPicker(client.pool, client.host),
     now: turn.now,

@@ -85,7 +85,8 @@ async function startProxy(t: TestContext, memberPort: number) {
     const holding = holdCall({ peer, metadata: call.metadata, holding: undefined, fail: ignore }, "streams", memory);
     assert.ok(holding);
     call.holding = holding;
-    new ProxiedWatches(call, { caller: core.actAs(credentials), holding }, { host, pool: core.pool }).begin();
+    const deps = { host, pool: core.pool, onNoRoom: ignore };
+    new ProxiedWatches(call, { caller: core.actAs(credentials), holding }, deps).begin();
   });
   return { port: await listen(t, router), memory, fire: host.fire };
 }

@@ -22,6 +22,11 @@ import { Stall } from "./stall.ts";
 
 type WatchCall = ServerCall<WatchRequest, WatchResponse>;
 
+export type ProxiedWatchesDeps = Pick<ClientCore, "host" | "pool"> & {
+  /** No member has memory for a watch that has lost its own. Its client may notice nothing but silence. */
+  readonly onNoRoom: () => void;
+};
+
 type Watch = {
   readonly request: WatchCreateRequest;
   /** Controls the upstream watch. It is undefined only while that watch is being started. */
@@ -37,7 +42,7 @@ type Watch = {
    * metadata). If the outage lasts too long, a timer ends the stream with `status`. `cancel` stops that timer.
    */
   outage: { status: Status; readonly cancel: Cancel } | undefined;
-  /** How often a member has refused to create the watch, because the proxy or its user holds too much memory there. */
+  /** How often members have refused the watch since it was last connected, because its holder has too much there. */
   refusals: number;
 };
 
@@ -64,6 +69,7 @@ export class ProxiedWatches {
   readonly #stall: Stall;
   readonly #host: Host;
   readonly #pool: ClientCore["pool"];
+  readonly #onNoRoom: () => void;
   readonly #watches = new Map<number, Watch>();
   /** The watches that are paused until the client has read the buffered responses. */
   readonly #paused = new Set<Watch>();
@@ -78,7 +84,7 @@ export class ProxiedWatches {
   constructor(
     call: WatchCall,
     { caller, holding }: { readonly caller: Caller; readonly holding: Holding },
-    { host, pool }: Pick<ClientCore, "host" | "pool">,
+    { host, pool, onNoRoom }: ProxiedWatchesDeps,
   ) {
     this.#call = call;
     this.#caller = caller;
@@ -89,6 +95,7 @@ export class ProxiedWatches {
     });
     this.#host = host;
     this.#pool = pool;
+    this.#onNoRoom = onNoRoom;
   }
 
   begin(): void {
@@ -134,7 +141,7 @@ export class ProxiedWatches {
       { ...request, watchId: 0 },
       {
         onResponse: (response) => this.#onResponse(watch, response),
-        onConnected: () => this.#endOutage(watch),
+        onConnected: () => this.#onConnected(watch),
         onInterrupted: (error) => this.#onInterrupted(watch, error),
         onEvents: () => {},
         onError: (error) => this.#onError(watch, error),
@@ -154,11 +161,15 @@ export class ProxiedWatches {
 
   /**
    * A new watch that all members refuse for lack of memory is refused here too. If it waited, so would the requests
-   * behind it, with which the client may want to cancel its other watches.
+   * behind it, with which the client may want to cancel its other watches. An established watch waits for room.
    */
   #onInterrupted(watch: Watch, error: ClientError): void {
-    const isRefused = watch === this.#creating && error.message.startsWith(TOO_MUCH.message);
-    if (!isRefused || ++watch.refusals < this.#pool.statuses.length) return this.#onOutage(watch, error);
+    const isRefusedByAll = isTooMuch(error) && ++watch.refusals >= this.#pool.statuses.length;
+    if (!isRefusedByAll) return this.#onOutage(watch, error);
+    if (watch !== this.#creating) {
+      this.#onNoRoom();
+      return this.#onOutage(watch, error);
+    }
     this.#creating = undefined;
     this.#remove(watch);
     this.#refuseTooMuch();
@@ -268,6 +279,12 @@ export class ProxiedWatches {
     const expire = (): void => this.#fail(watch.outage?.status ?? NOT_SENT);
     watch.outage ??= { status: NOT_SENT, cancel: this.#host.after(withRoundTrips(LEADER_WAIT_MS, this.#pool), expire) };
     if (error?.message === NO_LEADER.message) watch.outage.status = NO_LEADER;
+    else if (error !== undefined && isTooMuch(error)) watch.outage.status = TOO_MUCH;
+  }
+
+  #onConnected(watch: Watch): void {
+    watch.refusals = 0;
+    this.#endOutage(watch);
   }
 
   #endOutage(watch: Watch): void {
@@ -334,6 +351,10 @@ export class ProxiedWatches {
     if (this.#creating !== undefined) this.#remove(this.#creating);
     for (const watch of this.#watches.values()) this.#remove(watch);
   }
+}
+
+function isTooMuch({ message }: ClientError): boolean {
+  return message.startsWith(TOO_MUCH.message);
 }
 
 function keyBytesOf({ request }: Watch): number {

@@ -2,7 +2,7 @@
  * Routes every gRPC method of a member. A call is forwarded as raw bytes, unless the proxy has its own handler for it.
  */
 import type { ClientMemory, HeldKind } from "@quorate/api";
-import type { Caller, ClientCore, Translation } from "@quorate/client";
+import type { Caller, ClientCore, Host, Translation } from "@quorate/client";
 import { bytesMethod, type MethodObserver, Router, type ServerCall } from "@quorate/grpc";
 import {
   ElectionService,
@@ -15,7 +15,7 @@ import {
   type WatchResponse,
   WatchService,
 } from "@quorate/proto";
-import { ALL_SERVICES, type GrpcMetrics } from "@quorate/telemetry";
+import { ALL_SERVICES, type GrpcMetrics, RateLimiter, type StructuredLogger } from "@quorate/telemetry";
 import { credentialsOf } from "./caller.ts";
 import { holdCall } from "./held-call.ts";
 import { ProxiedCall, type ProxiedCallDeps } from "./proxied-call.ts";
@@ -29,6 +29,7 @@ export type RouterDeps = ProxiedCallDeps & {
   readonly client: Pick<ClientCore, "actAs" | "host" | "pool">;
   readonly metrics: GrpcMetrics;
   readonly memory: ClientMemory;
+  readonly logger: StructuredLogger;
   /**
    * Both maps are indexed by method path. `translations` adds the --namespace prefix to keys and strips it again. `own`
    * has the handlers for the methods that the proxy answers itself.
@@ -46,6 +47,8 @@ const HELD_AS: ReadonlyMap<string, HeldKind> = new Map([
   [ElectionService.campaign.path, "locks"],
   [ElectionService.observe.path, "observers"],
 ]);
+
+const NO_ROOM_WARNING_MS = 60_000;
 
 export function proxyRouter(deps: RouterDeps): Router {
   const router = new Router();
@@ -79,7 +82,7 @@ function addReflection(router: Router, methods: readonly AnyMethod[], { metrics,
  * Adds Watch and LeaseKeepAlive, the two methods with client streams. The proxy serves these streams itself, so that
  * they survive the loss of a member.
  */
-function addStreams(router: Router, { client, metrics, memory, translations }: RouterDeps): void {
+function addStreams(router: Router, { client, metrics, memory, translations, logger }: RouterDeps): void {
   const callerOf = ({ metadata }: Pick<ServerCall, "metadata">): Caller => client.actAs(credentialsOf(metadata));
   const { watch } = WatchService;
   const { leaseKeepAlive } = LeaseService;
@@ -89,11 +92,12 @@ function addStreams(router: Router, { client, metrics, memory, translations }: R
     decodeRequest: (bytes: Uint8Array) => translation.request(watch.decodeRequest(bytes)),
     encodeResponse: (response: WatchResponse) => watch.encodeResponse(translation.response(response)),
   };
+  const watchDeps = { host: client.host, pool: client.pool, onNoRoom: noRoomLog(logger, client.host) };
   router.handleStream(
     translated ?? watch,
     (call) => {
       const holding = holdCall(call, "streams", memory);
-      if (holding !== undefined) new ProxiedWatches(call, { caller: callerOf(call), holding }, client).begin();
+      if (holding !== undefined) new ProxiedWatches(call, { caller: callerOf(call), holding }, watchDeps).begin();
     },
     observerOf(watch.path, metrics),
   );
@@ -104,6 +108,14 @@ function addStreams(router: Router, { client, metrics, memory, translations }: R
     },
     observerOf(leaseKeepAlive.path, metrics),
   );
+}
+
+function noRoomLog(logger: StructuredLogger, host: Host): () => void {
+  const limiter = new RateLimiter(1, NO_ROOM_WARNING_MS);
+  return () => {
+    if (limiter.admit(host.now()) !== undefined)
+      logger.warn("watches get no events until a member has memory for them; see `quorate status`", {});
+  };
 }
 
 function addForwarded(router: Router, method: AnyMethod, deps: RouterDeps): void {

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { statusOf } from "@quorate/api";
+import { Metadata } from "@quorate/grpc";
 import {
   authenticate,
   enableAuth,
@@ -25,6 +26,7 @@ import { statusAt } from "../testing/node-status.ts";
 
 const SMALL_HEAP = [process.execPath, "--max-old-space-size=48", "--max-semi-space-size=4", SERVER_MAIN];
 const { message: TOO_MUCH } = statusOf("ClientHoldsTooMuch");
+const NO_ROOM = /watches get no events until a member has memory/g;
 const REFUSALS = {
   ...{ streams: TOO_MUCH, renewals: TOO_MUCH, health: TOO_MUCH, locks: TOO_MUCH, observers: TOO_MUCH },
   watches: `rpc error: code = Unavailable desc = ${TOO_MUCH}`,
@@ -167,5 +169,33 @@ describe("server/process: a client that leaks", { skip: skipWithoutLinux("127.0.
     const renewals = large.client().stream(LeaseService.leaseKeepAlive);
     renewals.call.write({ ID });
     assert.equal((await renewals.until(1))[0]?.TTL, 60, "the proxy's other clients keep their leases");
+  });
+
+  it("keeps a stopped member's watches waiting, and the proxy says why", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 3, program: SMALL_HEAP });
+    const [leader, [stopped]] = [await cluster.leader(), await cluster.followers()];
+    const proxy = await LabProxy.start(
+      [`--endpoints=${cluster.clientUrls}`],
+      join(leader.place.dataDir, "../proxy.log"),
+    );
+    t.after(() => proxy.stop());
+    await cluster.wait("the proxy has connected", () => proxy.log.match(/connected to a member/g)?.[2]);
+    // The members take turns, so each stream has watches on all of them.
+    const patient = proxy.client().stream(WatchService.watch);
+    const impatient = proxy.client().stream(WatchService.watch, Metadata.of([["hasleader", "true"]]));
+    for (const stream of [patient, impatient]) {
+      for (let i = 0; i < 9; i++) stream.call.write(watchPrefix("kept/"));
+      await stream.until(9);
+    }
+    const leak = await leakUntilRefused(t, proxy.port, "watches");
+    assert.doesNotMatch(proxy.log, NO_ROOM, "a new watch is refused, and does not wait");
+
+    await stopped.kill();
+    await leader.client.ok(KVService.put, put("kept/k", "v"));
+    assert.equal((await impatient.ended).message, TOO_MUCH);
+    assert.equal(proxy.log.match(NO_ROOM)?.length, 1);
+    leak.close();
+    const events = (await patient.until(18)).flatMap(({ watchId, events }) => events.map(() => watchId));
+    assert.deepEqual(events.sort(), [0, 1, 2, 3, 4, 5, 6, 7, 8]);
   });
 });
