@@ -2,9 +2,8 @@
 source "$ROOT/suites/machines/nodes.bash"
 ln -s "$ROOT/contrib" .
 page guides/kubernetes
-# Five members must fit on three small nodes, and on the two real cores that emulate them.
+# Small members that restart quickly.
 SMALL='minReadySeconds: 2
-extraArgs: [--heartbeat-interval=1000, --election-timeout=10000]
 resources: { requests: { cpu: 100m, memory: 256Mi }, limits: { memory: 256Mi } }'
 
 show_logs() { kubectl get pods --output wide; kubectl get events | tail -n 30; kubectl logs --selector app.kubernetes.io/instance=quorate --prefix | cut -c 1-400; }
@@ -12,6 +11,12 @@ show_logs() { kubectl get pods --output wide; kubectl get events | tail -n 30; k
 use_members() { ETCDCTL_ENDPOINTS=$(seq --separator , --format quorate-%g.quorate.default.svc:2379 0 $(($1 - 1))); export ETCDCTL_ENDPOINTS; }
 write_to_service() { ETCDCTL_ENDPOINTS=quorate-client.default.svc:2379 start_writes; }
 change() { helm upgrade quorate "${CHART:-contrib/chart}" --reuse-values --timeout 10m --set "$1" > /dev/null; }
+uninstall() {
+  helm uninstall quorate --cascade foreground --wait
+  kubectl delete pvc --all
+  kubectl delete configmap quorate
+}
+cache_names_for() { stop dns; start_dns "$1"; }
 # settle [COUNT] waits until all pods are current and ready, and their members healthy.
 settle() {
   kubectl rollout status statefulset/quorate --timeout 25m | tail -n 1
@@ -47,6 +52,29 @@ await_secrets() {
   for pod in quorate-{0,1,2}; do await pod_has "$pod" member; done
 }
 pod_has() { cmp --quiet <(kubectl exec "$1" -- cat "/run/secrets/$2-tls/"{ca,tls}.crt) <(cat ca.crt "$2.crt"); }
+
+# Two cores can only just emulate five idle members. So this case has its own cluster without a backup, in which
+# heartbeats, probes and writes are rare, and nobody takes a slow member for a dead one.
+five_members_and_back() {
+  local CHART=calm-chart
+  cp -rL contrib/chart $CHART
+  sed -i -E 's/(period|timeout)Seconds: 5$/\1Seconds: 15/; s/failureThreshold: 6$/periodSeconds: 3600/' $CHART/templates/{members.yaml,_pods.tpl}
+  cache_names_for 2
+  helm install quorate $CHART --set image.repository=registry.example.com/quorate --values - > /dev/null <<END
+$SMALL
+backup: { enabled: false }
+extraArgs: [--heartbeat-interval=1000, --election-timeout=10000, --join-learner-timeout=1h]
+END
+  settle
+  PAUSE_MS=5000 write_to_service
+  change replicas=5
+  settle 5
+  change replicas=3
+  settle
+  check_writes
+  uninstall
+  cache_names_for 30
+}
 
 # --- The cases without TLS, at first with the chart's defaults.
 
@@ -103,28 +131,13 @@ restore_from_the_backups_volume() {
   quorate put kept still
   await is_backed_up "$(revision)"
   # From here on, most cases restart every member, so they do not wait as long as the upgrade above.
-  stop dns
-  start_dns 2
+  cache_names_for 2
   block Recovery
   echo "$SMALL" >> saved-values.yaml
   block "Restore from the backup's volume"
   settle
   test "$(quorate get kept)" = still
   quorate put kept again
-  await is_backed_up "$(revision)"
-}
-
-five_members_and_back() {
-  # Two cores can only just emulate five idle members, so the backup pauses, and probes and writes are rare.
-  cp -rL contrib/chart calm-chart
-  sed -i -E 's/(period|timeout)Seconds: 5$/\1Seconds: 15/; s/timeoutSeconds: 10$/timeoutSeconds: 30/' calm-chart/templates/{members.yaml,_pods.tpl}
-  PAUSE_MS=5000 write_to_service
-  CHART=calm-chart change replicas=5,backup.enabled=false
-  settle 5
-  change replicas=3
-  settle
-  check_writes
-  change backup.enabled=true
   await is_backed_up "$(revision)"
 }
 
@@ -171,9 +184,7 @@ node_that_stays_away() {
 # --- The cases with TLS and auth, on the two remaining nodes. Under emulation, such pods start several times slower.
 
 install_with_secrets() {
-  helm uninstall quorate --cascade foreground --wait
-  kubectl delete pvc --all
-  kubectl delete configmap quorate
+  uninstall
   issue first-ca
   cp first-ca.crt ca.crt
   apply_secrets
@@ -216,5 +227,5 @@ renewal_under_running_pods() {
   await is_backed_up "$(revision)"
 }
 
-run_cases start_kubernetes install_the_chart upgrade drain lost_volume power_cut_of_all_nodes restore_from_the_backups_volume \
-  five_members_and_back lost_quorum memory_limit node_that_stays_away install_with_secrets renewal_under_running_pods
+run_cases start_kubernetes five_members_and_back install_the_chart upgrade drain lost_volume power_cut_of_all_nodes \
+  restore_from_the_backups_volume lost_quorum memory_limit node_that_stays_away install_with_secrets renewal_under_running_pods
