@@ -1,6 +1,7 @@
 /** A watch that first reports all current keys as put events, and then reports every later change. */
 import { EventType, type WatchCreateRequest } from "@quorate/proto";
-import { listAll } from "./pages.ts";
+import { type ClientError, isRecoverable } from "./errors.ts";
+import { growingTimeoutMs, listAll } from "./pages.ts";
 import { persist, type Rpc } from "./rpc.ts";
 import { operationOf } from "./task.ts";
 import type { StreamControl, WatchListener } from "./watch.ts";
@@ -8,8 +9,11 @@ import type { StreamControl, WatchListener } from "./watch.ts";
 export function watchFromList(rpc: Rpc, request: WatchCreateRequest, listener: WatchListener): StreamControl {
   const range = { key: request.key, rangeEnd: request.rangeEnd.length === 0 ? undefined : request.rangeEnd };
   let watch: StreamControl | undefined;
-  // No caller has set a deadline, and on a slow link a page may need longer than the client's timeout.
-  const listed = persist(rpc.host, (failures) => listAll(rpc, range, rpc.timeoutMs * (failures + 1)));
+  const isRetried = (error: ClientError): boolean => {
+    if (isRecoverable(error)) listener.onInterrupted?.(error);
+    return isRecoverable(error);
+  };
+  const listed = persist(rpc.host, (failures) => listAll(rpc, range, growingTimeoutMs(rpc, failures)), isRetried);
   const cancelList = operationOf(listed)((result) => {
     if (result.error !== undefined) return listener.onError(result.error);
     const { rows, ...after } = result.value;

@@ -15,7 +15,7 @@ import {
 } from "@quorate/proto";
 import { ClientError, isRecoverable } from "./errors.ts";
 import type { History } from "./history-tracker.ts";
-import { copyOf, listAll, needsNewList } from "./pages.ts";
+import { copyOf, growingTimeoutMs, listAll, needsNewList } from "./pages.ts";
 import type { Interval } from "./requests.ts";
 import type { OnStatus, Rpc } from "./rpc.ts";
 import {
@@ -138,12 +138,8 @@ export class Mirror {
     }
   }
 
-  /**
-   * Lists the range again. The timeout grows with each failure, because on a slow link a page may need longer than the
-   * client's default, and no caller has set a deadline here.
-   */
   *#reload(failures: number): Task<void> {
-    const changes = yield* this.load(this.#rpc.timeoutMs * (failures + 1));
+    const changes = yield* this.load(growingTimeoutMs(this.#rpc, failures));
     this.#advance(changes, this.#revision);
     this.#report(undefined);
   }

@@ -29,6 +29,7 @@ const MAX_GROWTH = 8;
 const PAGE_BYTES = 4 * 1024 * 1024;
 /** On a slow link, pages stop growing once reading a page takes this fraction of the timeout. */
 const MAX_TIME_SHARE = 1 / 3;
+const MAX_DOUBLINGS = 8;
 
 export type PageOptions = {
   readonly pageSize?: number | undefined;
@@ -136,6 +137,14 @@ export function* listAll(rpc: Rpc, range: Interval, timeoutMs?: number): Task<Li
       if (!(error instanceof ClientError && needsNewList(error))) throw error;
     }
   }
+}
+
+/**
+ * The timeout for a page of a list that is retried without a deadline. It doubles with each failure, because on a slow
+ * link a page may need far longer than the client's default.
+ */
+export function growingTimeoutMs({ timeoutMs }: Rpc, failures: number): number {
+  return timeoutMs * 2 ** Math.min(failures, MAX_DOUBLINGS);
 }
 
 export function needsNewList({ code }: ClientError): boolean {

@@ -28,11 +28,12 @@ describe("client/patience", () => {
     const members = new ScriptedMembers({ a: "up" });
     const page = newRangeResponse({ header: { revision: 5 }, kvs: [newKeyValue({ modRevision: 4 })] });
     members.onReceived = (call) =>
-      call.method === "Range" && members.core.host.after(25_000, () => call.isOpen && call.respond(page));
+      call.method === "Range" && members.core.host.after(70_000, () => call.isOpen && call.respond(page));
     const seen = [];
-    watchFromList(members.core, request, { onEvents: (events, at) => seen.push([events.length, at]), onError });
-    members.advance(120_000);
-    assert.deepEqual(seen, [[1, 5]]);
+    const onEvents = (events, at) => seen.push([events.length, at]);
+    watchFromList(members.core, request, { onEvents, onInterrupted: ({ code }) => seen.push(code), onError });
+    members.advance(142_000);
+    assert.deepEqual(seen, ["Timeout", "Timeout", "Timeout", [1, 5]]);
   });
 
   it("replaces a dead connection, however long its only answered probe took", () => {
