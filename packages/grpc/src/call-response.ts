@@ -28,6 +28,8 @@ export abstract class CallResponse<Res, Call> {
   protected finished = false;
   /** The bytes that `writeSlice` must still supply to complete a sliced response. */
   protected sliceBytesLeft = 0;
+  /** The bytes reserved for a response that is being built or streamed, which count as queued for the client. */
+  protected reservedBytes = 0;
   /** Compresses the responses to compressed requests. */
   protected gzipResponses: GzipResponses<Exchange> | undefined = undefined;
   #trailers: readonly HeaderField[] = NO_FIELDS;
@@ -112,7 +114,8 @@ export abstract class CallResponse<Res, Call> {
     this.#sendHead();
     this.method.observer?.sent(bytes.length);
     const hasCapacity = this.#put(bytes);
-    if (!hasCapacity) this.holding?.setUnread(this.queuedBytes);
+    // The connection's budget already counts what is reserved.
+    if (!hasCapacity) this.holding?.setUnread(Math.max(0, this.queuedBytes - this.reservedBytes));
     return hasCapacity;
   }
 

@@ -53,8 +53,6 @@ export class ServerCall<Req = unknown, Res = unknown>
   /** The value that `observer.started` returned, which is passed to `observer.handled` when the call ends. */
   #started = 0;
   #cancelled = false;
-  /** The bytes reserved for a response that is being built, which count as queued for the client. */
-  #reservedBytes = 0;
 
   constructor(
     head: RequestHead<unknown>,
@@ -116,7 +114,7 @@ export class ServerCall<Req = unknown, Res = unknown>
    */
   defersRead(byteLength: number, again: () => void): boolean {
     const { workload } = this.context;
-    if (this.finished || byteLength <= SMALL_RESPONSE_BYTES || this.#reservedBytes > 0) return false;
+    if (this.finished || byteLength <= SMALL_RESPONSE_BYTES || this.reservedBytes > 0) return false;
     if (!workload.defersRead(byteLength)) {
       if (byteLength > LARGE_RESPONSE_BYTES) this.#reserve(byteLength);
       return false;
@@ -314,18 +312,18 @@ export class ServerCall<Req = unknown, Res = unknown>
     this.finished = true;
     if (this.#observed) this.method.observer?.handled(code, this.#started);
     this.#inbox?.close();
-    if (this.#reservedBytes > 0) this.#reserve(0);
+    if (this.reservedBytes > 0) this.#reserve(0);
   }
 
   /** A stream reserves memory for one message at a time, or waiting streams could block each other forever. */
   #onMessagesSent(): void {
-    if (this.#reservedBytes > 0) this.#reserve(0);
+    if (this.reservedBytes > 0) this.#reserve(0);
   }
 
   #reserve(byteLength: number): void {
     const bytes = Math.min(byteLength, MAX_RESERVED_BYTES);
-    this.context.workload.reserve(bytes - this.#reservedBytes);
-    this.#reservedBytes = bytes;
+    this.context.workload.reserve(bytes - this.reservedBytes);
+    this.reservedBytes = bytes;
   }
 
   /** Exempts the call from the limit on running calls. A handler calls this if it sets `onCancel` after returning. */

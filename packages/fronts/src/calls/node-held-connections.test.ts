@@ -9,6 +9,7 @@ import { heldConnections } from "./node-held-connections.ts";
 
 const HOST = "127.0.0.1";
 const READ = bytesMethod(KVService.range.path, KVService.range);
+const STREAM = bytesMethod(KVService.rangeStream.path, KVService.rangeStream);
 const RESPONSE = new Uint8Array(500_000);
 const BUDGET = 8_000_000;
 const SMALL_WINDOWS = { streamWindowBytes: 65_535, maxWindowBytes: 65_535 };
@@ -30,6 +31,11 @@ async function startServer(t: TestContext) {
     };
     read();
     deferred.push(!call.isFinished);
+  });
+  router.handle(STREAM, (_, call) => {
+    call.holding = memory.open({ user: "", address: HOST }, "streams");
+    if (!call.defersRead(RESPONSE.length, ignore)) call.write(RESPONSE);
+    served.count++;
   });
   // Without ticks, a deferred read continues only if it is woken.
   const server = new GrpcServer({ router, tickMs: 1e9, ...heldConnections(memory, false) });
@@ -67,6 +73,15 @@ describe("fronts/held connections", () => {
     const finish = await begin(other);
     assert.equal(deferred.at(-1), false);
     assert.equal(await finish(), StatusCode.OK);
+  });
+
+  it("counts the unread piece of a stream once, as it did when it admitted the piece", async (t) => {
+    const { memory, served, connect } = await startServer(t);
+    const call = connect().stream(STREAM, {}, { onMessage: ignore, onStatus: ignore });
+    call.pause();
+    call.send(new Uint8Array());
+    await until(() => served.count === 1, "the piece is written");
+    assert.equal(Math.round(memory.held.process / RESPONSE.length), 1);
   });
 
   it("defers a burst on many connections without refusing any, and continues as the client reads", async (t) => {
