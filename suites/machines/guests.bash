@@ -23,6 +23,7 @@ make_network() {
 }
 
 # power_on N [QEMU_FLAG...] starts a guest, on its old disk if it has one. ADDRESS gives it another last number.
+# On a busy host, the kernel's check of its timer can fail, and it then panics.
 power_on() {
   local n=$1 address=10.0.0.${ADDRESS:-$1}
   if [[ ! -e /proc/sys/net/ipv4/conf/tap$n ]]; then ip tuntap add "tap$n" mode tap; ip link set "tap$n" master lan up; fi
@@ -30,7 +31,7 @@ power_on() {
   test -e "$n.monitor.in" || mkfifo "$n.monitor".{in,out}
   qemu-system-x86_64 -accel "$ACCELERATOR" -cpu Westmere -m "${MEMORY_MB:-1536}" -nodefaults -display none \
     -kernel "$GUEST/vmlinuz" -initrd "$GUEST/initrd.img" -serial "file:$n.console" -monitor "pipe:$n.monitor" \
-    -append "root=/dev/vda rw quiet console=ttyS0 mitigations=off net.ifnames=0 systemd.hostname=guest$n ip=$address::10.0.0.254:255.255.255.0::eth0:off" \
+    -append "root=/dev/vda rw quiet console=ttyS0 mitigations=off no_timer_check net.ifnames=0 systemd.hostname=guest$n ip=$address::10.0.0.254:255.255.255.0::eth0:off" \
     -drive "file=$n.qcow2,if=virtio" -drive file=media.img,if=virtio,format=raw,readonly=on -device virtio-rng-pci \
     -netdev "tap,id=lan,ifname=tap$n,script=no,downscript=no" -device "virtio-net-pci,netdev=lan,romfile=,mac=52:54:00:00:00:0$n" \
     "${@:2}" > "$n.qemu" 2>&1 &
@@ -38,7 +39,7 @@ power_on() {
 }
 # boot N... starts guests, and waits until they accept logins.
 boot() { local n; for n; do power_on "$n"; done; for n; do await_boot "$n"; done; }
-await_boot() { await is_up "$1"; set_clock "$1"; }
+await_boot() { await is_up "$1" || { tail -n 30 "$1".{console,qemu}; return 1; }; set_clock "$1"; }
 is_up() { remote "$1" true 2> /dev/null; }
 # Replaces NTP. A login takes seconds, so the time is sent only when the guest is ready for it.
 set_clock() {
