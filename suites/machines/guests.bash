@@ -12,6 +12,27 @@ CLEAN_UP='test -e passed || show_logs'
 ACCELERATOR=tcg,thread=single
 if [[ -w /dev/kvm ]] && grep -qwE 'vmx|svm' /proc/cpuinfo; then ACCELERATOR=kvm; fi
 
+# --- Time.
+
+# The clocks of the guests that boot next run this many times slower than real time. To them, the emulated processor
+# then seems that much faster: their timers fire less often, and their timeouts last longer.
+SLOWDOWN=1
+STARTED_MS=$(date +%s%3N)
+# The kernel is told that its cycle counter runs faster than it does, and not to compare it with other clocks.
+clock_flags() {
+  ((SLOWDOWN == 1)) || awk "/^bogomips/ { printf \"tsc=reliable tsc_early_khz=%d\", \$3 * 500 * $SLOWDOWN; exit }" /proc/cpuinfo
+}
+guest_time() {
+  local ms=$((STARTED_MS + ($(date +%s%3N) - STARTED_MS) / SLOWDOWN))
+  echo "@${ms%???}.${ms: -3}"
+}
+# Replaces NTP. A login takes seconds, so the time is sent only when the guest is ready for it.
+set_clock() {
+  test -e "$1.ready" || mkfifo "$1.ready"
+  { read -r < "$1.ready"; guest_time; } |
+    ssh "${SSH[@]}" "admin@10.0.0.$1" "sudo sh -c 'echo; read now; date --set \$now > /dev/null'" > "$1.ready"
+}
+
 # --- Power.
 
 make_network() {
@@ -31,7 +52,7 @@ power_on() {
   test -e "$n.monitor.in" || mkfifo "$n.monitor".{in,out}
   qemu-system-x86_64 -accel "$ACCELERATOR" -cpu Westmere -m "${MEMORY_MB:-1536}" -nodefaults -display none \
     -kernel "$GUEST/vmlinuz" -initrd "$GUEST/initrd.img" -serial "file:$n.console" -monitor "pipe:$n.monitor" \
-    -append "root=/dev/vda rw quiet console=ttyS0 mitigations=off no_timer_check net.ifnames=0 systemd.hostname=guest$n ip=$address::10.0.0.254:255.255.255.0::eth0:off" \
+    -append "root=/dev/vda rw quiet console=ttyS0 mitigations=off no_timer_check $(clock_flags) net.ifnames=0 systemd.hostname=guest$n ip=$address::10.0.0.254:255.255.255.0::eth0:off" \
     -drive "file=$n.qcow2,if=virtio" -drive file=media.img,if=virtio,format=raw,readonly=on -device virtio-rng-pci \
     -netdev "tap,id=lan,ifname=tap$n,script=no,downscript=no" -device "virtio-net-pci,netdev=lan,romfile=,mac=52:54:00:00:00:0$n" \
     "${@:2}" > "$n.qemu" 2>&1 &
@@ -41,12 +62,6 @@ power_on() {
 boot() { local n; for n; do power_on "$n"; done; for n; do await_boot "$n"; done; }
 await_boot() { await is_up "$1" || { tail -n 30 "$1".{console,qemu}; return 1; }; set_clock "$1"; }
 is_up() { remote "$1" true 2> /dev/null; }
-# Replaces NTP. A login takes seconds, so the time is sent only when the guest is ready for it.
-set_clock() {
-  test -e "$1.ready" || mkfifo "$1.ready"
-  { read -r < "$1.ready"; date +@%s.%N; } |
-    ssh "${SSH[@]}" "admin@10.0.0.$1" "sudo sh -c 'echo; read now; date --set \$now > /dev/null'" > "$1.ready"
-}
 # cut_power N... loses what the guests' kernels have not written.
 cut_power() { local n; for n; do kill -KILL "${PID[guest$n]}"; done; for n; do await_off "$n"; done; }
 power_off() { remote "$1" sudo systemctl poweroff || true; await_off "$1"; }

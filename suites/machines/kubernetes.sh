@@ -10,7 +10,7 @@ show_logs() { kubectl get pods --output wide; kubectl get events | tail -n 30; k
 # use_members COUNT makes `quorate` connect to that many members.
 use_members() { ETCDCTL_ENDPOINTS=$(seq --separator , --format quorate-%g.quorate.default.svc:2379 0 $(($1 - 1))); export ETCDCTL_ENDPOINTS; }
 write_to_service() { ETCDCTL_ENDPOINTS=quorate-client.default.svc:2379 start_writes; }
-change() { helm upgrade quorate "${CHART:-contrib/chart}" --reuse-values --timeout 10m --set "$1" > /dev/null; }
+change() { helm upgrade quorate contrib/chart --reuse-values --timeout 10m --set "$1" > /dev/null; }
 uninstall() {
   helm uninstall quorate --cascade foreground --wait
   kubectl delete pvc --all
@@ -53,17 +53,15 @@ await_secrets() {
 }
 pod_has() { cmp --quiet <(kubectl exec "$1" -- cat "/run/secrets/$2-tls/"{ca,tls}.crt) <(cat ca.crt "$2.crt"); }
 
-# Two cores can only just emulate five idle members. So this case has its own cluster without a backup, in which
-# heartbeats, probes and writes are rare, and nobody takes a slow member for a dead one.
+# Five idle members and three kubelets need more than two cores under emulation. So the nodes begin with slow clocks,
+# and this case has its own cluster, without a backup and with few heartbeats and writes.
+[[ $ACCELERATOR == kvm ]] || SLOWDOWN=3
 five_members_and_back() {
-  local CHART=calm-chart
-  cp -rL contrib/chart $CHART
-  sed -i -E 's/(period|timeout)Seconds: 5$/\1Seconds: 15/; s/failureThreshold: 6$/periodSeconds: 3600/' $CHART/templates/{members.yaml,_pods.tpl}
   cache_names_for 2
-  helm install quorate $CHART --set image.repository=registry.example.com/quorate --values - > /dev/null <<END
+  helm install quorate contrib/chart --set image.repository=registry.example.com/quorate --values - > /dev/null <<END
 $SMALL
 backup: { enabled: false }
-extraArgs: [--heartbeat-interval=1000, --election-timeout=10000, --join-learner-timeout=1h]
+extraArgs: [--heartbeat-interval=500, --election-timeout=5000]
 END
   settle
   PAUSE_MS=5000 write_to_service
@@ -75,6 +73,19 @@ END
   uninstall
   cache_names_for 30
 }
+
+# The other cases need real time, for their certificates and to judge the chart's timeouts.
+boot_with_real_time() {
+  local n
+  for n in 1 2 3; do remote $n sudo sync; done
+  cut_power 1 2 3
+  SLOWDOWN=1
+  boot 1 2 3
+  # Otherwise two members would share a node.
+  for n in 1 2 3; do await takes_pods $n "$(remote $n cat /proc/sys/kernel/random/boot_id)"; done
+}
+# takes_pods N BOOT_ID succeeds if the node is ready since that boot, and has no taint left.
+takes_pods() { test "$(field_of "node/guest$1" '.status.nodeInfo.bootID}{.status.conditions[?(@.type=="Ready")].status}{.spec.taints')" = "$2True"; }
 
 # --- The cases without TLS, at first with the chart's defaults.
 
@@ -227,5 +238,6 @@ renewal_under_running_pods() {
   await is_backed_up "$(revision)"
 }
 
-run_cases start_kubernetes five_members_and_back install_the_chart upgrade drain lost_volume power_cut_of_all_nodes \
-  restore_from_the_backups_volume lost_quorum memory_limit node_that_stays_away install_with_secrets renewal_under_running_pods
+run_cases start_kubernetes five_members_and_back boot_with_real_time install_the_chart upgrade drain lost_volume \
+  power_cut_of_all_nodes restore_from_the_backups_volume lost_quorum memory_limit node_that_stays_away \
+  install_with_secrets renewal_under_running_pods
