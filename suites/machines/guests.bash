@@ -14,8 +14,8 @@ if [[ -w /dev/kvm ]] && grep -qwE 'vmx|svm' /proc/cpuinfo; then ACCELERATOR=kvm;
 
 # --- Time.
 
-# The clocks of the guests that boot next run this many times slower than real time. To them, the emulated processor
-# then seems that much faster: their timers fire less often, and their timeouts last longer.
+# The guests' clocks run this many times slower than real time. To them, the emulated processor then seems that much
+# faster: their timers fire less often, and their timeouts last longer.
 SLOWDOWN=1
 STARTED_MS=$(date +%s%3N)
 # The kernel is told that its cycle counter runs faster than it does, and not to compare it with other clocks.
@@ -46,7 +46,8 @@ make_network() {
 # power_on N [QEMU_FLAG...] starts a guest, on its old disk if it has one. ADDRESS gives it another last number.
 # On a busy host, the kernel's check of its timer can fail, and it then panics.
 power_on() {
-  local n=$1 address=10.0.0.${ADDRESS:-$1}
+  local n=$1 address=10.0.0.${ADDRESS:-$1} rtc=()
+  ((SLOWDOWN == 1)) || rtc=(-rtc "base=$(date --utc --date "$(guest_time)" +%FT%T)")
   if [[ ! -e /proc/sys/net/ipv4/conf/tap$n ]]; then ip tuntap add "tap$n" mode tap; ip link set "tap$n" master lan up; fi
   test -e "$n.qcow2" || qemu-img create -q -f qcow2 -F raw -b "$GUEST/disk.img" "$n.qcow2"
   test -e "$n.monitor.in" || mkfifo "$n.monitor".{in,out}
@@ -55,7 +56,7 @@ power_on() {
     -append "root=/dev/vda rw quiet console=ttyS0 mitigations=off no_timer_check $(clock_flags) net.ifnames=0 systemd.hostname=guest$n ip=$address::10.0.0.254:255.255.255.0::eth0:off" \
     -drive "file=$n.qcow2,if=virtio" -drive file=media.img,if=virtio,format=raw,readonly=on -device virtio-rng-pci \
     -netdev "tap,id=lan,ifname=tap$n,script=no,downscript=no" -device "virtio-net-pci,netdev=lan,romfile=,mac=52:54:00:00:00:0$n" \
-    "${@:2}" > "$n.qemu" 2>&1 &
+    "${rtc[@]}" "${@:2}" > "$n.qemu" 2>&1 &
   PID[guest$n]=$!
 }
 # boot N... starts guests, and waits until they accept logins.
@@ -109,7 +110,7 @@ run_line() {
 
 # Polling takes time from the guests, so it is slow here.
 await() {
-  local limit=$((SECONDS + 400))
+  local limit=$((SECONDS + 400 * SLOWDOWN))
   until "$@"; do
     if ((SECONDS > limit)); then echo "timed out: $*"; return 1; fi
     sleep 3
@@ -131,7 +132,7 @@ backup_has() {
 
 # Between these two, a client writes a new key every PAUSE_MS. `check_writes` fails if one that was acknowledged is missing.
 start_writes() {
-  node "$ROOT/suites/dist/machines/writer-main.js" "writes/$SECONDS/" "${PAUSE_MS:-500}" > writer.log 2>&1 &
+  node "$ROOT/suites/dist/machines/writer-main.js" "writes/$SECONDS/" "${PAUSE_MS:-$((500 * SLOWDOWN))}" > writer.log 2>&1 &
   PID[writer]=$!
   await logs writer writing
 }

@@ -39,6 +39,9 @@ issue() {
   "${key[@]}" "${leaf[@]}" -subj /CN=quorate -keyout member.key -out member.crt \
     -addext 'subjectAltName=DNS:*.quorate.default.svc,DNS:quorate-client.default.svc'
 } 2> /dev/null
+# The nodes' clocks fall behind, so a later certificate would not yet be valid there.
+issue first-ca
+(mkdir next; cd next; issue second-ca)
 apply_secrets() {
   for name in member root; do
     kubectl create secret generic "quorate-$name-tls" --from-file "tls.crt=$name.crt,tls.key=$name.key,ca.crt" \
@@ -53,9 +56,8 @@ await_secrets() {
 }
 pod_has() { cmp --quiet <(kubectl exec "$1" -- cat "/run/secrets/$2-tls/"{ca,tls}.crt) <(cat ca.crt "$2.crt"); }
 
-# Five idle members and three kubelets need more than two cores under emulation. So the nodes begin with slow clocks,
-# and this case has its own cluster, without a backup and with few heartbeats and writes.
-[[ $ACCELERATOR == kvm ]] || SLOWDOWN=3
+# Two cores can only just emulate five members. So this case has its own cluster, without a backup and with few
+# heartbeats and writes.
 five_members_and_back() {
   cache_names_for 2
   helm install quorate contrib/chart --set image.repository=registry.example.com/quorate --values - > /dev/null <<END
@@ -73,19 +75,6 @@ END
   uninstall
   cache_names_for 30
 }
-
-# The other cases need real time, for their certificates and to judge the chart's timeouts.
-boot_with_real_time() {
-  local n
-  for n in 1 2 3; do remote $n sudo sync; done
-  cut_power 1 2 3
-  SLOWDOWN=1
-  boot 1 2 3
-  # Otherwise two members would share a node.
-  for n in 1 2 3; do await takes_pods $n "$(remote $n cat /proc/sys/kernel/random/boot_id)"; done
-}
-# takes_pods N BOOT_ID succeeds if the node is ready since that boot, and has no taint left.
-takes_pods() { test "$(field_of "node/guest$1" '.status.nodeInfo.bootID}{.status.conditions[?(@.type=="Ready")].status}{.spec.taints')" = "$2True"; }
 
 # --- The cases without TLS, at first with the chart's defaults.
 
@@ -196,7 +185,6 @@ node_that_stays_away() {
 
 install_with_secrets() {
   uninstall
-  issue first-ca
   cp first-ca.crt ca.crt
   apply_secrets
   kubectl create secret generic quorate-password --from-literal password=secret
@@ -217,7 +205,6 @@ END
 renewal_under_running_pods() {
   cp root.crt old-root.crt; cp root.key old-root.key
   ETCDCTL_CERT=old-root.crt ETCDCTL_KEY=old-root.key write_to_service
-  (mkdir next; cd next; issue second-ca)
   cat next/second-ca.crt >> ca.crt
   apply_secrets
   await_secrets
@@ -238,6 +225,5 @@ renewal_under_running_pods() {
   await is_backed_up "$(revision)"
 }
 
-run_cases start_kubernetes five_members_and_back boot_with_real_time install_the_chart upgrade drain lost_volume \
-  power_cut_of_all_nodes restore_from_the_backups_volume lost_quorum memory_limit node_that_stays_away \
-  install_with_secrets renewal_under_running_pods
+run_cases start_kubernetes five_members_and_back install_the_chart upgrade drain lost_volume power_cut_of_all_nodes \
+  restore_from_the_backups_volume lost_quorum memory_limit node_that_stays_away install_with_secrets renewal_under_running_pods

@@ -2,6 +2,8 @@
 # at full speed, and keep their objects in a member of Quorate. This shell can reach pods and Services by their names.
 
 MEMORY_MB=5120
+# Under emulation, an idle member takes a third of a core. In real time, one that shares its node starves.
+[[ $ACCELERATOR == kvm ]] || SLOWDOWN=3
 export KUBECONFIG=$WORK/control/super-admin.conf
 
 # serve NAME COMMAND... starts a program of the control plane, with its output in control/NAME.log.
@@ -60,7 +62,7 @@ cat > /etc/kubelet.yaml <<FILE
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 cgroupDriver: systemd
-syncFrequency: 20s
+syncFrequency: 10s
 clusterDNS: [10.0.0.254]
 clusterDomain: cluster.local
 authentication: { x509: { clientCAFile: /etc/kubernetes-ca.crt } }
