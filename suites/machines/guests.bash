@@ -110,7 +110,7 @@ run_line() {
 
 # Polling takes time from the guests, so it is slow here.
 await() {
-  local limit=$((SECONDS + 400 * SLOWDOWN))
+  local limit=$((SECONDS + 400))
   until "$@"; do
     if ((SECONDS > limit)); then echo "timed out: $*"; return 1; fi
     sleep 3
