@@ -1,8 +1,6 @@
 # Follows the guides for Docker and Compose on one guest. The ports that containers publish there are forwarded to this shell.
 
 MEMORY_MB=3072
-# In real time, three members and the backup starve on one emulated processor.
-[[ $ACCELERATOR == kvm ]] || SLOWDOWN=3
 PROFILE='cd ~/checkout; export COMPOSE_ANSI=never BUILDKIT_PROGRESS=plain'
 COMPOSE='docker compose --progress plain --file checkout/contrib/compose.yaml'
 

@@ -15,15 +15,17 @@ if [[ -w /dev/kvm ]] && grep -qwE 'vmx|svm' /proc/cpuinfo; then ACCELERATOR=kvm;
 # --- Time.
 
 # The guests' clocks run this many times slower than real time. To them, the emulated processor then seems that much
-# faster: their timers fire less often, and their timeouts last longer.
-SLOWDOWN=1
+# faster: their timers fire less often, and their timeouts last longer. In real time, an idle member takes a third of an
+# emulated core, and four guests that boot together can exceed systemd's timeout for a disk.
+SLOWDOWN=3
+if [[ $ACCELERATOR == kvm ]]; then SLOWDOWN=1; fi
 STARTED_MS=$(date +%s%3N)
 # The kernel is told that its cycle counter runs faster than it does, and not to compare it with other clocks.
 clock_flags() {
   ((SLOWDOWN == 1)) || awk "/^bogomips/ { printf \"tsc=reliable tsc_early_khz=%d\", \$3 * 500 * $SLOWDOWN; exit }" /proc/cpuinfo
 }
 guest_time() {
-  local ms=$((STARTED_MS + ($(date +%s%3N) - STARTED_MS) / SLOWDOWN))
+  local ms=$((STARTED_MS + ($(date +%s%3N) - STARTED_MS) / SLOWDOWN + ${DAYS_WRONG:-0} * 86400000))
   echo "@${ms%???}.${ms: -3}"
 }
 # Replaces NTP. A login takes seconds, so the time is sent only when the guest is ready for it.
@@ -43,11 +45,10 @@ make_network() {
   mkfs.ext4 -q -d "$MEDIA" media.img 2G > /dev/null
 }
 
-# power_on N [QEMU_FLAG...] starts a guest, on its old disk if it has one. ADDRESS gives it another last number.
-# On a busy host, the kernel's check of its timer can fail, and it then panics.
+# power_on N [QEMU_FLAG...] starts a guest, on its old disk if it has one. ADDRESS gives it another last number, and
+# DAYS_WRONG a wrong clock. On a busy host, the kernel's check of its timer can fail, and it then panics.
 power_on() {
-  local n=$1 address=10.0.0.${ADDRESS:-$1} rtc=()
-  ((SLOWDOWN == 1)) || rtc=(-rtc "base=$(date --utc --date "$(guest_time)" +%FT%T)")
+  local n=$1 address=10.0.0.${ADDRESS:-$1}
   if [[ ! -e /proc/sys/net/ipv4/conf/tap$n ]]; then ip tuntap add "tap$n" mode tap; ip link set "tap$n" master lan up; fi
   test -e "$n.qcow2" || qemu-img create -q -f qcow2 -F raw -b "$GUEST/disk.img" "$n.qcow2"
   test -e "$n.monitor.in" || mkfifo "$n.monitor".{in,out}
@@ -56,7 +57,7 @@ power_on() {
     -append "root=/dev/vda rw quiet console=ttyS0 mitigations=off no_timer_check $(clock_flags) net.ifnames=0 systemd.hostname=guest$n ip=$address::10.0.0.254:255.255.255.0::eth0:off" \
     -drive "file=$n.qcow2,if=virtio" -drive file=media.img,if=virtio,format=raw,readonly=on -device virtio-rng-pci \
     -netdev "tap,id=lan,ifname=tap$n,script=no,downscript=no" -device "virtio-net-pci,netdev=lan,romfile=,mac=52:54:00:00:00:0$n" \
-    "${rtc[@]}" "${@:2}" > "$n.qemu" 2>&1 &
+    -rtc "base=$(date --utc --date "$(guest_time)" +%FT%T)" "${@:2}" > "$n.qemu" 2>&1 &
   PID[guest$n]=$!
 }
 # boot N... starts guests, and waits until they accept logins.

@@ -2,8 +2,6 @@
 # at full speed, and keep their objects in a member of Quorate. This shell can reach pods and Services by their names.
 
 MEMORY_MB=5120
-# Under emulation, an idle member takes a third of a core. In real time, one that shares its node starves.
-[[ $ACCELERATOR == kvm ]] || SLOWDOWN=3
 export KUBECONFIG=$WORK/control/super-admin.conf
 
 # serve NAME COMMAND... starts a program of the control plane, with its output in control/NAME.log.

@@ -193,12 +193,12 @@ address_that_comes_late() {
 }
 
 clock_that_is_a_day_wrong() {
-  local lease offset
+  local lease days
   lease=$(quorate lease grant 3600 | cut -d ' ' -f 2)
   quorate put leased yes --lease "$lease"
-  for offset in -1 +1; do
+  for days in -1 1; do
     power_off 1
-    power_on 1 -rtc "base=$(date --utc --date "$offset day" +%FT%T)"
+    DAYS_WRONG=$days power_on 1
     await is_up 1
     await shows "^(Error: m1 .*its clock|Warning: The time at m1)"
     set_clock 1
