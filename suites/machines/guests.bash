@@ -45,7 +45,7 @@ make_network() {
   mkfs.ext4 -q -d "$MEDIA" media.img 2G > /dev/null
 }
 
-# power_on N [QEMU_FLAG...] starts a guest, on its old disk if it has one. ADDRESS gives it another last number, and
+# power_on N starts a guest, on its old disk if it has one. ADDRESS gives it another last number, and
 # DAYS_WRONG a wrong clock. On a busy host, the kernel's check of its timer can fail, and it then panics.
 power_on() {
   local n=$1 address=10.0.0.${ADDRESS:-$1}
@@ -57,7 +57,7 @@ power_on() {
     -append "root=/dev/vda rw quiet console=ttyS0 mitigations=off no_timer_check $(clock_flags) net.ifnames=0 systemd.hostname=guest$n ip=$address::10.0.0.254:255.255.255.0::eth0:off" \
     -drive "file=$n.qcow2,if=virtio" -drive file=media.img,if=virtio,format=raw,readonly=on -device virtio-rng-pci \
     -netdev "tap,id=lan,ifname=tap$n,script=no,downscript=no" -device "virtio-net-pci,netdev=lan,romfile=,mac=52:54:00:00:00:0$n" \
-    -rtc "base=$(date --utc --date "$(guest_time)" +%FT%T)" "${@:2}" > "$n.qemu" 2>&1 &
+    -rtc "base=$(date --utc --date "$(guest_time)" +%FT%T)" > "$n.qemu" 2>&1 &
   PID[guest$n]=$!
 }
 # boot N... starts guests, and waits until they accept logins.
