@@ -46,7 +46,7 @@ async function fill({ backend, commit }: Opened): Promise<{ putMs: number; commi
   const value = new Uint8Array(VALUE_BYTES).fill(120);
   const commitMs: number[] = [];
   let putMs = 0;
-  for (let revision = 0; revision < ROWS; ) {
+  for (let revision = 0; revision < ROWS;) {
     const end = revision + ROWS_PER_COMMIT;
     const keys: Uint8Array[] = [];
     for (; revision < end; revision++) keys.push(revisionKey(revision));

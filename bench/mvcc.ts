@@ -52,7 +52,7 @@ function microseconds(count: number, run: () => void): number {
 /** The longest and the total milliseconds of the steps until `step` reports completion. */
 function stepped(step: () => boolean): { readonly longest: number; readonly p99: number; readonly total: number } {
   const times: number[] = [];
-  for (let done = false; !done; ) {
+  for (let done = false; !done;) {
     const start = performance.now();
     done = step();
     times.push(performance.now() - start);

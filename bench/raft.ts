@@ -32,7 +32,7 @@ class Member {
 
 /** Lets members do Readys and deliver messages until nothing is left. */
 function settle(members: readonly Member[]): void {
-  for (let busy = true; busy; ) {
+  for (let busy = true; busy;) {
     busy = false;
     for (const member of members) {
       while (member.raw.hasReady()) {

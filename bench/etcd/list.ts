@@ -16,7 +16,7 @@ export async function list(connections: Connections, worker: number, first: Rang
   const request = { ...first };
   const listed = { keys: 0, valueBytes: 0 };
   let expected: number | undefined;
-  for (let hasMore = true; hasMore; ) {
+  for (let hasMore = true; hasMore;) {
     const bytes = await connections.call(worker, RANGE, encodeRangeRequest(request));
     const { header, kvs, count, more } = decodeRangeResponse(bytes);
     expected ??= count;

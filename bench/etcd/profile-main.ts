@@ -68,7 +68,7 @@ function watchers(turn: LoadTurn, cluster: Cluster): Promise<void> {
 
 /** Repeats a load of a fixed size until the time is up. */
 async function again({ scale }: LoadTurn, load: () => Promise<unknown>): Promise<void> {
-  for (const endsAt = performance.now() + scale.seconds * 1_000; performance.now() < endsAt; ) await load();
+  for (const endsAt = performance.now() + scale.seconds * 1_000; performance.now() < endsAt;) await load();
 }
 
 function memberFolder(folder: string, member: number): string {

@@ -20,7 +20,7 @@ export class Records {
   }
 
   push(bytes: Buffer, start: number, end: number): void {
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const size = this.#begunBytes === 0 ? this.#needed(bytes, at, end) : Number.POSITIVE_INFINITY;
       if (at + size > end) at += this.#gather(bytes, at, end);
       else {

@@ -51,7 +51,7 @@ async function measure(program: readonly string[]): Promise<Figures> {
     replicas.flatMap(({ pid }) => [...threadNanoseconds(pid).values()]).reduce((a, b) => a + b);
   const figures: Figures = new Map();
   for (const { inFlight, warmUp } of LOADS) {
-    for (let done = 0; done < warmUp; ) done += (await leader.load(inFlight)).commands;
+    for (let done = 0; done < warmUp;) done += (await leader.load(inFlight)).commands;
     const beforeNs = cpuNs();
     const { commands, seconds, p99 } = await leader.load(inFlight);
     figures.set(`${inFlight} in flight: commands a second`, commands / seconds);

@@ -143,7 +143,7 @@ async function writeGigabyte(root: string): Promise<void> {
   const client = connect(root);
   const value = "v".repeat(100_000);
   const write = (key: number) => client.ok(KVService.put, put(`/ballast/${key}`, value));
-  for (let key = 0; key < GIGABYTE / value.length; ) await Promise.all(Array.from({ length: 20 }, () => write(key++)));
+  for (let key = 0; key < GIGABYTE / value.length;) await Promise.all(Array.from({ length: 20 }, () => write(key++)));
   client.close();
   assert.ok(statSync(join(root, "var/lib/etcd/member/snap/db")).size > 0.9 * GIGABYTE);
 }

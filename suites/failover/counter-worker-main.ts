@@ -7,9 +7,7 @@ import { installed } from "../common/installed-client.ts";
 import type { Attempt, Change } from "./counter-check.ts";
 
 export type WorkerReport =
-  | { readonly attempt: Attempt }
-  | { readonly change: Change }
-  | { readonly step: "writing" | "done" };
+  { readonly attempt: Attempt } | { readonly change: Change } | { readonly step: "writing" | "done" };
 
 const { ClientError, connect, op } = installed;
 const [name, endpoints, mode] = process.argv.slice(2);

@@ -40,7 +40,7 @@ async function readAll(client: Client): Promise<Map<string, number>> {
 }
 
 async function nextAcknowledgement(): Promise<void> {
-  for (const before = load.acknowledged; load.acknowledged === before; ) await sleep(50);
+  for (const before = load.acknowledged; load.acknowledged === before;) await sleep(50);
 }
 
 const writers = [{ keyOf: (value: number) => `${prefix}${value}`, put }];

@@ -79,7 +79,7 @@ export class Election {
     view.onChange(() => wake());
     onAbort(view.signal, () => wake());
     try {
-      for (let last: string | undefined; !view.signal.aborted; ) {
+      for (let last: string | undefined; !view.signal.aborted;) {
         const [leader] = [...view].sort((a, b) => a.createRevision - b.createRevision);
         // The revision alone does not identify a change, because a restored cluster reuses revisions.
         const state = leader === undefined ? "" : `${leader.modRevision} ${leader.lease} ${leader.text()}`;

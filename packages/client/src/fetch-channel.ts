@@ -330,7 +330,7 @@ class Valve {
 /** Splits a response body into JSON values. It reads the next chunk only after all earlier values were consumed. */
 async function* valuesIn(chunks: AsyncGenerator<Uint8Array, void>): AsyncGenerator<Uint8Array, void> {
   const values = new JsonValues(MAX_MESSAGE_BYTES);
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const chunk = (await chunks.next()).value;
     if (chunk === undefined) isLast = true;
     else values.push(chunk);

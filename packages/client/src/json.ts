@@ -13,8 +13,7 @@ export type Schema<Input = unknown, Output = Input> = {
 };
 
 export type Validation<Output> =
-  | { readonly value: Output; readonly issues?: undefined }
-  | { readonly issues: readonly Issue[] };
+  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly Issue[] };
 
 type Issue = {
   readonly message: string;

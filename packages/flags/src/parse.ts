@@ -26,9 +26,7 @@ export type ParsedFlags = {
 };
 
 export type CommandLine =
-  | ParsedFlags
-  | { readonly kind: "help" }
-  | { readonly kind: "problem"; readonly problem: string };
+  ParsedFlags | { readonly kind: "help" } | { readonly kind: "problem"; readonly problem: string };
 
 type Syntax = {
   readonly allowsArgsBetween: boolean;

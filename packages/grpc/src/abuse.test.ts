@@ -207,7 +207,7 @@ describe("grpc/abuse", () => {
       const bytes = new Uint8Array(Buffer.concat(parts));
       for (let round = 0; round < 20; round++) {
         const attacker = new RawClient({}, false);
-        for (let at = 0; at < bytes.length; ) {
+        for (let at = 0; at < bytes.length;) {
           const end = Math.min(bytes.length, at + 1 + prng.below(prng.below(2) === 0 ? 12 : 40_000));
           attacker.send(bytes.slice(at, end));
           at = end;

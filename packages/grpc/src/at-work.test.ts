@@ -32,7 +32,7 @@ class Uploads extends RawClient {
 
   /** Sends until all windows are used up. */
   run(each: () => void): void {
-    for (let hasMoved = true; hasMoved; ) {
+    for (let hasMoved = true; hasMoved;) {
       hasMoved = false;
       for (const [id, left] of this.#left) {
         const length = Math.min(left, 5_000, this.#window, this.#windows.get(id) ?? 0);

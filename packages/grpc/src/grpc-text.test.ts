@@ -78,9 +78,9 @@ describe("grpc/grpc-text", () => {
         const bytes = framed(sent);
         const reader = new MessageReader({ maxMessageBytes: 50_000, encoding: undefined, acceptsGzip: false });
         const got: Uint8Array[] = [];
-        for (let at = 0; at < bytes.length; ) {
+        for (let at = 0; at < bytes.length;) {
           const end = Math.min(bytes.length, at + 1 + prng.below(prng.below(2) === 0 ? 8 : 20_000));
-          for (let from = at; ; ) {
+          for (let from = at; ;) {
             const next = reader.next(bytes, from, end);
             if (next.kind !== "message") break;
             got.push(next.bytes.slice());

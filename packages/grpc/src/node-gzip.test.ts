@@ -58,7 +58,7 @@ async function start(t: TestContext) {
 
 function messagesOf(body: Buffer): Answer["messages"] {
   const messages = [];
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     const end = at + 5 + body.readUInt32BE(at + 1);
     const bytes = body.subarray(at + 5, end);
     messages.push({ flag: body[at]!, bytes: body[at] === 1 ? gunzipSync(bytes) : bytes });

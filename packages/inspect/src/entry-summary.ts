@@ -32,7 +32,7 @@ function kindOf({ type, data }: Entry): string {
   if (type !== EntryType.EntryNormal) return "membership";
   if (data === undefined || data.length === 0) return "empty";
   try {
-    for (const reader = new Reader(data); ; ) {
+    for (const reader = new Reader(data); ;) {
       const tag = reader.tag();
       const field = tag >>> 3;
       if (tag === 0 || field === V2_METHOD) break;

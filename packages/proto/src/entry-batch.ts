@@ -40,7 +40,7 @@ const slab = new Slab(64 * 1024);
 /** Returns the encoded bytes of `entries`, in batches. Cached batches are reused, and the other entries are encoded. */
 export function entryBatches(entries: readonly Entry[]): EntryBatch[] {
   const batches: EntryBatch[] = [];
-  for (let from = 0; from < entries.length; ) {
+  for (let from = 0; from < entries.length;) {
     const batch = findBatch(entries, from) ?? encodeNextBatch(entries, from);
     batches.push(batch);
     from += batch.count;

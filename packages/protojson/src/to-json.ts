@@ -162,7 +162,7 @@ export class JsonPrinter {
   #packed(frame: Frame, field: JsonField, type: ScalarType): void {
     const r = this.#r;
     const length = r.uint32();
-    for (const end = r.pos + length; r.pos < end; ) {
+    for (const end = r.pos + length; r.pos < end;) {
       this.#label(frame, field);
       this.#scalar(type);
     }

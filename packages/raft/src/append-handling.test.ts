@@ -130,7 +130,7 @@ describe("raft/append handling", () => {
       leader.work();
       leader.receive(MessageType.MsgVoteResp, 3n);
       const seen: string[] = [];
-      for (let rejected = true; rejected; ) {
+      for (let rejected = true; rejected;) {
         const [probe] = leader.work().filter(({ to }) => to === 2n);
         seen.push(`${probe?.logTerm}/${probe?.index}`);
         follower.node.step(probe!);

@@ -26,8 +26,7 @@ import { quoteBytes } from "./quote.ts";
 
 /** A configuration change in V1 or V2 form. It corresponds to etcd's ConfChangeI. */
 export type ConfChangeAny =
-  | { readonly kind: "v1"; readonly change: ConfChange }
-  | { readonly kind: "v2"; readonly change: ConfChangeV2 };
+  { readonly kind: "v1"; readonly change: ConfChange } | { readonly kind: "v2"; readonly change: ConfChangeV2 };
 
 /** Converts a change to the V2 form. etcd's AsV2. */
 export function confChangeAsV2(any: ConfChangeAny): ConfChangeV2 {

@@ -230,7 +230,7 @@ export class RaftLog {
 
   /** Visits [lo, hi) in pages of at most `pageSize` encoded bytes, until `visit` returns false. */
   scan(lo: Index, hi: Index, pageSize: number, visit: (page: readonly Entry[]) => boolean): void {
-    for (let at = lo; at < hi; ) {
+    for (let at = lo; at < hi;) {
       const page = this.slice(at, hi, pageSize);
       assert(page.length > 0, `got 0 entries in [${at}, ${hi})`);
       if (!visit(page)) return;

@@ -18,7 +18,7 @@ const SHORT_ESCAPES: Readonly<Record<number, string>> = {
 /** The bytes in double quotes. */
 export function quoteBytes(bytes: Uint8Array): string {
   let text = '"';
-  for (let i = 0; i < bytes.length; ) {
+  for (let i = 0; i < bytes.length;) {
     const rune = decodeRune(bytes, i);
     if (rune === undefined) {
       text += `\\x${hex(bytes[i]!, 2)}`;

@@ -37,9 +37,7 @@ const REQUEST_TIMEOUT_MS = 7_000;
 
 /** Why a member stopped. */
 export type End =
-  | { readonly kind: "stopped" }
-  | { readonly kind: "removed" }
-  | { readonly kind: "failed"; readonly error: unknown };
+  { readonly kind: "stopped" } | { readonly kind: "removed" } | { readonly kind: "failed"; readonly error: unknown };
 
 /** A running member. */
 export type Member = {

@@ -97,7 +97,7 @@ export class ByteQueue {
   /** Copies a frame that spans several chunks into a new array. */
   #gather(count: number): Uint8Array {
     const out = new Uint8Array(count);
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       const first = this.#chunks.peek()!;
       const size = Math.min(first.length - this.#start, count - done);
       out.set(first.subarray(this.#start, this.#start + size), done);

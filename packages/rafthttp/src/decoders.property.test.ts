@@ -55,7 +55,7 @@ function drawBytes(prng: Prng, length: number): Uint8Array {
 }
 
 function* cut(prng: Prng, bytes: Uint8Array, longest: number): Generator<Uint8Array> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = prng.below(longest + 1);
     yield bytes.slice(at, at + length);
     at += length;

@@ -112,7 +112,7 @@ export class LogBlocks {
   /** The number of blocks at the start of the list for which `isBefore` holds. */
   #partition(isBefore: (block: Block) => boolean): number {
     let low = 0;
-    for (let high = this.#blocks.length; low < high; ) {
+    for (let high = this.#blocks.length; low < high;) {
       const middle = (low + high) >>> 1;
       if (isBefore(this.#blocks[middle]!)) low = middle + 1;
       else high = middle;

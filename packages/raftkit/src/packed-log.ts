@@ -68,7 +68,7 @@ export class PackedLog extends MemoryStorage {
     const firstCached = this.#lastIndex + 1 - this.#cached.length;
     if (lo >= firstCached) return limitSize(this.#cached.slice(lo - firstCached, hi - firstCached), maxSize);
     const entries: Entry[] = [];
-    for (let size = 0; lo + entries.length < hi && size <= maxSize; ) {
+    for (let size = 0; lo + entries.length < hi && size <= maxSize;) {
       const decoded = this.#blocks.read(lo + entries.length, hi);
       size += entriesSize(decoded);
       for (const entry of decoded) entries.push(entry);

@@ -136,7 +136,7 @@ class RepairingServer implements RunningServer {
   async #open(failure: unknown): Promise<void> {
     const beforeServing = (forcedIndex: number | undefined): Promise<void> => this.#recordStart(forcedIndex);
     const onLeader = (): void => this.#rejoin?.sawLeader();
-    for (let error = failure; ; ) {
+    for (let error = failure; ;) {
       if (error !== undefined) await this.#repair(error);
       if (this.#exit !== undefined) return this.#resolveEnded({ kind: "stopped" });
       try {

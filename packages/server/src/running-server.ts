@@ -7,9 +7,7 @@ import type { BackupPort } from "./restore/backup-port.ts";
 
 /** Why a server exited. */
 export type ServerEnd =
-  | { readonly kind: "stopped" }
-  | { readonly kind: "removed" }
-  | { readonly kind: "failed"; readonly error: unknown };
+  { readonly kind: "stopped" } | { readonly kind: "removed" } | { readonly kind: "failed"; readonly error: unknown };
 
 export type RunningServer = {
   /** Resolves once the member knows a leader and has published its attributes, and so serves clients. */

@@ -80,7 +80,7 @@ function writeFully(
   bytes: Uint8Array,
   position: number,
 ): void {
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     const from = done;
     const length = Math.min(MAX_WRITE_BYTES, bytes.length - from);
     done += retryIfFull(waitForSpace, () => fs.writeSync(fd, bytes, from, length, position + from));

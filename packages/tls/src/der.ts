@@ -102,7 +102,7 @@ export type DerElement = { readonly tag: number; readonly content: Uint8Array };
  */
 export function elementsIn(bytes: Uint8Array): DerElement[] {
   const elements: DerElement[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const tag = bytes[at] ?? 0;
     const first = bytes[at + 1] ?? LONG_LENGTH;
     const more = first < LONG_LENGTH ? 0 : first - LONG_LENGTH;

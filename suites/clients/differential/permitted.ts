@@ -68,7 +68,7 @@ function settleTies(request: RangeRequest, answer: RangeResponse): void {
   const { kvs } = answer;
   // The sort target is not in the response: only the set of keys can be compared, and not even that after a limit.
   const sortValue = sortTarget === SortTarget.VALUE && keysOnly ? () => "" : (kv: KeyValue) => targetOf(kv, sortTarget);
-  for (let start = 0; start < kvs.length; ) {
+  for (let start = 0; start < kvs.length;) {
     let end = start + 1;
     while (end < kvs.length && sortValue(kvs[end]!) === sortValue(kvs[start]!)) end++;
     const group = kvs.slice(start, end).sort((a, b) => compareBytes(a.key, b.key));

@@ -19,8 +19,7 @@ const MAX_ATTEMPTS = 4;
 type Grant = { readonly caller: Caller; readonly name: string; readonly perm: Permission };
 
 type GrantResult =
-  | { readonly kind: "done"; readonly revision: number }
-  | { readonly kind: "failed"; readonly code: ServiceErrorCode };
+  { readonly kind: "done"; readonly revision: number } | { readonly kind: "failed"; readonly code: ServiceErrorCode };
 
 type Done = (result: GrantResult) => void;
 

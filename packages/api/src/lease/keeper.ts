@@ -21,8 +21,7 @@ const MAX_VOTERS_FOR_TWO = 3;
 
 /** The leader's result for a lease. `LeaseNotFound` is final; other errors may be retried elsewhere. */
 export type LeaseResult<T> =
-  | { readonly kind: "ok"; readonly value: T }
-  | { readonly kind: "failed"; readonly code: ServiceErrorCode };
+  { readonly kind: "ok"; readonly value: T } | { readonly kind: "failed"; readonly code: ServiceErrorCode };
 
 type Done<T> = (result: LeaseResult<T>) => void;
 type BatchDone = (results: readonly LeaseResult<number>[]) => void;

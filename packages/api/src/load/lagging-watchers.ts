@@ -15,7 +15,7 @@ export function findLaggingWatchers(
   const found: LaggingWatcher[] = [];
   const search = searching(streams, found, limit);
   const slice = (): void => {
-    for (let left = SLICE_STEPS; left > 0; ) {
+    for (let left = SLICE_STEPS; left > 0;) {
       const step = search.next();
       if (step.done === true) return done(found);
       left -= step.value;

@@ -25,8 +25,7 @@ import { QuotaGate } from "../gates/quota-gate.ts";
 type Kind = "txn" | "deleteRange" | "leaseGrant";
 type InnerRequest = Extract<InternalRaftRequestBody, { readonly kind: Kind }>;
 type Answer<K extends Kind> =
-  | Extract<Settled, { readonly kind: K }>
-  | { readonly kind: "failed"; readonly code: ServiceErrorCode };
+  Extract<Settled, { readonly kind: K }> | { readonly kind: "failed"; readonly code: ServiceErrorCode };
 
 export class InnerRequests {
   readonly #server: EtcdServer;

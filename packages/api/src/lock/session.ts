@@ -11,8 +11,7 @@ const TTL_SECONDS = 60;
 const ID_BITS = 63;
 
 export type Session =
-  | { readonly kind: "ok"; readonly lease: bigint }
-  | { readonly kind: "failed"; readonly code: ServiceErrorCode };
+  { readonly kind: "ok"; readonly lease: bigint } | { readonly kind: "failed"; readonly code: ServiceErrorCode };
 
 /** @param lease 0n to grant a new lease. A given lease is not validated here, because the later put checks it. */
 export function openSession(

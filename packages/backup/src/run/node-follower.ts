@@ -261,7 +261,7 @@ class Follower {
   async #observe(): Promise<never> {
     const { client, folder, onBehind } = this.#deps;
     const { signal } = this.#stop;
-    for (let previous = this.#historyEnd; ; ) {
+    for (let previous = this.#historyEnd; ;) {
       await sleep(PROBE_INTERVAL_MS, undefined, { signal });
       const revision = this.#position;
       const mark = await probe(client, signal);
@@ -304,7 +304,7 @@ class Follower {
 
   async #flushRegularly(): Promise<never> {
     const { flushIntervalMs } = this.#deps;
-    for (let waitMs = Math.min(FIRST_FLUSH_MS, flushIntervalMs); ; ) {
+    for (let waitMs = Math.min(FIRST_FLUSH_MS, flushIntervalMs); ;) {
       await sleep(waitMs, undefined, { signal: this.#stop.signal });
       if (this.#isCompared) waitMs = flushIntervalMs;
       await this.#flush(false);

@@ -116,7 +116,7 @@ class BucketLock implements WriterLock {
    */
   async #isSilent({ id, silenceMs }: Holder, signal: AbortSignal): Promise<boolean> {
     const before = await this.#newestFile();
-    for (const endMs = performance.now() + silenceMs; performance.now() < endMs; ) {
+    for (const endMs = performance.now() + silenceMs; performance.now() < endMs;) {
       await sleep(POLL_MS, undefined, { signal });
       if ((await this.#holder())?.id !== id) return false;
     }

@@ -57,7 +57,7 @@ class BucketStore implements OpenStore {
     const found = new Map<string, number>();
     const add = (key = "", size = 0): void => void found.set(key.slice(this.#prefix.length).replace(/\/$/, ""), size);
     const request = { Bucket: this.#connection.bucket, Prefix: this.#prefix, Delimiter: "/" };
-    for (let token: string | undefined; ; ) {
+    for (let token: string | undefined; ;) {
       const command = new ListObjectsV2Command({ ...request, ContinuationToken: token });
       const page = await this.#send("list", "", (client, options) => client.send(command, options));
       for (const { Key, Size } of page.Contents ?? []) add(Key, Size);
@@ -77,7 +77,7 @@ class BucketStore implements OpenStore {
    * files are ever overwritten, and they arrive in one chunk.
    */
   async *read(name: string, from = 0): AsyncGenerator<Uint8Array, void> {
-    for (let [position, failures] = [from, 0]; ; ) {
+    for (let [position, failures] = [from, 0]; ;) {
       const command = new GetObjectCommand({
         ...this.#object(name),
         Range: position ? `bytes=${position}-` : undefined,

@@ -14,7 +14,7 @@ export class ChunkReader {
   /** Returns a copy of the next `length` bytes, or fewer at the end of the stream. */
   async take(length: number): Promise<Buffer> {
     const parts = new ChunkQueue();
-    for (let missing = length; missing > 0; ) {
+    for (let missing = length; missing > 0;) {
       if (this.#rest.length === 0) {
         const { done, value } = await this.#chunks.next();
         if (done) break;

@@ -63,7 +63,7 @@ function* withLeases(
 ): Task<TxnResponse> {
   // The puts request the previous values, to learn which old leases can be revoked. That needs read permission, so
   // after `PermissionDenied` the transaction is sent again without requesting them.
-  for (let attempts = 1, readsPrevious = true; ; ) {
+  for (let attempts = 1, readsPrevious = true; ;) {
     const beganMs = rpc.host.now();
     const leases = new Map<number, bigint>();
     for (const [ttl, keys] of ttls)

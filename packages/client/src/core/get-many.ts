@@ -33,7 +33,7 @@ function* readInParts(
   const rows: (KeyValue | undefined)[] = [];
   const { history, host } = rpc;
   let begun: { readonly revision: number; readonly doubts: number; readonly atMs: number } | undefined;
-  for (let size = MAX_KEYS; rows.length < keys.length; ) {
+  for (let size = MAX_KEYS; rows.length < keys.length;) {
     const part = keys.slice(rows.length, rows.length + size);
     // Later requests are linearizable, because a lagging member may not have the first response's revision yet.
     const at = begun === undefined ? first : { revision: begun.revision };

@@ -176,7 +176,7 @@ function watchOwnKey(rpc: Rpc, { name, limit }: Pick<LockRequest, "name" | "limi
   const { key, token, session } = hold;
   const check = { compare: [createdAt(key, token)], success: [rangeOp(holderRequest(name, limit))], failure: [] };
   function* untilLost(): Task<string> {
-    for (let revision = token; ; ) {
+    for (let revision = token; ;) {
       yield* perform(nextDeletion(rpc, name, [key], revision));
       const read = yield* attempt(operationOf(persistentCall(rpc, KVService.txn, check)));
       if (read.error?.code === "Closed") throw read.error;

@@ -111,7 +111,7 @@ export class Mirror {
   *follow(onChanges: OnChanges, onStatus: OnStatus = ignore): Task<never> {
     this.#onChanges = onChanges;
     this.#onStatus = onStatus;
-    for (let needsList = false, failures = 0; ; ) {
+    for (let needsList = false, failures = 0; ;) {
       try {
         if (needsList) yield* this.#reload(failures);
         needsList = false;

@@ -112,7 +112,7 @@ export class KeptKey {
    * grant a permission again or disarm an alarm.
    */
   *#keep(firstRevision: number): Task<void> {
-    for (let revision: number | undefined = firstRevision, failures = 0; ; ) {
+    for (let revision: number | undefined = firstRevision, failures = 0; ;) {
       try {
         if (revision === undefined) revision = yield* this.#store();
         const changed = race(nextChange(this.#rpc, { key: this.#request.key }, revision), this.#session!.ended);

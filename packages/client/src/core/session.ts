@@ -184,7 +184,7 @@ export class LeaseSession {
     const { host, history } = this.#rpc;
     const ttlMs = this.ttl * MS;
     let dueMs = firstSentMs + Math.min(ttlMs * RENEW_PART, FIRST_RENEWAL_MS);
-    for (let failures = 0, doubts = history.doubts; ; ) {
+    for (let failures = 0, doubts = history.doubts; ;) {
       // Renew at once if the cluster may have been restored, to find out whether the lease still exists.
       if (doubts === history.doubts)
         yield* perform(race(delay(host, Math.max(0, dueMs - host.now())), history.doubted));

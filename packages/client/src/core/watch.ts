@@ -172,7 +172,7 @@ export class ResumingWatch implements WatchControl {
   }
 
   *#run(): Task<never> {
-    for (let isRefused = false; ; ) {
+    for (let isRefused = false; ;) {
       // A single failure may only call for a new token, or for another member.
       const old = isRefused || this.#failures > 1 ? this.#standby.takeIfAlive() : undefined;
       isRefused = false;

@@ -19,7 +19,7 @@ export function escapeBytes(bytes: Uint8Array): string {
   if (whole !== undefined) return escapeUtf8(whole);
   let text = "";
   let valid = "";
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const first = bytes[at]!;
     const end = Math.min(bytes.length, at + (first < 0xc0 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4));
     const character = decodeUtf8(bytes, at, end);

@@ -46,8 +46,7 @@ export type LeaseFailure = { readonly kind: "missing" | "late" | "demoted" };
 export type PromoteResult = { readonly kind: "promoted" } | { readonly kind: "failed"; readonly code: FailureCode };
 
 export type DowngradeResult =
-  | { readonly kind: "read"; readonly isEnabled: boolean }
-  | { readonly kind: "failed"; readonly code: FailureCode };
+  { readonly kind: "read"; readonly isEnabled: boolean } | { readonly kind: "failed"; readonly code: FailureCode };
 
 /** Raft's status, for /debug/vars. `raftState` is StateLeader, StateFollower and so on. */
 export type RaftStatus = {

@@ -101,7 +101,7 @@ export class RawClient {
     const { length } = out;
     const bytes = out.take();
     const frames: Frame[] = [];
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       const end = at + 9 + readUint24(bytes, at);
       frames.push({
         type: bytes[at + 3]!,

@@ -40,8 +40,7 @@ export function byAddress(urls: readonly MemberUrl[]): AddressUrls[] {
 
 /** The argument of a server's `listen`: a port and an address, or the path of a socket. */
 export type ListenAddress =
-  | readonly [port: number, address: string | undefined]
-  | readonly [path: string, none?: undefined];
+  readonly [port: number, address: string | undefined] | readonly [path: string, none?: undefined];
 
 /**
  * Returns the address to listen on for a URL. For a unix socket, it first removes a stale socket file.

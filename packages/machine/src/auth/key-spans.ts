@@ -29,7 +29,7 @@ export class KeySpans {
    */
   coversAll(keys: ReadonlySet<string> | SortedKeys): boolean {
     if (!("firstFrom" in keys)) return [...keys].every((key) => this.covers(singleKeyRange(key)));
-    for (let key = keys.firstFrom(""); key !== undefined; ) {
+    for (let key = keys.firstFrom(""); key !== undefined;) {
       const span = this.#lastFrom(key);
       if (span === undefined || key >= span.to) return false;
       key = keys.firstFrom(span.to);

@@ -22,7 +22,7 @@ class Bench {
   }
 
   pass(ms: number): void {
-    for (const end = this.hostMs + ms; this.hostMs < end; ) {
+    for (const end = this.hostMs + ms; this.hostMs < end;) {
       this.hostMs += Math.min(100, end - this.hostMs);
       this.lessor.advance(this.hostMs);
     }

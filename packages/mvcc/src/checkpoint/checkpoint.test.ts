@@ -105,7 +105,7 @@ describe("mvcc/checkpoint", () => {
         for (let i = prng.below(30); i > 0; i--) work();
         store = open(store.backend, load(file, store));
         verify(store);
-        for (const check = new RowCheck(store.backend, store.openedWith); !check.step(100); ) work();
+        for (const check = new RowCheck(store.backend, store.openedWith); !check.step(100);) work();
         assert.deepEqual(contents(store), contents(open(store.backend)));
       }
     });

@@ -96,7 +96,7 @@ function checkReplayable(summary: Summary, backend: BackendReader): void {
 }
 
 function* writeLeaves(frames: FrameWriter, kind: number, tree: PageTree): Generator<Uint8Array, void, void> {
-  for (let from: string | undefined = ""; from !== undefined; ) {
+  for (let from: string | undefined = ""; from !== undefined;) {
     tree.seekLatin1(from);
     let leaf: Page | undefined = tree.leaf;
     const view = frames.begin(leaf.serializedBytes);
@@ -111,7 +111,7 @@ function* writeLeaves(frames: FrameWriter, kind: number, tree: PageTree): Genera
 }
 
 function readLeaves(payload: DataView, pool: PagePool, tree: PageTree): void {
-  for (let at = 0; at < payload.byteLength; ) {
+  for (let at = 0; at < payload.byteLength;) {
     const leaf = Page.deserialize(pool, payload, at);
     at += leaf.serializedBytes;
     tree.appendLeaf(leaf);

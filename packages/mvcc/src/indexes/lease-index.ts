@@ -143,7 +143,7 @@ class AttachedKeys implements SortedKeys {
   }
 
   *keys(): SetIterator<string> {
-    for (let from: string | undefined = this.#from; from !== undefined; ) {
+    for (let from: string | undefined = this.#from; from !== undefined;) {
       const batch: string[] = [];
       from = this.#pairs.walk(from, this.#to, (leaf, slot) => {
         if (batch.length === BATCH_KEYS) return false;

@@ -88,5 +88,5 @@ describe("mvcc/tree-index", () => {
 });
 
 function compact(index: TreeIndex, rev: number): void {
-  for (const obsolete = new ObsoleteRows(index, rev); !obsolete.drop({ left: 1 }); );
+  for (const obsolete = new ObsoleteRows(index, rev); !obsolete.drop({ left: 1 }););
 }

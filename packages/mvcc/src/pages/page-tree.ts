@@ -167,7 +167,7 @@ export class PageTree {
    */
   prune(from: string, limit: number, keep: (leaf: Page, slot: number) => boolean): string | undefined {
     let next: string | undefined = from;
-    for (let left = limit; next !== undefined && left > 0; ) {
+    for (let left = limit; next !== undefined && left > 0;) {
       this.seekLatin1(next);
       const { leaf } = this;
       let { slot } = this;
@@ -231,7 +231,7 @@ export class PageTree {
   /** Returns the leaf that holds record number `rank`. Only records of weight 1 are numbered, from 0 in key order. */
   #leafAtRank(rank: number): Page {
     let page = this.#root;
-    for (let left = rank; page.children !== undefined; ) {
+    for (let left = rank; page.children !== undefined;) {
       let child = 0;
       while (left >= page.children[child]!.weight) left -= page.children[child++]!.weight;
       page = page.children[child]!;

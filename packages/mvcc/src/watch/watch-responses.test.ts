@@ -37,7 +37,7 @@ function write(watchable: WatchableStore, lengths: readonly number[]): void {
 /** Everything that the stream's watchers have yet to receive, while its client reads a few responses at a time. */
 function readAll(watchable: WatchableStore, stream: WatchStream): WatchReply[] {
   const replies: WatchReply[] = [];
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     for (let i = 0; i < 20 && stream.queued > 0; i++) replies.push(stream.take()!);
     const hasCaughtUp = watchable.retryVictims() && watchable.syncUnsynced();
     isDone = hasCaughtUp && !watchable.isBehind && stream.queued === 0;

@@ -40,7 +40,7 @@ function joinRevisions(events: readonly WatchEvent[], prevKv: boolean): readonly
   const batches: EventBatch[] = [];
   let start = 0;
   let bytes = 0;
-  for (let at = 0; at < events.length; ) {
+  for (let at = 0; at < events.length;) {
     const { main } = events[at]!.change;
     let end = at;
     let revisionBytes = 0;

@@ -2,14 +2,7 @@
 import { CodedError } from "@quorate/base";
 
 export type ProtoErrorCode =
-  | "Truncated"
-  | "Overlong"
-  | "UnsafeInteger"
-  | "WrongWireType"
-  | "BadTag"
-  | "TooDeep"
-  | "BadUtf8"
-  | "TooLarge";
+  "Truncated" | "Overlong" | "UnsafeInteger" | "WrongWireType" | "BadTag" | "TooDeep" | "BadUtf8" | "TooLarge";
 
 /** Bytes that are not a valid message. */
 export class ProtoError extends CodedError<{ readonly code: ProtoErrorCode }> {

@@ -110,7 +110,7 @@ export class BackupReader {
 
   async #takeUpTo(length: number): Promise<Uint8Array> {
     const out = new Uint8Array(length);
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const part = this.#rest.subarray(0, length - at);
       out.set(part, at);
       at += part.length;

@@ -24,7 +24,7 @@ export class SizedLog extends PackedLog {
   /** Returns the lowest index after which the log has at most these entries and bytes up to `upTo`. */
   startWithin(upTo: number, entries: number, bytes: number): number {
     let low = Math.max(upTo - entries, this.firstIndex() - 1);
-    for (let high = upTo; low < high; ) {
+    for (let high = upTo; low < high;) {
       const middle = Math.floor((low + high) / 2);
       if (this.bytesBetween(middle, upTo) > bytes) low = middle + 1;
       else high = middle;
@@ -39,7 +39,7 @@ export class SizedLog extends PackedLog {
   /** Returns the first index that has this term or a later one. That may be the index after the last. */
   firstIndexOfTerm(term: number): number {
     let low = this.firstIndex();
-    for (let high = this.lastIndex() + 1; low < high; ) {
+    for (let high = this.lastIndex() + 1; low < high;) {
       const middle = Math.floor((low + high) / 2);
       if (this.term(middle) < term) low = middle + 1;
       else high = middle;

@@ -314,7 +314,7 @@ function restoreInto(machine: AnyMachine, bytes: Uint8Array): Promise<void> {
  */
 async function* thirds(bytes: Uint8Array): AsyncGenerator<OwnBytes> {
   const size = Math.ceil(bytes.length / 3);
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const toContinuation = bytes.subarray(at + size).findIndex((byte) => byte >> 6 === 0b10);
     const end = at + size + Math.max(0, toContinuation);
     yield bytes.slice(at, end);

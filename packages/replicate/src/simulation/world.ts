@@ -183,7 +183,7 @@ export class World {
 
   /** Runs the replicas' `nextTurn` callbacks until all replicas are idle. */
   async #settle(): Promise<void> {
-    for (let isBusy = true; isBusy; ) {
+    for (let isBusy = true; isBusy;) {
       await realTurn();
       const work = this.#exclusive.shift();
       if (work !== undefined) {

@@ -47,7 +47,7 @@ export const nodeFileSystem: FileSystem = {
 
 async function readAt(file: FileHandle, position: number, length: number): Promise<Uint8Array | undefined> {
   const bytes = Buffer.allocUnsafeSlow(length);
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const { bytesRead } = await file.read(bytes, at, length - at, position + at);
     if (bytesRead === 0) return undefined;
     at += bytesRead;

@@ -62,7 +62,7 @@ function blockSink({ limits, nextTurn }: FileSystem, file: StateSink): StateSink
   };
   return {
     write: async (chunk) => {
-      for (let at = 0; at < chunk.length; ) {
+      for (let at = 0; at < chunk.length;) {
         const part = chunk.subarray(at, at + limits.blockBytes - length);
         block.set(part, HEAD_BYTES + length);
         length += part.length;
@@ -91,7 +91,7 @@ async function* readBlocks(files: FileSystem, path: string): AsyncGenerator<Uint
     .open(path)
     .catch((error: unknown) => Promise.reject(hasCode(error, "NotFound") ? damaged(messageOf(error), error) : error));
   try {
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const head = await file.read(at, HEAD_BYTES).then((bytes) => bytes && new DataView(bytes.buffer));
       const length = head?.getUint32(0) ?? Number.POSITIVE_INFINITY;
       const block = length > files.limits.blockBytes ? undefined : await file.read(at + HEAD_BYTES, length);

@@ -75,7 +75,7 @@ describe("replicate/slow-disks", () => {
       all.world.stall(3);
       all.world.network.heal(3);
       let sum = 21;
-      for (last = []; last.length < writes; ) {
+      for (last = []; last.length < writes;) {
         // The leader keeps appending, so that entries queue up after the snapshot.
         sum = await all.add(1, 1);
         const what = await all.world.write(3);

@@ -23,7 +23,7 @@ const report = (message: AuditThreadReport): void => port.postMessage(message);
 
 async function writeBatch(target: AuditTarget, lines: Buffer): Promise<void> {
   let retryMs = 1;
-  for (let offset = 0; offset < lines.length; ) {
+  for (let offset = 0; offset < lines.length;) {
     try {
       offset = target.write(lines, offset);
       retryMs = 1;

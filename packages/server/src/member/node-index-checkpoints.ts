@@ -110,7 +110,7 @@ export class IndexCheckpoints {
   }
 
   async #saveWhenDue(): Promise<void> {
-    for (let restMs = 0; await this.#rest(POLL_MS + restMs); )
+    for (let restMs = 0; await this.#rest(POLL_MS + restMs);)
       restMs = await this.#saveIf((policy, bytes) => policy.isDue(bytes));
     await this.#saveIf((policy, bytes) => policy.isDueAtShutdown(bytes));
   }

@@ -166,7 +166,7 @@ it("server/corruption-false-alarms: a healthy mixed cluster never gets an alarm"
   };
   const done = [];
   try {
-    for (const left = Object.keys(FAULTS); left.length > 0; ) {
+    for (const left = Object.keys(FAULTS); left.length > 0;) {
       await untilWrites(load.writes + WRITES);
       const [name] = left.splice(prng.below(left.length), 1);
       done.push(name);

@@ -23,7 +23,7 @@ async function start(t: TestContext, version = "3.5.30") {
 /** The complete chunks of an HTTP/1.1 response. */
 function chunksOf(response: string): string[] {
   const chunks: string[] = [];
-  for (let at = response.indexOf("\r\n\r\n") + 4; ; ) {
+  for (let at = response.indexOf("\r\n\r\n") + 4; ;) {
     const start = response.indexOf("\r\n", at) + 2;
     const end = start + Number.parseInt(response.slice(at, start), 16);
     if (start < at || !(end + 2 <= response.length)) return chunks;

@@ -16,8 +16,7 @@ export type CampaignOptions = {
 };
 
 export type Task =
-  | { readonly kind: "run"; readonly seed: number }
-  | { readonly kind: "shrink"; readonly failure: Failure };
+  { readonly kind: "run"; readonly seed: number } | { readonly kind: "shrink"; readonly failure: Failure };
 
 /** One bug fails many seeds, so shrinking is limited per rule and in total. */
 const MAX_SHRUNK_OF_RULE = 2;

@@ -22,7 +22,7 @@ describe("sim/world/byte-link", () => {
       const lab = connected({}, prng.uint32());
       const source = new MessageSource(prng, { from: 1n, to: 2n });
       const messages = Array.from({ length: 1_000 }, () => source.draw());
-      for (let at = 0; at < messages.length; ) {
+      for (let at = 0; at < messages.length;) {
         const count = 1 + prng.below(8);
         lab.network.send(1n, messages.slice(at, at + count));
         at += count;

@@ -51,7 +51,7 @@ export class LiveScan {
     let view: PinnedPages | undefined;
     try {
       view = new PinnedPages(this.#file, undefined);
-      for (let left = STEP_BYTES; left > 0 && !this.isDone; ) left -= this.#read(view, left, visit);
+      for (let left = STEP_BYTES; left > 0 && !this.isDone;) left -= this.#read(view, left, visit);
     } finally {
       if (transaction !== undefined) this.#lmdb?.unpin(transaction);
       await view?.close();

@@ -51,7 +51,7 @@ type PageSummary = { readonly id: number; readonly flags: number; readonly count
 function pagesOf(bytes: Uint8Array, pageSize: number): PageSummary[] {
   const view = viewOf(bytes);
   const pages: PageSummary[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const overflow = view.getUint32(at + 12, true);
     const [id, flags] = [Number(view.getBigUint64(at, true)), view.getUint16(at + 8, true)];
     assert.equal(id, at / pageSize);

@@ -211,7 +211,7 @@ class Sink implements SnapDbSink {
 
 async function writeFully(file: SinkFile, chunks: readonly Uint8Array[], position: number): Promise<void> {
   let rest = chunks.filter(({ length }) => length > 0);
-  for (let at = position; rest.length > 0; ) {
+  for (let at = position; rest.length > 0;) {
     const { bytesWritten } = await file.writev(rest, at);
     at += bytesWritten;
     let done = bytesWritten;

@@ -34,7 +34,7 @@ export type Decoded = { readonly end: number; readonly crc: number; readonly tor
 export function decodeSegment(options: DecodeOptions): Decoded {
   const { path, bytes, isLast, visit, zerosFrom = bytes.length } = options;
   let crc = options.previousCrc;
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const frame = readFrame(bytes, at);
     const problem =
       frame.kind === "record" ? chainProblem(frame.record, crc) : frame.kind === "bad" ? frame.problem : undefined;
@@ -147,7 +147,7 @@ function commitOf(record: Record): number {
  * sector was never written.
  */
 function hasZeroSector(bytes: Uint8Array, start: number, end: number): boolean {
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const next = Math.min(end, sectorEnd(at));
     if (isZero(bytes, at, next)) return true;
     at = next;

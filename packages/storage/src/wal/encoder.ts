@@ -39,7 +39,7 @@ export class WalEncoder {
     const { buffer, byteOffset } = bytes;
     const view = new DataView(buffer, byteOffset, bytes.length);
     this.expect(bytes.length + FRAMES_BYTES);
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const length = readEntryPrefix(bytes, at);
       at += ENTRY_PREFIX_BYTES;
       this.expect(length);

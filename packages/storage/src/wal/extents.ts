@@ -63,7 +63,7 @@ type ReadExtent = { readonly path: string; readonly extent: Extent; readonly byt
 export function decodeExtent({ path, extent, bytes }: ReadExtent, lo: number, hi: number): EntryBatch {
   const { start, firstIndex, lastIndex } = extent;
   const encoded: Uint8Array[] = [];
-  for (let at = 0, { crc } = extent; at < bytes.length; ) {
+  for (let at = 0, { crc } = extent; at < bytes.length;) {
     const frame = readFrame(bytes, at);
     if (frame.kind !== "record") throw corrupt(path, start + at, "a record is gone");
     const { type, data = new Uint8Array(0) } = frame.record;

@@ -110,7 +110,7 @@ export class SlowLink {
     const send = async (chunk: Buffer): Promise<void> => {
       isStuck ||= shape().loses?.(chunk.length, direction === this.#down) === true;
       if (isStuck) return;
-      for (let at = 0; at < chunk.length && !sender.destroyed; ) {
+      for (let at = 0; at < chunk.length && !sender.destroyed;) {
         const { roundTripMs = 0, bytesPerSecond } = shape();
         const bytes = chunk.subarray(at, bytesPerSecond === undefined ? undefined : at + SEGMENT_BYTES);
         at += bytes.length;

@@ -205,7 +205,7 @@ export function parseDirectiveLine(
   const space = text.indexOf(" ");
   if (space < 0) return { command: text, args: [] };
   const args: Arg[] = [];
-  for (let rest = text.slice(space).trimStart(); rest !== ""; ) {
+  for (let rest = text.slice(space).trimStart(); rest !== "";) {
     const end = rest.search(/[ =]/);
     const key = end < 0 ? rest : rest.slice(0, end);
     if (key === "") throw fail("an argument without a key");

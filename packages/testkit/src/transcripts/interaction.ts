@@ -115,7 +115,7 @@ export class Interaction {
 
   /** Runs until idle, in rounds: Readys, deliveries, append jobs, apply jobs. */
   stabilize(nodes: readonly InteractionNode[]): void {
-    for (let busy = true; busy; ) {
+    for (let busy = true; busy;) {
       busy = false;
       const round = (is: (n: InteractionNode) => boolean, title: string, act: (n: InteractionNode) => void): void => {
         for (const node of nodes) {

@@ -87,7 +87,7 @@ export function appendRecord(spool: Spool, { key, value, lease, modRevision }: K
 
 export function* readRecords(spool: Spool, span: Span = { at: 0, length: spool.size }): Generator<KeyRecord, void> {
   const end = span.at + span.length;
-  for (let at = span.at; at < end; ) {
+  for (let at = span.at; at < end;) {
     const firstBytes = HEAD_BYTES + spool.read({ at, length: 4 }).readUInt32LE(0);
     const block = spool.read({ at, length: Math.max(firstBytes, Math.min(READ_BYTES, end - at)) });
     let done = 0;

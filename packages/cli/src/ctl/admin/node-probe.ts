@@ -152,7 +152,7 @@ async function isCommitStalled({ get, reported }: Probe, timeoutMs: number): Pro
       : waitingAfter(reportIn(await get(STATE_PATH)));
   const first = reported === undefined ? await sample() : waitingAfter(reported);
   if (first === undefined) return false;
-  for (const endMs = performance.now() + timeoutMs; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + timeoutMs; performance.now() < endMs;) {
     await delay(COMMIT_POLL_MS);
     if ((await sample()) !== first) return false;
   }

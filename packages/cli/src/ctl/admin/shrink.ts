@@ -76,7 +76,7 @@ function hasAnswered(error: unknown): boolean {
 }
 
 async function removeSurplus(db: Client, set: MemberSet, out: Output): Promise<void> {
-  for (let failures = 0; ; ) {
+  for (let failures = 0; ;) {
     try {
       const step = nextShrinkStep(set, await observe(db));
       if (step.kind === "done") return;

@@ -100,7 +100,7 @@ function copied(source: AsyncIterable<Uint8Array>): Input {
 }
 
 async function* chunksOf(fd: number): AsyncGenerator<Uint8Array, void> {
-  for (let position = 0; ; ) {
+  for (let position = 0; ;) {
     const chunk = new Uint8Array(CHUNK_BYTES);
     const length = readSync(fd, chunk, 0, CHUNK_BYTES, position);
     if (length === 0) return;

@@ -152,7 +152,7 @@ function withResult<T>({ request, decode }: Op<T>, resultOf: (value: T) => Resul
 /** Splits a line into words. Quoted words are returned as bytes, so that they are never mistaken for flags. */
 function wordsOf(text: string): (string | Uint8Array)[] {
   const words: (string | Uint8Array)[] = [];
-  for (WORD.lastIndex = 0; WORD.lastIndex < text.length; ) {
+  for (WORD.lastIndex = 0; WORD.lastIndex < text.length;) {
     const match = WORD.exec(text);
     if (match === null) throw usageError("a quote is not closed, or is not followed by a space");
     const [, double, single, bare] = match;

@@ -36,7 +36,7 @@ const PREFIXES = FOLDERS.map((folder) => `${folder}/`);
 
 export function* followChanges(queue: JobQueue, listener: Listener): Task<never> {
   const { host } = queue.rpc;
-  for (let failures = 0; ; ) {
+  for (let failures = 0; ;) {
     try {
       yield* followOneFront(queue, listener);
       failures = 0;

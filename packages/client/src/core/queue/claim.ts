@@ -148,7 +148,7 @@ export class Claim {
       if (earlier !== undefined) yield* perform(earlier.raised);
       // An earlier call has already delayed or failed the job, for example when the worker recorded a timeout.
       if (this.isMoved) return "no";
-      for (let isHeld = true; isHeld && !this.#isOver; ) isHeld = yield* this.#sendMove(move, timeoutMs);
+      for (let isHeld = true; isHeld && !this.#isOver;) isHeld = yield* this.#sendMove(move, timeoutMs);
       return this.#applied.move;
     } finally {
       own.raise();

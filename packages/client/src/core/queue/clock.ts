@@ -79,7 +79,7 @@ export class QueueClock {
 
   /** Reads the time without writing. */
   *read(): Task<Reading> {
-    for (let before = yield* this.#stored(); ; ) {
+    for (let before = yield* this.#stored(); ;) {
       const { lease, start, time } = before.saved;
       if (lease === "0") return { ...before, now: undefined };
       const request = { ID: BigInt(`0x${lease}`), keys: false };

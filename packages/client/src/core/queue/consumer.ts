@@ -254,7 +254,7 @@ export class Consumer {
 
   /** The consumer's main loop. It ends when no caller is waiting for a job or holding one. */
   *#serve(): Task<void> {
-    for (let failures = 0; this.#calls.size > 0 || (yield* this.#rest()); ) {
+    for (let failures = 0; this.#calls.size > 0 || (yield* this.#rest());) {
       const { error } = yield* attempt(operationOf(this.#step()));
       if (error === undefined) failures = 0;
       else if (error.reason === "Closed") throw clientClosed();

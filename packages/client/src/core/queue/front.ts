@@ -298,7 +298,7 @@ function placeOf(names: readonly string[], name: string): number {
   // This is the common case: most changes concern running jobs, which sort before all free jobs.
   if (name <= (names[0] ?? name)) return 0;
   let low = 0;
-  for (let high = names.length; low < high; ) {
+  for (let high = names.length; low < high;) {
     const middle = (low + high) >> 1;
     if (names[middle]! < name) low = middle + 1;
     else high = middle;

@@ -95,7 +95,7 @@ function* findTimer(
   revision = 0,
 ): Task<KeyValue | undefined> {
   const request = newRangeRequest({ ...layout.range("timers"), keysOnly: true, revision });
-  for (const pages = new Pages(rpc, request, { timeoutMs, isPartOfWrite: true }); !pages.isDone; ) {
+  for (const pages = new Pages(rpc, request, { timeoutMs, isPartOfWrite: true }); !pages.isDone;) {
     const timer = (yield* pages.next()).find((row) => layout.timerOf(row).name === name);
     if (timer !== undefined) return timer;
   }

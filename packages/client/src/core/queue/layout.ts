@@ -15,16 +15,7 @@ import { createdAt, deleteOp, putOp } from "../requests.ts";
 export const DUE = "timers/0000000000000000";
 
 export type Folder =
-  | typeof DUE
-  | "jobs"
-  | "claims"
-  | "tries"
-  | "delayed"
-  | "timers"
-  | "failed"
-  | "errors"
-  | "ids"
-  | "waiters";
+  typeof DUE | "jobs" | "claims" | "tries" | "delayed" | "timers" | "failed" | "errors" | "ids" | "waiters";
 
 /** The metadata that is stored with a delayed or failed job. */
 export type Note = {

@@ -65,7 +65,7 @@ export class Timekeeper {
   *run(onRefused: (error: ClientError) => void): Task<never> {
     const { host } = this.#queue.rpc;
     yield* perform(this.#changed.raised);
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       const result = yield* attempt(operationOf(this.#catchUp()));
       this.resting.raise();
       if (result.error !== undefined) {

@@ -83,7 +83,7 @@ export class QueueWorker {
     // The previous job's lease is revoked in the background, so that the next job need not wait for that.
     let lastClosed: Task<void> | undefined;
     try {
-      for (let claim = yield* perform(take); claim !== undefined; ) {
+      for (let claim = yield* perform(take); claim !== undefined;) {
         const next: Claim | undefined = yield* this.#process(consumer, claim);
         if (lastClosed !== undefined) yield* lastClosed;
         lastClosed = claim.isAcked ? claim.session.close(this.#over) : undefined;

@@ -81,10 +81,7 @@ export type Ignore = {
 };
 
 export type Verdict =
-  | { readonly kind: "accept" }
-  | { readonly kind: "wait"; readonly reason: "unchecked" | "stale-status" }
-  | Ignore
-  | End;
+  { readonly kind: "accept" } | { readonly kind: "wait"; readonly reason: "unchecked" | "stale-status" } | Ignore | End;
 
 const ACCEPT: Verdict = { kind: "accept" };
 const UNCHECKED: Verdict = { kind: "wait", reason: "unchecked" };
