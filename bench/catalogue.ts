@@ -71,7 +71,6 @@ export const BENCHMARKS: Catalogue = {
     },
     restart: {
       does: "restarts a replica with 1 GB in SQLite; fails if its stop takes 5 s, or its start 2 s",
-      needs: "Node 24",
       takes: "1 min",
       run: ["restart-main.js"],
     },

@@ -120,4 +120,4 @@ if (values.client === undefined) {
   } finally {
     await cluster.stop();
   }
-} else process.send?.(await measure(await CLIENTS[values.client]!(values.endpoint)), () => process.disconnect());
+} else process.send?.(await measure(await CLIENTS[values.client]!(values.endpoint)), () => process.disconnect?.());

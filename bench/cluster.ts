@@ -72,7 +72,7 @@ function client(
     };
     socket.on("connect", next);
     // Responses are short and arrive whole; a split one shows as a fragment without the status line.
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       if (!chunk.subarray(0, 12).equals(NO_CONTENT))
         return reject(new Error(`answered ${chunk.toString().split("\r\n")[0]}`));
       const now = performance.now();

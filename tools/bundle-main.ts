@@ -161,7 +161,7 @@ function bundleModules(
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     external: [...NATIVE, ...SELDOM],
     ...options,
     logLevel: "warning",

@@ -12,7 +12,7 @@ concurrency:
 
 jobs:
   test:
-    name: ${{ matrix.os }}, Node ${{ matrix.node }}
+    name: ${{ matrix.os }}
     runs-on: ${{ matrix.os }}
     # The suite has never run on macOS or Windows (docs/reference/platforms.md), so these two jobs only report.
     continue-on-error: ${{ matrix.os != 'ubuntu-latest' }}
@@ -20,18 +20,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest]
-        node: [20, 22, 24, 26]
-        include:
-          - os: macos-latest
-            node: 24
-          - os: windows-latest
-            node: 24
+        os: [ubuntu-latest, macos-latest, windows-latest]
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       - run: npm install
       - run: npm test
@@ -42,7 +36,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [sample, old-node, install, simulations, artifacts, clusters, files, alone]
+        part: [sample, install, simulations, artifacts, clusters, files, alone]
     steps:
       - uses: actions/checkout@v6
         with:
@@ -50,7 +44,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
           cache: npm
       # These parts install few programs or none, so they must not save the cache that the others restore.
       - if: matrix.part != 'sample' && matrix.part != 'install' && matrix.part != 'simulations'

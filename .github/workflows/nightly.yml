@@ -1,4 +1,4 @@
-# Runs the long suites in full, and every test file on each version of Node, with random seeds. A failure prints its seed.
+# Runs the long suites in full, and every test file with random seeds. A failure prints its seed.
 name: nightly
 on:
   schedule:
@@ -9,18 +9,12 @@ permissions:
 
 jobs:
   suite:
-    name: ${{ matrix.script }}, Node ${{ matrix.node }}
+    name: ${{ matrix.script }}
     runs-on: ubuntu-latest
     timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
-        node: [24]
-        include:
-          - node: 20
-            script: test:all -- --seed=random --expect-skips .ci/skips/rights --expect-skips .ci/skips/node-20
-          - node: 22
-            script: test:all -- --seed=random --expect-skips .ci/skips/rights
         script:
           - test -- --long --seed=random --expect-skips .ci/skips/rights
           - sim -- --seeds 2000
@@ -56,7 +50,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       - if: matrix.script == 'suite -- windows'
         run: sudo apt-get update && sudo apt-get install -y --no-install-recommends wine wine64

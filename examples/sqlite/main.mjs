@@ -6,11 +6,6 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-if (process.getBuiltinModule("node:sqlite")?.backup === undefined) {
-  console.error(`This example needs the SQLite of Node.js 24, and this is ${process.version}.`);
-  process.exit(1);
-}
-
 // Each replica needs a free port for its clients, and one for its peers.
 const probes = Array.from({ length: 6 }, () => createServer().listen(0, "127.0.0.1"));
 await Promise.all(probes.map((probe) => once(probe, "listening")));

@@ -12,7 +12,7 @@ const BUILDER = join(ROOT, "tools/dist/archive-main.js");
 /** Unpacks it with the README's commands, and returns its folder. A quick run packs the tests' Node, if there is one. */
 export async function buildArchive(isQuick: boolean): Promise<string> {
   const cwd = join(tempFolder(), "with space");
-  const node = isQuick ? findInstalled("node-24/bin/node") : undefined;
+  const node = isQuick ? findInstalled("node-26/bin/node") : undefined;
   const file = await run(process.execPath, [BUILDER, "--out", cwd, ...(node === undefined ? [] : ["--node", node])]);
   await run("sha256sum", ["--check", `${file}.sha256`], { cwd });
   const { text } = examplesRunBy("suites/artifacts/archive.ts")[0]!;

@@ -1,5 +1,5 @@
 /**
- * Runs the manual's `docker build` commands with buildah, which needs no engine. In place of `node:24-slim`, the base is
+ * Runs the manual's `docker build` commands with buildah, which needs no engine. In place of `node:26-slim`, the base is
  * the Debian files of `.ci/install images` with the archive's Node, so that no image is downloaded. The suite
  * `machines` uses the same base and build context.
  */

@@ -11,7 +11,7 @@ import { embedMember } from "./trial.ts";
 
 type Tell = (what: string, action: () => void | Promise<void>) => Promise<void>;
 
-const TOOLS = ["bun@1", "deno@2", "pnpm@10", "typescript@5", "@types/node@20", "@arethetypeswrong/cli@0.18"];
+const TOOLS = ["bun@1", "deno@2", "pnpm@12", "typescript@5", "@types/node@26", "@arethetypeswrong/cli@0.18"];
 const INSTALL = ["install", "--prefer-offline", "--no-audit", "--no-fund", "--ignore-scripts"];
 /** A program that does not exit by itself fails after this long. */
 const TIMEOUT_MS = 180_000;

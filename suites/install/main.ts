@@ -1,5 +1,5 @@
 /**
- * `npm run suite -- install [[--quick] NODE...]` installs the last commit with npm 10, 11 and 12, from a tarball and from
+ * `npm run suite -- install [[--quick] NODE...]` installs the last commit with npm 11 and 12, from a tarball and from
  * git, and has each installation serve a write. It also tries the manual's commands, musl, Bun, Deno, pnpm, esbuild and
  * TypeScript 5. `--quick` compiles only once, and runs only the Dockerfile's commands, the global installs and the alias.
  * It needs a registry, can skip only musl, and prints a line for each step. The exit code is 1 if a step failed.
@@ -40,10 +40,9 @@ import { trySetupExamples } from "./manual-setup.ts";
 import { tryMusl, whyNoMusl } from "./musl.ts";
 import { compileAgainst, runRaftExample, serveOneKey } from "./trial.ts";
 
-/** These versions of npm are tried with each version of Node. */
-const NPM_VERSIONS: Readonly<Record<string, readonly string[]>> = { "20": ["10"], "22": ["10"], "24": ["11", "12"] };
-/** A quick run downloads only one Node, on which every version of npm runs. */
-const QUICK_NPM_VERSIONS: typeof NPM_VERSIONS = { "24": ["10", "11", "12"] };
+const NODE_VERSIONS = ["26"];
+/** Node 26 comes with the first of these. */
+const NPM_VERSIONS = ["11", "12"];
 
 const { values, positionals } = parseArgs({ options: { quick: { type: "boolean" } }, allowPositionals: true });
 const isQuick = values.quick === true;
@@ -60,11 +59,9 @@ try {
   await tell("a release under another name, with an alias", tryAlias);
   if (isQuick) await tell("reuse the compiled files", commitCompiledFiles);
   else await tryCheckout();
-  const versions = isQuick ? QUICK_NPM_VERSIONS : NPM_VERSIONS;
-  for (const version of positionals.length === 0 ? Object.keys(versions) : positionals) {
+  for (const version of positionals.length === 0 ? NODE_VERSIONS : positionals) {
     const node = downloadNode(version, folder);
-    for (const major of versions[version] ?? ["latest"])
-      await tryToolchain({ node, npm: downloadNpm(major, folder) }, version);
+    for (const major of NPM_VERSIONS) await tryToolchain({ node, npm: downloadNpm(major, folder) }, version);
   }
 } finally {
   rmSync(folder, { recursive: true, force: true });

@@ -52,7 +52,7 @@ image_in_place_of_etcds() {
   block_on 1 "Replace etcd's image"
   # The real etcd runs on the base image.
   docker run --detach --name etcd --network host --volume etcd-data:/var/lib/etcd --volume /media/suite/etcd:/etcd \
-    --entrypoint /etcd node:24-slim --data-dir /var/lib/etcd
+    --entrypoint /etcd node:26-slim --data-dir /var/lib/etcd
   await quorate put kept "by etcd"
   page guides/migrate
   substitute quorate:etcd-3.5 quorate:etcd-3.6

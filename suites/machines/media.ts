@@ -36,7 +36,7 @@ async function addArchives(media: string): Promise<void> {
 /** Docker builds the images itself, from the second stage on. */
 async function addBuildContext(media: string): Promise<void> {
   const { buildah, context } = await prepareBuild();
-  await buildah("push", BASE, `docker-archive:${media}/node.tar:node:24-slim`);
+  await buildah("push", BASE, `docker-archive:${media}/node.tar:node:26-slim`);
   chmodSync(context, 0o755);
   renameSync(context, join(media, "checkout"));
   cpSync(join(ROOT, "contrib"), join(media, "checkout/contrib"), { recursive: true, filter: isNoSecret });
@@ -72,7 +72,7 @@ async function prepareBuild(): Promise<{ buildah: Buildah; context: string; vers
 
 /** Returns the archive's path. */
 function packArchive(checkout: string, out: string): Promise<string> {
-  const node = installed("node-24/bin/node", "node");
+  const node = installed("node-26/bin/node", "node");
   return run(process.execPath, [join(checkout, "tools/dist/archive-main.js"), "--out", out, "--node", node]);
 }
 

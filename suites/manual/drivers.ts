@@ -21,17 +21,15 @@ export type Driver = {
   readonly basePage: string | undefined;
 };
 
-type Need = "etcd" | "bucket" | "age" | "mount" | "sqlite" | "alone";
+type Need = "etcd" | "bucket" | "age" | "mount" | "alone";
 
 const FOLDER = join(ROOT, "suites/manual/drivers");
 const TRY_MOUNT = 'd=$(mktemp -d); trap "rmdir $d" EXIT; mount -t tmpfs t $d && umount $d';
-const TRY_SQLITE = 'require("node:sqlite").backup.name';
 const SKIPS: Readonly<Record<Need, () => string | false>> = {
   etcd: () => findEtcdProgram("etcdctl") === undefined && notInstalled("etcd", "etcd"),
   bucket: skipWithoutS3,
   age: () => findOnPath("age-keygen") === undefined && notInstalled("age", "conda"),
   mount: () => spawnSync("bash", ["-c", TRY_MOUNT]).status !== 0 && "needs the right to mount a tmpfs",
-  sqlite: () => spawnSync("node", ["-e", TRY_SQLITE]).status !== 0 && "needs a version of Node with node:sqlite",
   alone: () => false,
 };
 

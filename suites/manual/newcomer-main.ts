@@ -1,6 +1,6 @@
 /**
  * `npm run suite -- newcomer` types the commands of the README and of Getting started in this checkout, on this Node.
- * CI runs it on the oldest Node that we support, between .ci/first-build and the README's `npm test`. Only the ports
+ * CI runs it between .ci/first-build and the README's `npm test`. Only the ports
  * and the data directory differ from the pages, so that it cannot write to a developer's own cluster.
  */
 import assert from "node:assert/strict";

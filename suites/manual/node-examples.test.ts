@@ -73,11 +73,6 @@ describe("suites/manual/examples", () => {
     assert.deepEqual(untested, []);
   });
 
-  it("says how to run TypeScript on every page that has some, because Node 20 cannot", () => {
-    for (const { page } of manualBlocks().filter(isTypeScriptExample))
-      assert.ok(/running.the.examples/i.test(readFileSync(join(ROOT, page), "utf8")), page);
-  });
-
   it("explains every error code of the client", () => {
     const source = readFileSync(join(ROOT, "packages/client/src/core/errors.ts"), "utf8");
     const codes = [...source.matchAll(/^ {2}\| "(\w+)"/gm)].map(([, code]) => `\`${code}\``);

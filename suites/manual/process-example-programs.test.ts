@@ -53,10 +53,7 @@ describe("suites/manual/example-programs", () => {
   });
 
   for (const [program, texts] of Object.entries(PRINTS)) {
-    const lacksSqlite = topOf(program) === "sqlite" && process.getBuiltinModule("node:sqlite")?.backup === undefined;
-    it(`${program} runs, and leaves no data`, {
-      skip: lacksSqlite && "needs a version of Node with node:sqlite",
-    }, async () => {
+    it(`${program} runs, and leaves no data`, async () => {
       const [project, TMPDIR] = [tempFolder(), tempFolder()];
       mkdirSync(join(project, "node_modules"));
       symlinkSync(ROOT, join(project, "node_modules/quorate"), "junction");

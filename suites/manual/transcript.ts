@@ -27,7 +27,7 @@ export function missingLines(shown: readonly string[], output: string): string[]
   const printed = output.split(/[\r\n]+/).map(normalize);
   return shown.filter((line) => {
     const parts = normalize(line).split("...");
-    const pattern = new RegExp(`^${parts.map((part) => part.trim().replace(/[^\w ]/g, "\\$&")).join(".*")}$`);
+    const pattern = new RegExp(`^${parts.map((part) => RegExp.escape(part.trim())).join(".*")}$`);
     return !printed.some((one) => pattern.test(one));
   });
 }

@@ -33,7 +33,7 @@ export type ArchiveOptions = {
   readonly workDir: string;
 };
 
-const NODE_MAJOR = 24;
+const NODE_MAJOR = 26;
 /** etcd's archives have Go's name of a processor, and the header of an ELF file has its number. */
 const CPUS = { x64: { name: "amd64", elfMachine: 62 }, arm64: { name: "arm64", elfMachine: 183 } } as const;
 const ELF_MACHINE_OFFSET = 18;

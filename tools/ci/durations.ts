@@ -35,7 +35,6 @@ function addedMs({ part }: Job, { wallMs, cpuMs }: Times): number {
     case "install":
     case "simulations":
       return cpuMs / BUSY_CORES;
-    case "old-node":
     case "artifacts":
     case "clusters":
     case "alone":

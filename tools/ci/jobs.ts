@@ -6,16 +6,7 @@ import { findTestFiles, runsAlone } from "../runner/test-files.ts";
 import { isInLevel } from "../runner/test-levels.ts";
 
 /** .ci/run decides when each part runs. */
-export const PARTS = [
-  "sample",
-  "old-node",
-  "install",
-  "simulations",
-  "artifacts",
-  "clusters",
-  "files",
-  "alone",
-] as const;
+export const PARTS = ["sample", "install", "simulations", "artifacts", "clusters", "files", "alone"] as const;
 export type Part = (typeof PARTS)[number];
 
 export type Job = {
@@ -39,19 +30,6 @@ export const FIXED_FILES: Readonly<Record<string, readonly string[]>> = {
   installation: ["suites/install/node-install.", "suites/install/node-secrets."],
   "generated files, the mutants' patches, and CI itself": ["tools/", "/node-catalogue."],
 };
-
-/** These run whole programs with large values, snapshots and TLS, which is where the versions of Node differ. */
-const WHOLE_PROGRAMS = [
-  "process-everyday",
-  "process-launcher",
-  "process-code-cache",
-  "server/src/node-server",
-  "server/src/tests/node-tls",
-  "node-embed.test",
-];
-
-/** These run the programs that the manual prints. */
-const MANUAL_PROGRAMS = ["node-manual", "node-examples", "process-example-programs", "node-readme"];
 
 const MUTANTS = [
   "follower-acks-before-sync",
@@ -85,9 +63,6 @@ const COMMANDS: readonly Job[] = [
   fixed("sample", "suite newcomer"),
   fixed("sample", "npm test"),
   fixed("sample", "npm run check"),
-  ...[WHOLE_PROGRAMS, MANUAL_PROGRAMS].map((files) =>
-    rotating("old-node", `tests --expect-skips=.ci/skips/node-20 ${files.join(" ")}`),
-  ),
   rotating("install", "suite install --quick"),
   fixed("simulations", "suite raft --scripts=500"),
   fixed("simulations", "sim --from=1 --seeds=100 --no-shrink"),

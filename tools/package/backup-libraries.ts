@@ -1,6 +1,6 @@
 /**
  * Bundles the two libraries that a backup loads on first use. Installed, they would be 30 packages and 29 MB for every
- * user, and their own dependencies could move to versions that no longer run on our oldest Node.
+ * user, and their own dependencies could move to versions that no longer run on our Node.
  */
 import { basename } from "node:path";
 import { build } from "esbuild";
@@ -16,7 +16,7 @@ export async function bundleBackupLibraries(compiled: (name: string) => string):
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     // Only ES modules lose their unused parts.
     mainFields: ["module", "main"],
     banner: { js: "const require = process.getBuiltinModule;" },

@@ -36,7 +36,7 @@ async function bundle(entry: string, options: BuildOptions = {}): Promise<string
     bundle: true,
     platform: "node",
     format: "cjs",
-    target: "node20",
+    target: "node26",
     define: { "import.meta.dirname": "__dirname" },
     logLevel: "warning",
     write: false,

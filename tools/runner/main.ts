@@ -5,8 +5,7 @@ import { delimiter, dirname, join, resolve } from "node:path";
 import { messageOf } from "@quorate/base";
 import { hideExtraCas, PROGRAMS_FOLDER, tempFolder } from "@quorate/testkit";
 import { IN_PRODUCT } from "../tidy/layers.ts";
-import { ROOT, readSources } from "../tidy/repository.ts";
-import { dependsOnNodeVersion } from "./node-version.ts";
+import { ROOT } from "../tidy/repository.ts";
 import { toSourceLines } from "./source-lines.ts";
 import { compiledOf, findTestFiles, needsOwnProcess, planProcesses, runsAlone } from "./test-files.ts";
 import { runInLanes } from "./test-lanes.ts";
@@ -42,11 +41,9 @@ function optionsOrExit(): TestOptions {
 
 function select(files: readonly string[]): string[] {
   const { words, level, unit = false } = options;
-  const sources = options["node-dependent"] === true ? readSources() : undefined;
   // The files start in the order of the words.
   const named = new Set(words.flatMap((word) => files.filter((file) => hasInPath(file, word))));
   return (words.length === 0 ? files : [...named])
-    .filter((file) => sources === undefined || dependsOnNodeVersion(file, sources))
     .filter((file) => options.alone === undefined || runsAlone(file) === options.alone)
     .filter((file) => isInLevel(file, level) && (!unit || isUnitTest(file)));
 }
@@ -103,7 +100,7 @@ function prepareEnvironment(env: NodeJS.ProcessEnv): void {
   if (options.long === true) env["LONG"] = "1";
   if (options.level === "sample") env["CLIENT_SUITE"] = "quorate";
   env["PATH"] = [join(PROGRAMS_FOLDER, "bin"), env["PATH"]].join(delimiter);
-  // The tests start the same programs thousands of times. Node 22 and later then compile them only once.
+  // The tests start the same programs thousands of times. With this cache, Node compiles them only once.
   env["NODE_COMPILE_CACHE"] ??= tempFolder();
   hideExtraCas(env);
   // A member exits by a signal, and then Node saves no cache.

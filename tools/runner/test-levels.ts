@@ -10,14 +10,13 @@ export type Level = "sample" | "rest" | "all";
 const IN_BOTH: readonly string[] = [
   // The sample runs the client's suite against Quorate alone, and the rest also against etcd.
   "packages/client/src/tests/process-keys.test.ts",
-  // These free buffers, which has no effect on Node 20. CI runs the rest on Node 24.
-  "packages/storage/src/backend/node-lmdb-backend.test.ts",
-  "packages/storage/src/node-storage-thread.test.ts",
 ];
 
 /** The sample has these tests with real files, sockets and processes. */
 export const SAMPLED: readonly string[] = [
   ...IN_BOTH,
+  "packages/storage/src/backend/node-lmdb-backend.test.ts",
+  "packages/storage/src/node-storage-thread.test.ts",
   "packages/cli/src/tests/process-dev.test.ts",
   "packages/raftexample/src/process-kill.test.ts",
   "packages/raftexample/src/testing/node-trace-run.test.ts",

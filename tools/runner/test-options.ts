@@ -12,7 +12,6 @@ npm test -- --name=restart     every test whose name matches the pattern
 npm test -- --rest             the files that the sample leaves out
 npm test -- --alone            the files that run with nothing beside them; --no-alone leaves them out
 npm test -- --long             every file, with more rounds of kills, restarts and simulated runs
-npm test -- --node-dependent   the files that can depend on the version of Node
 npm test -- --list             prints the selected files instead of running them
 npm test -- --seed=7           the seed of every random test; the default is SEED, or 1
 npm test -- --seed=random      draws a new seed, and prints it
@@ -23,7 +22,7 @@ npm test -- --rewrite          rewrites data-driven files with the actual output
 
 const WHOLE_NUMBER = /^\d{1,15}$/;
 
-type Switch = "all" | "rest" | "unit" | "long" | "node-dependent" | "list" | "rewrite" | "help";
+type Switch = "all" | "rest" | "unit" | "long" | "list" | "rewrite" | "help";
 
 export type TestOptions = Readonly<Partial<Record<Switch, boolean> & Record<"fuzz" | "times", string>>> & {
   readonly seed: string;
@@ -55,22 +54,13 @@ export function readTestOptions(args: string[], env: NodeJS.ProcessEnv): TestOpt
       list: flag,
       help: flag,
       rewrite: flag,
-      "node-dependent": flag,
       "expect-skips": { ...text, multiple: true },
     },
   });
   if (!WHOLE_NUMBER.test(values.fuzz ?? "0")) throw new Error(`--fuzz needs a whole number, not "${values.fuzz}"`);
   const seed = values.seed === undefined ? readSeed("SEED", env["SEED"] || "1") : readSeed("--seed", values.seed);
   const alone = values["no-alone"] === true ? false : values.alone;
-  const selectors = [
-    words[0],
-    values.name,
-    values.all,
-    values.alone,
-    values.unit,
-    values.long,
-    values["node-dependent"],
-  ];
+  const selectors = [words[0], values.name, values.all, values.alone, values.unit, values.long];
   const level = selectors.some((selector) => selector !== undefined) ? "all" : "sample";
   const name = values.name === undefined ? undefined : new RegExp(values.name);
   const expectedSkips = values["expect-skips"]?.flatMap(

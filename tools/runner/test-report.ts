@@ -86,8 +86,6 @@ export class TestReport {
   }
 
   #skip(process: string, name: string, reason: string): void {
-    // Node 20 reports the tests that `--name` leaves out as skipped.
-    if (reason === "test name does not match pattern") return;
     const isExpected = this.#options.expectedSkips?.some((text) => reason.includes(text)) ?? true;
     if (!isExpected) return this.#fail(process, name, `a skip that is not expected: ${reason}`);
     this.#count(process, "skipped");

@@ -78,5 +78,5 @@ it("base/bytes frees a whole buffer where the runtime can, and never a part of o
   assert.equal(whole.length, 100_000);
   freeBytes(whole);
   freeBytes(whole);
-  assert.equal(whole.length, "transfer" in ArrayBuffer.prototype ? 0 : 100_000);
+  assert.equal(whole.length, 0);
 });

@@ -52,15 +52,13 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
 
 /**
  * Frees the buffer of `bytes` at once, provided that `bytes` covers the whole buffer. The caller must not use `bytes`
- * afterwards. Without this call, 64 MB of unused buffers would pile up and then trigger a full garbage collection. The
- * function does nothing on Node 20, which cannot free a buffer on demand.
+ * afterwards. Without this call, 64 MB of unused buffers would pile up and then trigger a full garbage collection.
  */
 export function freeBytes(bytes: Uint8Array): void {
   if (bytes.length < LEAST_FREED_BYTES || bytes.length < bytes.buffer.byteLength) return;
-  (bytes.buffer as Detachable).transfer?.(0);
+  if ("transfer" in bytes.buffer) bytes.buffer.transfer(0);
 }
 
-type Detachable = { readonly transfer?: (length: number) => unknown };
 /** Smaller buffers are left to the garbage collector, because freeing them costs more than it saves. */
 const LEAST_FREED_BYTES = 16 * 1024;
 

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { compareBytes } from "./bytes.ts";
 import { bytesFromLatin1, flatLatin1, latin1FromBytes } from "./latin1.ts";
 
 describe("base/latin1", () => {
-  it("gives back the bytes it was made of, and orders as they do", () => {
-    withSeed("latin1", ({ seed }) => {
+  it("gives back the bytes it was made of, and orders as they do", async () => {
+    await withSeedAsync("latin1", async ({ seed }) => {
       const bytes = fc.uint8Array({ maxLength: 40 });
-      fc.assert(
+      await fc.assert(
         fc.property(bytes, bytes, (a, b) => {
           const [x, y] = [latin1FromBytes(a), latin1FromBytes(b)];
           assert.deepEqual(bytesFromLatin1(x), a);

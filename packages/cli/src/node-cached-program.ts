@@ -1,6 +1,6 @@
 /**
  * Runs a bundled script with V8's code cache, and decides when to save the cache. Node has a compile cache of its own,
- * but not in Node 20, and that cache omits functions that are compiled lazily. Our cache only speeds up the start. If
+ * but that cache omits functions that are compiled lazily. Our cache only speeds up the start. If
  * it is missing or V8 rejects it, the script is compiled as usual.
  */
 

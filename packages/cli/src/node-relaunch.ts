@@ -7,15 +7,11 @@ import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { platformOf } from "@quorate/base";
 import { relaunchFlags } from "./relaunch.ts";
 
-/** The type of `process.execve`, which exists in Node 22.15 and later. */
-type Execve = (file: string, args: readonly string[], env: NodeJS.ProcessEnv) => never;
-
 const O_CLOEXEC = 0o2000000;
 const STDERR = 2;
 
 export function relaunchWith(wanted: readonly string[]): void {
-  const { execve } = process as { execve?: Execve };
-  const { argv, argv0, env, execArgv, execPath } = process;
+  const { argv, argv0, env, execArgv, execPath, execve } = process;
   if (execve === undefined || !platformOf(process.platform).hasExec || process.send !== undefined) return;
   try {
     const flags = relaunchFlags(wanted, {
@@ -23,7 +19,7 @@ export function relaunchWith(wanted: readonly string[]): void {
       nodeOptions: env["NODE_OPTIONS"] ?? "",
       descriptors: descriptors(),
     });
-    // `argv0` preserves the process name. Early versions of `execve` pass no environment by default, so give `env`.
+    // `argv0` preserves the process name.
     if (flags !== undefined) execve(execPath, [argv0, ...flags, "--", ...argv.slice(1)], env);
   } catch {
     // Node's permission model forbids `execve`, so continue in this process.

@@ -51,8 +51,8 @@ export function bytesOf(given: Bytes, what: string): Uint8Array {
 
 /** Rejects lone surrogates. UTF-8 cannot encode them, so two different strings could be stored as the same key. */
 export function checkText(text: string, what: string): string {
-  // `isWellFormed` is from ES2024, and Node 20 has it. In an older browser the check is skipped.
-  if ((text as string & { isWellFormed?(): boolean }).isWellFormed?.() !== false) return text;
+  // A browser without `isWellFormed` skips the check.
+  if (text.isWellFormed?.() !== false) return text;
   throw invalidArgument(`the ${what} has a lone surrogate, which UTF-8 cannot store; use toWellFormed() or bytes`);
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { bareText, formatGoDuration, parseGoBool, parseGoDuration, parseGoInt } from "./go-values.ts";
 
 describe("flags/go-values", () => {
@@ -80,9 +80,9 @@ describe("flags/go-values", () => {
     assert.deepEqual(parseGoInt("11", bounds), { problem: "value out of range" });
   });
 
-  it("reads back every whole number that it is given", () => {
-    withSeed("go-values", ({ seed }) => {
-      fc.assert(
+  it("reads back every whole number that it is given", async () => {
+    await withSeedAsync("go-values", async ({ seed }) => {
+      await fc.assert(
         fc.property(fc.maxSafeInteger(), (n) => assert.deepEqual(parseGoInt(`${n}`, anySign), { value: n })),
         { seed },
       );
@@ -133,9 +133,9 @@ describe("flags/go-values", () => {
     });
   }
 
-  it("reads back the durations that it prints", () => {
-    withSeed("go-values", ({ seed }) => {
-      fc.assert(
+  it("reads back the durations that it prints", async () => {
+    await withSeedAsync("go-values", async ({ seed }) => {
+      await fc.assert(
         fc.property(fc.integer({ min: 0, max: 1e9 }), (ms) => {
           const read = parseGoDuration(formatGoDuration(ms));
           assert.ok("value" in read);

@@ -1,7 +1,7 @@
 /**
  * Serves pipelined HTTP/1.1 requests one at a time, in order (RFC 9112, section 9.3.2). node:http emits such requests
  * all at once. If we served them at once, a read could overtake an earlier write, and all responses would be held in
- * memory. A handler could also miss a disconnect, because on Node 20 a queued response never emits `close`.
+ * memory. A handler could also miss a disconnect, because a queued response need not emit `close`.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";

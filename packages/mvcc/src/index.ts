@@ -14,7 +14,7 @@ export { MvccError, type MvccErrorCode } from "./errors.ts";
 export { emptyIndexes, type Indexes } from "./indexes/indexes.ts";
 export type { KeyIndex } from "./indexes/key-index.ts";
 export { type LeaseAttachments, noLeases } from "./indexes/lease-attachments.ts";
-export { LeaseIndex, type SortedKeys } from "./indexes/lease-index.ts";
+export { type KeySet, LeaseIndex, type SortedKeys } from "./indexes/lease-index.ts";
 export type { CompactionDigest } from "./integrity/digest.ts";
 export { type HashResult, HashRun } from "./integrity/hash.ts";
 export type { ScanStep } from "./integrity/store-scan.ts";

@@ -3,8 +3,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { hasCode, toHex, UINT64_MAX } from "@quorate/base";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import * as proto from "./index.ts";
 
 /**
@@ -236,9 +236,9 @@ describe("proto/messages", () => {
   for (const name of tables.keys()) {
     const arbitrary = messageOf(name, 3);
 
-    it(`writes a ${name} as the second encoder does, and reads it as it was`, () => {
-      withSeed("proto/dist/messages", ({ seed }) => {
-        fc.assert(
+    it(`writes a ${name} as the second encoder does, and reads it as it was`, async () => {
+      await withSeedAsync("proto/dist/messages", async ({ seed }) => {
+        await fc.assert(
           fc.property(arbitrary, (x) => {
             const encoded = encodeWith(name, x);
             assert.equal(toHex(encoded), toHex(Uint8Array.from(naiveEncode(name, x).flat())));
@@ -252,8 +252,8 @@ describe("proto/messages", () => {
       });
     });
 
-    it(`reads a ${name} whose fields come in another order, among fields that it does not have`, () => {
-      withSeed("proto/dist/messages", ({ seed }) => {
+    it(`reads a ${name} whose fields come in another order, among fields that it does not have`, async () => {
+      await withSeedAsync("proto/dist/messages", async ({ seed }) => {
         // A number, eight bytes, four bytes, a text.
         const unknown = [
           [0x96, 1],
@@ -261,7 +261,7 @@ describe("proto/messages", () => {
           [1, 2, 3, 4],
           [2, 7, 7],
         ].map((body, i) => tagged(20_000 + i, [0, 1, 5, 2][i]!, body));
-        for (const x of fc.sample(arbitrary, { seed, numRuns: 5 })) {
+        for (const x of await fc.sample(arbitrary, { seed, numRuns: 5 })) {
           const chunks = naiveEncode(name, x);
           // Fields of one number keep their order.
           const turned = [...chunks].sort((a, b) => numberOf(b) - numberOf(a));
@@ -271,9 +271,9 @@ describe("proto/messages", () => {
       });
     });
 
-    it(`refuses a ${name} cut at any byte inside a field, and reads one cut between fields`, () => {
-      withSeed("proto/dist/messages", ({ seed }) => {
-        for (const x of fc.sample(arbitrary, { seed, numRuns: 3 })) {
+    it(`refuses a ${name} cut at any byte inside a field, and reads one cut between fields`, async () => {
+      await withSeedAsync("proto/dist/messages", async ({ seed }) => {
+        for (const x of await fc.sample(arbitrary, { seed, numRuns: 3 })) {
           const chunks = naiveEncode(name, x);
           const all = Uint8Array.from(chunks.flat());
           const ends = new Set([0]);
@@ -287,9 +287,9 @@ describe("proto/messages", () => {
       });
     });
 
-    it(`reads any bytes as a ${name}, or throws a ProtoError`, () => {
-      withSeed("proto/dist/messages", ({ prng, seed }) => {
-        const samples = fc.sample(arbitrary, { seed, numRuns: 10 }).map((x) => encodeWith(name, x));
+    it(`reads any bytes as a ${name}, or throws a ProtoError`, async () => {
+      await withSeedAsync("proto/dist/messages", async ({ prng, seed }) => {
+        const samples = (await fc.sample(arbitrary, { seed, numRuns: 10 })).map((x) => encodeWith(name, x));
         for (let i = 0; i < 200; i++) {
           const from = prng.chance(0.5)
             ? Uint8Array.from({ length: prng.below(40) }, () => prng.below(256))

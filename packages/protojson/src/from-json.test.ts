@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { EMPTY_BYTES, toHex } from "@quorate/base";
 import * as proto from "@quorate/proto";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { wireOf } from "./from-json.ts";
 import { JsonError } from "./json-error.ts";
 import { jsonMessage } from "./json-schema.ts";
@@ -160,7 +160,7 @@ describe("protojson/from-json", () => {
     }
   });
 
-  it("ignores exactly those unknown values that are JSON", () => {
+  it("ignores exactly those unknown values that are JSON", async () => {
     const piece = fc.constantFrom(...'{}[],:"\\ \n01-+.eEu', "true", "null", '"a"', "\\u00e9", '"a":');
     const value = fc.oneof(
       fc.json(),
@@ -175,12 +175,12 @@ describe("protojson/from-json", () => {
         throw error;
       }
     };
-    withSeed("from-json", ({ seed }) => {
+    await withSeedAsync("from-json", async ({ seed }) => {
       const agrees = fc.property(value, (text) => {
         const tokens = new JsonTokens(bytes(text));
         return (succeeds(() => tokens.skip(0)) && tokens.peek() < 0) === succeeds(() => JSON.parse(text));
       });
-      fc.assert(agrees, { seed, numRuns: 3_000 });
+      await fc.assert(agrees, { seed, numRuns: 3_000 });
     });
   });
 
@@ -207,13 +207,13 @@ describe("protojson/from-json", () => {
     assert.throws(() => encode("TxnRequest", '{"x":'.repeat(100_000)), JsonError);
   });
 
-  it("either rejects any input or produces a message that the codec decodes", () => {
+  it("either rejects any input or produces a message that the codec decodes", async () => {
     const txn = `{"compare":[{"key":"Zm9v","version":"0"}],"success":[{"request_put":{"key":"Zm9v","lease":"-5"}},{"request_txn":{}}]}`;
     const piece = fc.constantFrom(...'{}[],:"\\=0-', "null", "1e9", '"key"', '"success"', "\\u", "\u00ff");
     const change = fc.tuple(fc.nat(txn.length), fc.nat(6), piece);
-    withSeed("from-json", ({ seed }) => {
+    await withSeedAsync("from-json", async ({ seed }) => {
       let read = 0;
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(change, { maxLength: 3 }), (changes) => {
           let json = txn;
           for (const [at, length, text] of changes) json = json.slice(0, at) + text + json.slice(at + length);

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { concatBytes } from "@quorate/base";
 import * as proto from "@quorate/proto";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { wireOf } from "./from-json.ts";
 import { type FieldType, type JsonField, type JsonMessage, jsonMessage } from "./json-schema.ts";
 import { JsonPrinter } from "./to-json.ts";
@@ -119,14 +119,14 @@ describe("protojson/to-json", () => {
     assert.ok(lengths.every((length) => length < 600));
   });
 
-  it("writes what the gateway reads, for every message", () => {
+  it("writes what the gateway reads, for every message", async () => {
     const types = Object.keys(proto.MESSAGE_FIELDS);
     const requests = new Set(Object.values(proto.METHOD_MESSAGES).map(([request]) => request));
     const codec = proto as unknown as Record<string, (of: Uint8Array) => unknown>;
     assert.ok(types.length > 80);
-    withSeed("to-json", ({ seed }) => {
+    await withSeedAsync("to-json", async ({ seed }) => {
       for (const type of types) {
-        fc.assert(
+        await fc.assert(
           fc.property(anyMessage(jsonMessage(type), 2), fc.integer({ min: 1, max: 50 }), (message, cut) => {
             const wire = wireOf(encoder.encode(JSON.stringify(message)), jsonMessage(type));
             assert.deepEqual(JSON.parse(jsonOf(type, wire, cut)), message);

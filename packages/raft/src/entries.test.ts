@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { EntryZeros, encodeEntry, newEntry } from "@quorate/proto";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { entriesSize, limitSize, payloadSize, payloadsSize } from "./entries.ts";
 
 const entry = fc
@@ -15,9 +15,9 @@ const entry = fc
   .map(newEntry);
 
 describe("raft/entries", () => {
-  it("keeps the longest prefix that fits, and at least one entry", () => {
-    withSeed("raft/dist/entries", ({ seed }) => {
-      fc.assert(
+  it("keeps the longest prefix that fits, and at least one entry", async () => {
+    await withSeedAsync("raft/dist/entries", async ({ seed }) => {
+      await fc.assert(
         fc.property(fc.array(entry, { maxLength: 12 }), fc.integer({ min: 0, max: 400 }), (entries, maxSize) => {
           const kept = limitSize(entries, maxSize);
           const sizeOf = (count: number): number =>

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { silentLogger } from "@quorate/base";
 import { type Entry, newEntry, sizeEntry } from "@quorate/proto";
-import { snapshotAt, withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { snapshotAt, withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { RaftError } from "./errors.ts";
 import { RaftLog } from "./log.ts";
 import { MemoryStorage } from "./memory-storage.ts";
@@ -186,9 +186,9 @@ function fitting(entries: readonly Entry[], limit: number): Entry[] {
 }
 
 describe("raft/log-model", () => {
-  it("behaves like one array, whichever parts are durable, in progress, compacted or restored", () => {
-    withSeed("raft/dist/log-model", ({ seed }) => {
-      fc.assert(
+  it("behaves like one array, whichever parts are durable, in progress, compacted or restored", async () => {
+    await withSeedAsync("raft/dist/log-model", async ({ seed }) => {
+      await fc.assert(
         fc.property(fc.array(step, { maxLength: 60 }), (script) => {
           const pair = new Pair();
           for (const each of script) {

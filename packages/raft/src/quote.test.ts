@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { quoteBytes } from "./quote.ts";
 
 const quote = (text: string): string => quoteBytes(new TextEncoder().encode(text));
@@ -45,9 +45,9 @@ describe("raft/quote", () => {
     for (const [bytes, expected] of table) assert.equal(quoteBytes(Uint8Array.from(bytes)), expected);
   });
 
-  it("tells any two different payloads apart", () => {
-    withSeed("raft/dist/quote", ({ seed }) => {
-      fc.assert(
+  it("tells any two different payloads apart", async () => {
+    await withSeedAsync("raft/dist/quote", async ({ seed }) => {
+      await fc.assert(
         fc.property(fc.uint8Array({ maxLength: 6 }), fc.uint8Array({ maxLength: 6 }), (a, b) => {
           assert.equal(quoteBytes(a) === quoteBytes(b), Buffer.from(a).equals(b));
         }),

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Slab } from "@quorate/base";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeed, withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { DumpWriter, decodeDump, decodePut, encodePut, ORIGIN_BYTES, pairSize } from "./kv-codec.ts";
 
 const slab = new Slab(1_024);
@@ -19,8 +19,8 @@ const put = fc.record({
 });
 const pairs = fc.uniqueArray(fc.tuple(key, value), { selector: ([text]) => text, maxLength: 12 });
 
-function check<T>(arbitrary: fc.Arbitrary<T>, property: (input: T) => void): void {
-  withSeed("kv-codec", ({ seed }) => fc.assert(fc.property(arbitrary, property), { seed }));
+function check<T>(arbitrary: fc.Arbitrary<T>, property: (input: T) => void): Promise<void> {
+  return withSeedAsync("kv-codec", ({ seed }) => fc.assert(fc.property(arbitrary, property), { seed }));
 }
 
 function dumpOf(list: readonly (readonly [string, Uint8Array])[], headroom = 0): Uint8Array {
@@ -37,8 +37,8 @@ describe("raftexample/kv-codec", () => {
     assert.deepEqual(data, bytes(1, 2, 3, 4, 5, 6, 7, 8, 1, 2, 3, 4, 0, 0, 0, 3, 0x6b, 0xc3, 0xbc, 9));
   });
 
-  it("reads back every proposal that it writes", () => {
-    check(put, (given) => {
+  it("reads back every proposal that it writes", async () => {
+    await check(put, (given) => {
       assert.deepEqual(decodePut(encodePut(given, slab)), { ...given, keyBytes: utf8Length(given.key) });
     });
   });
@@ -50,8 +50,8 @@ describe("raftexample/kv-codec", () => {
     assert.deepEqual([...decodeDump(dumpOf([["\uFEFFa", bytes(1)]])).pairs.keys()], ["\uFEFFa"]);
   });
 
-  it("reads a proposal out of the middle of other bytes, and shares its value", () => {
-    check(put, (given) => {
+  it("reads a proposal out of the middle of other bytes, and shares its value", async () => {
+    await check(put, (given) => {
       const encoded = encodePut(given, slab);
       const around = new Uint8Array(encoded.length + 10);
       around.set(encoded, 5);
@@ -92,8 +92,8 @@ describe("raftexample/kv-codec", () => {
     assert.deepEqual(dumpOf([]), bytes(0, 0, 0, 0));
   });
 
-  it("reads back every dump that it writes, and its size, in copies", () => {
-    check(fc.tuple(pairs, fc.nat(9)), ([list, headroom]) => {
+  it("reads back every dump that it writes, and its size, in copies", async () => {
+    await check(fc.tuple(pairs, fc.nat(9)), ([list, headroom]) => {
       const dump = dumpOf(list, headroom);
       const { pairs: found, sizeBytes } = decodeDump(dump.subarray(headroom));
       assert.deepEqual(found, new Map(list));

@@ -54,7 +54,7 @@ export function createDialer(
   onUnreachable: OnUnreachable = () => {},
   observer: DialObserver = {},
 ): Dialer {
-  const httpAgent = new http.Agent({ keepAlive: true, noDelay: true });
+  const httpAgent = new http.Agent({ keepAlive: true });
   const causes = new DialCauses(onUnreachable, observer);
   let secure: SecureDials | undefined;
   return {
@@ -137,7 +137,7 @@ class SecureDials {
     this.#credentials = tls.renewed?.dialling();
     this.#options = dialOptionsOf({ ...tls, ...this.#credentials }, this.#renewals);
     // Disable the session cache, because a resumed TLS session would not verify the server's certificate again.
-    this.agent = new HttpsAgent({ keepAlive: true, noDelay: true, maxCachedSessions: 0, ...this.#options });
+    this.agent = new HttpsAgent({ keepAlive: true, maxCachedSessions: 0, ...this.#options });
   }
 
   open(url: string, options: http.RequestOptions, own: boolean): http.ClientRequest {

@@ -130,7 +130,7 @@ export class StreamWriter {
     if (this.#response === undefined) return;
     const body = bodyOf(this.#response);
     let hasRoom = true;
-    // Cork the socket rather than the response. On Node 24 the response's `uncork` can emit "drain" synchronously,
+    // Cork the socket rather than the response. The response's `uncork` can emit "drain" synchronously,
     // before `#blockedAt` is set below, and the stream would then stay blocked.
     const corked = pieces.length > 1 ? this.#response.socket : null;
     corked?.cork();

@@ -3,14 +3,11 @@ import { setFlagsFromString } from "node:v8";
 
 /** The newest major version of V8 on which our flags were tested. It ships with Node 26. */
 const NEWEST_V8 = 14;
-/** The first major version of V8 that supports the flags in `optimizeSooner`. It ships with Node 22. */
-const TIERING_V8 = 12;
 
-/** Returns V8's major version, or undefined on a runtime where changing V8's flags is not known to be safe. */
-export function knownV8(): number | undefined {
+/** Whether changing V8's flags is known to be safe on this runtime. */
+export function isKnownV8(): boolean {
   const { v8, bun, deno } = process.versions;
-  const major = Number.parseInt(v8, 10);
-  return bun === undefined && deno === undefined && major <= NEWEST_V8 ? major : undefined;
+  return bun === undefined && deno === undefined && Number.parseInt(v8, 10) <= NEWEST_V8;
 }
 
 /**
@@ -18,7 +15,7 @@ export function knownV8(): number | undefined {
  * reach the defaults of 400 and 3,000. Call this after start-up, because setting a flag invalidates Node's code cache.
  */
 export function optimizeSooner(): void {
-  if ((knownV8() ?? 0) < TIERING_V8) return;
+  if (!isKnownV8()) return;
   setFlagsFromString("--invocation-count-for-maglev=200");
   setFlagsFromString("--invocation-count-for-turbofan=800");
 }

@@ -47,7 +47,7 @@ export class JobPool {
   readonly #options: PoolOptions;
   readonly #events: PoolEvents;
   readonly #jobs = new Set<Job>();
-  readonly #over: PromiseWithResolvers<void> = withResolvers();
+  readonly #over: PromiseWithResolvers<void> = Promise.withResolvers();
   #cpuMs = 0;
   #deathsInARow = 0;
 
@@ -173,14 +173,4 @@ function cpuMsOf({ pid }: ChildProcess): number | undefined {
   } catch {
     return undefined;
   }
-}
-
-type PromiseWithResolvers<T> = { readonly promise: Promise<T>; readonly resolve: (value: T) => void };
-
-function withResolvers(): PromiseWithResolvers<void> {
-  let resolve = (): void => {};
-  const promise = new Promise<void>((done) => {
-    resolve = done;
-  });
-  return { promise, resolve };
 }

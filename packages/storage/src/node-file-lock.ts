@@ -7,6 +7,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { createRequire } from "node:module";
+import { join } from "node:path";
 
 /** Locks a file that is open for writing. False if it is locked already; undefined if this method is unavailable. */
 export type FileLock = (fd: number) => boolean | undefined;
@@ -47,9 +48,11 @@ export const lockByCommand: FileLock = (fd) => {
 };
 
 function loadAddon(): Addon | undefined {
-  const path = `fs-native-extensions/prebuilds/${process.platform}-${process.arch}/fs-native-extensions.node`;
+  const require = createRequire(import.meta.url);
+  const path = `../prebuilds/${process.platform}-${process.arch}/fs-native-extensions.node`;
   try {
-    return createRequire(import.meta.url)(path) as Addon;
+    // The package exports its manifest, but not its addons.
+    return require(join(require.resolve("fs-native-extensions/package"), path)) as Addon;
   } catch {
     return undefined;
   }

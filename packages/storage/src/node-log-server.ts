@@ -23,7 +23,7 @@ export class LogServer {
    * @throws StorageError
    */
   constructor(port: MessagePort, disk: Disk, init: StorageThreadInit) {
-    const reply = (message: StorageReply, transfer?: ArrayBuffer[]): void => port.postMessage(message, transfer);
+    const reply = (message: StorageReply, transfer: ArrayBuffer[] = []): void => port.postMessage(message, transfer);
     this.storage = new MemberStorage(disk, { ...init, logger: portLogger(port) });
     const { restored } = this.storage;
     reply({ kind: "opened", restored }, buffersOf(restored));

@@ -3,7 +3,7 @@
  * to check a second time, so this runs the members' own handshake, over a pair of streams in memory.
  */
 import type { Socket } from "node:net";
-import { Duplex, PassThrough } from "node:stream";
+import { duplexPair } from "node:stream";
 import { connect } from "node:tls";
 import { tlsReason } from "./certificate-errors.ts";
 import { CertificateRules } from "./node-certificate-rules.ts";
@@ -19,9 +19,7 @@ export type TrialRole =
 
 /** Returns why the other side, which trusts `ca`, refuses the certificate in this role. */
 export async function trialHandshake(pair: KeyPair, ca: string, role: TrialRole): Promise<string | undefined> {
-  const [up, down] = [new PassThrough(), new PassThrough()];
-  const clientEnd = Duplex.from({ readable: down, writable: up });
-  const serverEnd = Duplex.from({ readable: up, writable: down });
+  const [clientEnd, serverEnd] = duplexPair();
   const credentials = { ...pair, ca };
   const host = role.side === "server" ? role.host : undefined;
   const rules = role.side === "client" ? new CertificateRules(role) : undefined;

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1, StatusCode } from "@quorate/base";
 import { KVService, newPutRequest, newWatchCreateRequest, WatchService } from "@quorate/proto";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { UsersLab } from "../testing/users-lab.ts";
 import { ClientMemory } from "./client-memory.ts";
 import { HELD_KINDS } from "./costs.ts";
@@ -85,7 +85,7 @@ describe("api/client memory", () => {
     assert.deepEqual([lines.length, memory.shortage], [2, 0]);
   });
 
-  it("refuses nothing below the budget, never passes the reserve, and forgets what was released", () => {
+  it("refuses nothing below the budget, never passes the reserve, and forgets what was released", async () => {
     const step = fc.record({
       address: fc.constantFrom("a", "b", "c", "d"),
       kind: fc.constantFrom(...HELD_KINDS.filter((kind) => kind !== "events")),
@@ -106,7 +106,7 @@ describe("api/client memory", () => {
       for (const one of held) one.release();
       assert.deepEqual([memory.held, memory.largest(9)], [{ heap: 0, process: 0 }, []]);
     });
-    withSeed("client-memory", ({ seed }) => fc.assert(property, { seed, numRuns: 50 }));
+    await withSeedAsync("client-memory", ({ seed }) => fc.assert(property, { seed, numRuns: 50 }));
   });
 
   it("admits other clients of an address whose watches are stalled", async (t) => {

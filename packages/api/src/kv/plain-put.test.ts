@@ -3,8 +3,8 @@ import { describe, it } from "node:test";
 import { fromHex, Slab, toHex } from "@quorate/base";
 import { encodePutProposal, NOBODY } from "@quorate/host";
 import { decodePutRequest, encodeInternalRaftRequest, encodePutRequest, newPutRequest } from "@quorate/proto";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { putAction } from "../account/action.ts";
 import { decodePut, PlainPut } from "./plain-put.ts";
 
@@ -35,7 +35,7 @@ describe("api/plain-put", () => {
     });
   }
 
-  it("puts the same bytes into the log as the codec, for plain requests of any size", () => {
+  it("puts the same bytes into the log as the codec, for plain requests of any size", async () => {
     const bytes = (minLength: number): fc.Arbitrary<Uint8Array> =>
       fc.oneof(
         fc.uint8Array({ minLength, maxLength: 300 }),
@@ -45,8 +45,8 @@ describe("api/plain-put", () => {
       fc.constant(NOBODY),
       fc.record({ user: fc.string({ maxLength: 200 }), authRevision: fc.nat() }),
     );
-    withSeed("plain-put", ({ seed }) => {
-      fc.assert(
+    await withSeedAsync("plain-put", async ({ seed }) => {
+      await fc.assert(
         fc.property(bytes(1), bytes(0), fc.bigInt(1n, 2n ** 64n - 1n), callers, (key, value, id, caller) => {
           const request = newPutRequest({ key, value });
           const plain = decodePut(encodePutRequest(request));
@@ -63,10 +63,10 @@ describe("api/plain-put", () => {
     });
   });
 
-  it("treats as plain only what the codec round-trips byte for byte", () => {
+  it("treats as plain only what the codec round-trips byte for byte", async () => {
     const byte = fc.oneof(fc.constantFrom(10, 18, 0, 1, 2, 0x80, 0x81), fc.nat(255));
-    withSeed("plain-put", ({ seed }) => {
-      fc.assert(
+    await withSeedAsync("plain-put", async ({ seed }) => {
+      await fc.assert(
         fc.property(fc.array(byte, { maxLength: 12 }), (values) => {
           const bytes = Uint8Array.from(values);
           const read = tryDecode(bytes);

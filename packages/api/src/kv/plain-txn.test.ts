@@ -3,8 +3,8 @@ import { describe, it } from "node:test";
 import { bytesFromLatin1, fromHex } from "@quorate/base";
 import { checkTxn, isReadOnlyTxn, txnCost } from "@quorate/machine";
 import * as proto from "@quorate/proto";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { txnAction } from "../account/action.ts";
 import { faultOf } from "../call/checks.ts";
 import { decodeTxn, PlainTxn } from "./plain-txn.ts";
@@ -32,8 +32,8 @@ function putOp(put: Partial<proto.PutRequest>): proto.RequestOp {
 }
 
 describe("api/plain-txn", () => {
-  it("accepts only valid transactions that write, at the cost and width of the decoded request", () => {
-    withSeed("plain-txn", ({ seed }) => {
+  it("accepts only valid transactions that write, at the cost and width of the decoded request", async () => {
+    await withSeedAsync("plain-txn", async ({ seed }) => {
       let accepted = 0;
       const property = fc.property(txns, (txn) => {
         const plain = decodeTxn(proto.encodeTxnRequest(txn));
@@ -48,7 +48,7 @@ describe("api/plain-txn", () => {
         assert.equal(plain.cost, txnCost(txn));
         assert.deepEqual(plain.describe(), txnAction(txn));
       });
-      fc.assert(property, { seed, numRuns: 1_000 });
+      await fc.assert(property, { seed, numRuns: 1_000 });
       assert.ok(accepted > 100, `${accepted}`);
     });
   });

@@ -9,7 +9,7 @@ import { INSTALLED } from "../testing/node-ctl.ts";
 
 const DIST = join(INSTALLED, "../../dist");
 const [SEMI_SPACE, OLD_SPACE] = ["--max-semi-space-size=16", "--initial-old-space-size=128"];
-const CAN_REPLACE = "execve" in process && process.platform !== "win32";
+const CAN_REPLACE = process.platform !== "win32";
 
 function script(text: string): string {
   const path = join(tempFolder(), "preload.cjs");
@@ -69,12 +69,14 @@ describe("cli/process-launcher", () => {
   });
 
   it("names the versions of Node that it needs, on one that lacks a feature", () => {
-    const old = ["--require", script("delete process.getBuiltinModule;")];
-    const message = /Quorate needs Node\.js \^20\.19\.0 \|\| >=22\.12\.0, and this is v\d+.*install Node\.js 24/;
-    for (const path of [INSTALLED, join(DIST, "quorate.js"), join(DIST, "index.js"), join(DIST, "replicate.js")]) {
-      const { status, stderr } = spawnSync(process.execPath, [...old, path, "--version"], { encoding: "utf8" });
-      assert.equal(status, 1);
-      assert.match(stderr, message);
+    const message = /Quorate needs Node\.js 26 or later, and this is v\d+/;
+    for (const feature of ["process.getBuiltinModule", "ArrayBuffer.prototype.transfer"]) {
+      const old = ["--require", script(`delete ${feature};`)];
+      for (const path of [INSTALLED, join(DIST, "quorate.js"), join(DIST, "index.js"), join(DIST, "replicate.js")]) {
+        const { status, stderr } = spawnSync(process.execPath, [...old, path, "--version"], { encoding: "utf8" });
+        assert.equal(status, 1);
+        assert.match(stderr, message);
+      }
     }
   });
 });

@@ -33,7 +33,7 @@ export function formatClock(seconds: number): string {
 
 export function Chart({ title, hint, times, series, format }: ChartProps) {
   const box = useRef<HTMLDivElement>(null);
-  const plot = useRef<UPlot>();
+  const plot = useRef<UPlot | undefined>(undefined);
   const [pointed, setPointed] = useState<number>();
   const colors = series.map(({ color }, i) => `--series-${color ?? (i % COLORS) + 1}`);
   useEffect(() => {

@@ -2,7 +2,7 @@
  * The set of keys that a user may read or write. Ranges that overlap or touch are merged, so a permission check needs
  * only one binary search.
  */
-import { type KeyRange, type SortedKeys, singleKeyRange } from "@quorate/mvcc";
+import { type KeyRange, type KeySet, type SortedKeys, singleKeyRange } from "@quorate/mvcc";
 
 type Span = { readonly from: string; readonly to: string };
 
@@ -27,7 +27,7 @@ export class KeySpans {
    * Returns true if the set contains all of `keys`. One key proves that for all others in its span, so the search skips
    * them. Its cost follows the number of spans that the keys are in, which is usually one.
    */
-  coversAll(keys: ReadonlySet<string> | SortedKeys): boolean {
+  coversAll(keys: KeySet | SortedKeys): boolean {
     if (!("firstFrom" in keys)) return [...keys].every((key) => this.covers(singleKeyRange(key)));
     for (let key = keys.firstFrom(""); key !== undefined;) {
       const span = this.#lastFrom(key);

@@ -4,7 +4,7 @@
  *
  * Both the check and the operation get their key range from `keyRange`, so they always cover the same keys.
  */
-import { type KeyRange, keyRange } from "@quorate/mvcc";
+import { type KeyRange, type KeySet, keyRange } from "@quorate/mvcc";
 import type {
   DeleteRangeRequest,
   InternalRaftRequestBody,
@@ -30,7 +30,7 @@ export type Requester = {
 };
 
 /** The part of the lessor that permission checks need: which leases exist, and which keys are attached to them. */
-export type LeaseKeys = { has(id: bigint): boolean; attachedTo(id: bigint): ReadonlySet<string> };
+export type LeaseKeys = { has(id: bigint): boolean; attachedTo(id: bigint): KeySet };
 
 /** The state that permissions are checked against. */
 export type Judging = { readonly auth: AuthStore; readonly leases: LeaseKeys };

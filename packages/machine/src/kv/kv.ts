@@ -1,6 +1,6 @@
 /** Single KV requests over the store. Each write is its own transaction, validated before its first change. */
 import { latin1FromBytes } from "@quorate/base";
-import { WRITE_UNITS } from "@quorate/mvcc";
+import { type KeySet, WRITE_UNITS } from "@quorate/mvcc";
 import type { DeleteRangeRequest, PutRequest } from "@quorate/proto";
 import { MachineError } from "../errors.ts";
 import type { DeleteRangeOutcome, PutOutcome } from "./outcome.ts";
@@ -35,7 +35,7 @@ export function* applyingDeleteRange(context: ApplyContext, request: DeleteRange
  * Deletes a lease's keys in one revision.
  * @param keys Must be in byte order, so that each deletion gets the same sub revision on every member.
  */
-export function* deletingKeys({ store, budget }: ApplyContext, keys: ReadonlySet<string>): Work<void> {
+export function* deletingKeys({ store, budget }: ApplyContext, keys: KeySet): Work<void> {
   if (keys.size === 0) return;
   const txn = store.write();
   for (const key of keys) {

@@ -3,9 +3,11 @@
 const MAX_LISTED = 256;
 
 /** `count` is the number of deleted keys, and `keys` lists the first of them as latin1 strings in byte order. */
+import type { KeySet } from "@quorate/mvcc";
+
 export type RevokedKeys = { readonly keys: readonly string[]; readonly count: number };
 
-export function revokedKeys(attached: ReadonlySet<string>): RevokedKeys {
+export function revokedKeys(attached: KeySet): RevokedKeys {
   const keys: string[] = [];
   for (const key of attached) {
     if (keys.push(key) === MAX_LISTED) break;

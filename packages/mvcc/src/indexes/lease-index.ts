@@ -20,8 +20,14 @@ const SLAB_BYTES = 8 * 1024;
 const KEY = new KeyBuffer();
 const PAIR = new KeyBuffer();
 
+/** The part of `Set` that the readers of a lease's keys need. */
+export interface KeySet extends Iterable<string> {
+  readonly size: number;
+  has(key: string): boolean;
+}
+
 /** A set of keys that iterates in byte order. */
-export interface SortedKeys extends ReadonlySet<string> {
+export interface SortedKeys extends KeySet {
   /** Returns the first key that is not below `from`, which may be `OPEN_END`. */
   firstFrom(from: string): string | undefined;
 }
@@ -142,7 +148,7 @@ class AttachedKeys implements SortedKeys {
     return this.#pairs.walk(this.#from + from, this.#to, () => false)?.slice(ID_BYTES);
   }
 
-  *keys(): SetIterator<string> {
+  *[Symbol.iterator](): Iterator<string> {
     for (let from: string | undefined = this.#from; from !== undefined;) {
       const batch: string[] = [];
       from = this.#pairs.walk(from, this.#to, (leaf, slot) => {
@@ -152,22 +158,6 @@ class AttachedKeys implements SortedKeys {
       });
       yield* batch;
     }
-  }
-
-  values(): SetIterator<string> {
-    return this.keys();
-  }
-
-  [Symbol.iterator](): SetIterator<string> {
-    return this.keys();
-  }
-
-  *entries(): SetIterator<[string, string]> {
-    for (const key of this) yield [key, key];
-  }
-
-  forEach(visit: (value: string, key: string, set: ReadonlySet<string>) => void, thisArg?: unknown): void {
-    for (const key of this) visit.call(thisArg, key, key, this);
   }
 }
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { compareBytes, toHex } from "@quorate/base";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { decodeRevision, encodeRevision, isTombstone } from "./revision.ts";
 
 describe("mvcc/revision", () => {
@@ -11,10 +11,10 @@ describe("mvcc/revision", () => {
     assert.equal(toHex(encodeRevision({ main: 258, sub: 1 }, true)), "00000000000001025f000000000000000174");
   });
 
-  it("comes back as it was, and orders as its bytes do", () => {
-    withSeed("mvcc/dist/rows/revision", ({ seed }) => {
+  it("comes back as it was, and orders as its bytes do", async () => {
+    await withSeedAsync("mvcc/dist/rows/revision", async ({ seed }) => {
       const revision = fc.record({ main: fc.maxSafeNat(), sub: fc.maxSafeNat() }, { noNullPrototype: true });
-      fc.assert(
+      await fc.assert(
         fc.property(revision, revision, fc.boolean(), (a, b, tombstone) => {
           const bytes = encodeRevision(a, tombstone);
           assert.deepEqual(decodeRevision(bytes), a);

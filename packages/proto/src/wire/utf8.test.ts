@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { fromHex, toHex } from "@quorate/base";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { decodeUtf8, encodeUtf8, sizeUtf8, writeUtf8 } from "./utf8.ts";
 
 /** The platform's own decoder, undefined for what it refuses. */
@@ -61,9 +61,9 @@ describe("proto/utf8", () => {
     }
   });
 
-  it("agrees with the platform on any text and any bytes", () => {
-    withSeed("utf8", ({ seed }) => {
-      fc.assert(
+  it("agrees with the platform on any text and any bytes", async () => {
+    await withSeedAsync("utf8", async ({ seed }) => {
+      await fc.assert(
         fc.property(fc.string({ unit: "binary" }), fc.uint8Array({ maxLength: 12 }), (text, bytes) => {
           const encoded = new TextEncoder().encode(text);
           assert.deepEqual(encodeUtf8(text), encoded);

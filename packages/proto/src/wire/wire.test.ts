@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { fromHex, hasCode, toHex, UINT64_MAX } from "@quorate/base";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { ProtoError, type ProtoErrorCode } from "./errors.ts";
 import { MAX_DEPTH, Reader } from "./reader.ts";
 import { entrySize, sizeId, sizeInt, sizeNumber, sizeString, Writer } from "./writer.ts";
@@ -57,9 +57,9 @@ describe("proto/wire", () => {
     });
   }
 
-  it("agrees with the definition on any id and any number", () => {
-    withSeed("wire.test", ({ seed }) => {
-      fc.assert(
+  it("agrees with the definition on any id and any number", async () => {
+    await withSeedAsync("wire.test", async ({ seed }) => {
+      await fc.assert(
         fc.property(fc.bigInt(0n, UINT64_MAX), fc.maxSafeNat(), (id, number) => {
           assert.equal(toHex(writtenId(id)), toHex(naiveVarint(id)));
           assert.equal(new Reader(writtenId(id)).id(), id);
@@ -100,9 +100,9 @@ describe("proto/wire", () => {
     });
   }
 
-  it("agrees with the definition on any signed id and any signed number", () => {
-    withSeed("wire.test", ({ seed }) => {
-      fc.assert(
+  it("agrees with the definition on any signed id and any signed number", async () => {
+    await withSeedAsync("wire.test", async ({ seed }) => {
+      await fc.assert(
         fc.property(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), fc.maxSafeInteger(), (id, number) => {
           assert.equal(toHex(writtenId(id)), toHex(naiveVarint(BigInt.asUintN(64, id))));
           assert.equal(new Reader(writtenId(id)).signedId(), id);

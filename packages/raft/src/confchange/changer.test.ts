@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { InvariantViolation } from "@quorate/base";
 import { type ConfChangeSingle, ConfChangeType, newConfChangeSingle } from "@quorate/proto";
-import { raftError, withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { raftError, withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { confChangesFromString } from "../conf-change.ts";
 import { describeProgressMap } from "../describe.ts";
 import { RaftError } from "../errors.ts";
@@ -148,13 +148,13 @@ describe("raft/confchange/changer", () => {
     assert.equal(`${describeConfig(tracker.config)} ${describeProgressMap(tracker.progress)}`, before);
   });
 
-  it("reaches the same configuration by simple changes as by one joint change", () => {
-    withSeed("raft/dist/confchange", ({ seed }) => {
+  it("reaches the same configuration by simple changes as by one joint change", async () => {
+    await withSeedAsync("raft/dist/confchange", async ({ seed }) => {
       const runs = fc.record({
         before: fc.array(single, { maxLength: 8 }),
         changes: fc.array(single, { maxLength: 8 }),
       });
-      fc.assert(
+      await fc.assert(
         fc.property(runs, ({ before, changes }) => {
           const simple = start("v1");
           const joint = start("v1");

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { type ConfState, newConfState } from "@quorate/proto";
-import { raftError, withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { raftError, withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { ProgressTracker } from "../tracker/tracker.ts";
 import { equivalentConfStates, restoreConfState } from "./restore.ts";
 
@@ -39,9 +39,9 @@ const confStates = fc
   });
 
 describe("raft/confchange/restore", () => {
-  it("restores every valid configuration", () => {
-    withSeed("raft/dist/confchange", ({ seed }) => {
-      fc.assert(
+  it("restores every valid configuration", async () => {
+    await withSeedAsync("raft/dist/confchange", async ({ seed }) => {
+      await fc.assert(
         fc.property(confStates, (confState) => {
           assert.ok(
             equivalentConfStates(restored(confState), confState),

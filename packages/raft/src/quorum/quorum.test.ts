@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { JointConfig } from "./joint.ts";
 import { MajorityConfig } from "./majority.ts";
 import { VoteResult, voteResultName } from "./vote-result.ts";
@@ -34,9 +34,9 @@ function naiveVote(voters: readonly bigint[], votes: Readonly<Record<string, boo
 }
 
 describe("raft/quorum", () => {
-  it("commits in a majority what more than half of the voters acknowledged", () => {
-    withSeed("raft/dist/quorum", ({ seed }) => {
-      fc.assert(
+  it("commits in a majority what more than half of the voters acknowledged", async () => {
+    await withSeedAsync("raft/dist/quorum", async ({ seed }) => {
+      await fc.assert(
         fc.property(ids, acks, (voters, acked) => {
           assert.equal(new MajorityConfig(voters).committedIndex(indexer(acked)), naiveCommitted(voters, acked));
         }),
@@ -45,9 +45,9 @@ describe("raft/quorum", () => {
     });
   });
 
-  it("commits in a joint configuration what both halves commit, whichever comes first", () => {
-    withSeed("raft/dist/quorum", ({ seed }) => {
-      fc.assert(
+  it("commits in a joint configuration what both halves commit, whichever comes first", async () => {
+    await withSeedAsync("raft/dist/quorum", async ({ seed }) => {
+      await fc.assert(
         fc.property(ids, ids, acks, (incoming, outgoing, acked) => {
           const [a, b] = [new MajorityConfig(incoming), new MajorityConfig(outgoing)];
           const committed = new JointConfig(a, b).committedIndex(indexer(acked));
@@ -59,9 +59,9 @@ describe("raft/quorum", () => {
     });
   });
 
-  it("decides a vote as soon as the missing votes cannot change it, and not before", () => {
-    withSeed("raft/dist/quorum", ({ seed }) => {
-      fc.assert(
+  it("decides a vote as soon as the missing votes cannot change it, and not before", async () => {
+    await withSeedAsync("raft/dist/quorum", async ({ seed }) => {
+      await fc.assert(
         fc.property(ids, ballots, (voters, votes) => {
           assert.equal(
             new MajorityConfig(voters).voteResult((id) => votes[`${id}`]),
@@ -73,9 +73,9 @@ describe("raft/quorum", () => {
     });
   });
 
-  it("wins a joint vote when both halves won, and loses it when one is lost", () => {
-    withSeed("raft/dist/quorum", ({ seed }) => {
-      fc.assert(
+  it("wins a joint vote when both halves won, and loses it when one is lost", async () => {
+    await withSeedAsync("raft/dist/quorum", async ({ seed }) => {
+      await fc.assert(
         fc.property(ids, ids, ballots, (incoming, outgoing, votes) => {
           const joint = new JointConfig(new MajorityConfig(incoming), new MajorityConfig(outgoing));
           const halves = [naiveVote(incoming, votes), naiveVote(outgoing, votes)];

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { InvariantViolation } from "@quorate/base";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { Inflights } from "./inflights.ts";
 
 type Slot = { readonly index: number; readonly bytes: number };
@@ -62,13 +62,13 @@ function replay(maxMessages: number, maxBytes: number, script: readonly Step[]):
 }
 
 describe("raft/tracker/inflights", () => {
-  it("behaves like an array for any sequence of calls", () => {
-    withSeed("raft/dist/tracker", ({ seed }) => {
+  it("behaves like an array for any sequence of calls", async () => {
+    await withSeedAsync("raft/dist/tracker", async ({ seed }) => {
       const limits = fc.record({
         maxMessages: fc.integer({ min: 1, max: 20 }),
         maxBytes: fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 200 })),
       });
-      fc.assert(
+      await fc.assert(
         fc.property(limits, steps, ({ maxMessages, maxBytes }, script) => replay(maxMessages, maxBytes, script)),
         { seed, numRuns: 500 },
       );

@@ -70,7 +70,7 @@ export const MEMBER = [
     "bool",
     "false",
     "Set SO_REUSEPORT on listeners.",
-    { file: "socket-options/reuse-port", noEffect: "Node.js 20 cannot set SO_REUSEPORT" },
+    { file: "socket-options/reuse-port", noEffect: "a member does not share its ports" },
   ],
   [
     "socket-reuse-address",

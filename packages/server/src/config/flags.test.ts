@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { environmentName } from "@quorate/flags";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { parseYaml } from "./file/node-yaml.ts";
 import type { FlagSpec } from "./flag-spec.ts";
 import { FLAGS, flagNamed, flagSpellings, IGNORED_FLAGS } from "./flags.ts";
@@ -71,7 +71,7 @@ describe("server/config/flags", () => {
     assert.equal(new Set(keys).size, keys.length);
   });
 
-  it("answers any command line, environment and file with a configuration, a text or an error", () => {
+  it("answers any command line, environment and file with a configuration, a text or an error", async () => {
     const word = fc.oneof(
       fc.constantFrom(...flagSpellings().map((name) => `--${name}`)),
       fc.tuple(fc.constantFrom(...flagSpellings()), fc.string()).map(([name, text]) => `-${name}=${text}`),
@@ -82,8 +82,8 @@ describe("server/config/flags", () => {
       fc.constantFrom(...flagSpellings().map((name) => environmentName("ETCD", name))),
       fc.string(),
     );
-    withSeed("config/flags.test", ({ seed }) => {
-      fc.assert(
+    await withSeedAsync("config/flags.test", async ({ seed }) => {
+      await fc.assert(
         fc.property(
           fc.array(word, { maxLength: 6 }),
           fc.array(variable, { maxLength: 2 }),

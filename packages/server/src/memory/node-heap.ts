@@ -5,7 +5,7 @@
 import { setFlagsFromString } from "node:v8";
 import { freeBytes } from "@quorate/base";
 import type { Pace } from "@quorate/control";
-import { knownV8 } from "../node-v8.ts";
+import { isKnownV8 } from "../node-v8.ts";
 
 /** Allocating this much external memory makes V8 start an incremental collection. The pages are never touched. */
 const PRESSURE_BYTES = 256 * 1024 * 1024;
@@ -18,7 +18,7 @@ const SHRINK_MS = 1_000;
 export type Heap = { readonly setPace: (pace: Pace) => void; readonly collect: (shrinks: boolean) => void };
 
 export function openHeap(): Heap | undefined {
-  if (knownV8() === undefined) return undefined;
+  if (!isKnownV8()) return undefined;
   let pace: Pace = "peak";
   return {
     setPace(next) {

@@ -118,7 +118,7 @@ socket-options:
   reuse-address: true
   reuse-port: true
 `,
-    told: ["--socket-reuse-port has no effect: Node.js 20 cannot set SO_REUSEPORT"],
+    told: ["--socket-reuse-port has no effect: a member does not share its ports"],
   }),
 
   "Kubernetes' hack/lib/etcd.sh": ({ client, peer, data }) => ({

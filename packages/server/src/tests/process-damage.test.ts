@@ -52,7 +52,7 @@ describe("server/process-damage", () => {
     await assertServes(member, ["--quota-backend-bytes=-1"]);
     await member.client.ok(MaintenanceService.defragment, {});
     await member.stop();
-    // Too little for the threads. With much less, Node 24 aborts before it has loaded the program.
+    // Too little for the threads. With much less, Node aborts before it has loaded the program.
     const tight = new LabMember(member.place, "spawned", [...limitedTo(2_500_000), process.execPath, SERVER_MAIN]);
     await assertRefused(tight, [], /db\.lmdb cannot be mapped.*limited to 2441 MiB; raise the limit \(ulimit -v/);
   });

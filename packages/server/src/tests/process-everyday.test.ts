@@ -8,8 +8,7 @@ import { KVService } from "@quorate/proto";
 const MIB = 1024 * 1024;
 const VALUE = "v".repeat(50_000);
 const hasGlibc = "glibcVersionRuntime" in (process.report.getReport() as { header: object }).header;
-/** On Node 20, which cannot free a buffer at once, a member stays larger than this test allows. */
-const cannotReturnMemory = !(hasGlibc && "transfer" in ArrayBuffer.prototype) && "needs glibc, and Node 22 or later";
+const cannotReturnMemory = !hasGlibc && "needs glibc";
 
 async function write({ client }: LabMember, count: number, width: number) {
   const writer = async (key: number) => {

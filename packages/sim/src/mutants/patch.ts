@@ -23,10 +23,6 @@ export function patched(source: string, patches: readonly Patch[]): string {
 
 /** Ignores differences in white space, which the compiler controls. */
 function patternOf(find: string): RegExp {
-  const words = find.trim().split(/\s+/).map(escaped);
+  const words = find.trim().split(/\s+/).map(RegExp.escape);
   return new RegExp(words.join("\\s+"), "g");
-}
-
-function escaped(text: string): string {
-  return text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
 }

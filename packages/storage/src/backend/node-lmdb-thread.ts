@@ -6,7 +6,6 @@
  * exit listener "parks" each thread: it waits until the thread is back in its event loop, and blocks the thread there.
  * For the same reason, never call `terminate` on such a thread.
  */
-/// <reference lib="es2024.sharedmemory" />
 import { type Worker, workerData } from "node:worker_threads";
 import { startThread } from "../node-start-thread.ts";
 

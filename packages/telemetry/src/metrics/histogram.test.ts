@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { withSeed } from "@quorate/testkit";
-import fc from "fast-check";
+import { withSeedAsync } from "@quorate/testkit";
+import * as fc from "fast-check";
 import { formatNumber } from "./exposition.ts";
 import { exponentialBounds, Histogram } from "./histogram.ts";
 
 describe("telemetry/histogram", () => {
-  it("counts values into the same buckets as a naive model", () => {
+  it("counts values into the same buckets as a naive model", async () => {
     const bounds = [-1, 0, 0.5, 3, 100];
-    withSeed("metrics/histogram", ({ seed }) => {
-      fc.assert(
+    await withSeedAsync("metrics/histogram", async ({ seed }) => {
+      await fc.assert(
         fc.property(
           fc.array(fc.oneof(fc.constantFrom(...bounds), fc.double({ noNaN: true, min: -5, max: 200 }))),
           (values) => {

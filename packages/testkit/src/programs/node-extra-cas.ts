@@ -1,5 +1,5 @@
 /**
- * Keeps the machine's `NODE_EXTRA_CA_CERTS` from the tests' processes. Node 20 parses that file at every start, which
+ * Keeps the machine's `NODE_EXTRA_CA_CERTS` from the tests' processes. Each would parse that file, which
  * takes a tenth of a second for a system's bundle. Only npm, which may be behind a proxy, needs it.
  */
 

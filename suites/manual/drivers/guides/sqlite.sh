@@ -1,5 +1,4 @@
 # Lives through the example's year, and checks the data after each step.
-# Needs: sqlite
 for ports in 7001/2380 7002/12380 7003/22380 7013/22381 7014/32381; do
   substitute ":${ports%/*}" ":${ports#*/}"
 done

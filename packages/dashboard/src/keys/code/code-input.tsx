@@ -40,7 +40,7 @@ const KEYS: readonly KeyBinding[] = [
 
 export function CodeInput(props: CodeInputProps) {
   const host = useRef<HTMLDivElement>(null);
-  const view = useRef<EditorView>();
+  const view = useRef<EditorView | undefined>(undefined);
   const latest = useRef(props);
   latest.current = props;
   /** The editor's current text. If `props.text` differs from it, the text was changed from outside. */

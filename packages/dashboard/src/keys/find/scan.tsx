@@ -28,7 +28,7 @@ export const PAGE_ROWS = 50;
 /** Starts a scan at once. The scan is suspended while the tab is hidden, and then resumes from its last state. */
 export function useScan<State>(scan: (reader: Reader, last: State | undefined) => AsyncIterable<State>): Scan<State> {
   const newReader = useReader();
-  const last = useRef<State>();
+  const last = useRef<State | undefined>(undefined);
   const [state, setState] = useState<State>();
   const [{ status, error }, setStatus] = useState<{ status: ScanStatus; error?: unknown }>({ status: "running" });
   const show = (next: State | undefined): void => {
