@@ -7,7 +7,7 @@
 #
 #     docker build --target etcd-3.6 --tag quorate:etcd-3.6 .
 
-# Another base needs Node.js, npm and glibc 2.34.
+# Another base needs Node.js 26, npm and glibc 2.34.
 ARG BASE=node:26-slim
 
 FROM $BASE AS build

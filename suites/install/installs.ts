@@ -36,23 +36,6 @@ export async function tryLocalInstall(toolchain: Toolchain, source: string, pare
 /** Installs `source` with `--global` into the folder `prefix`, which may hold an earlier installation, and uses the command. */
 export async function tryGlobalInstall(toolchain: Toolchain, source: string, prefix: string): Promise<void> {
   install(toolchain, source, prefix, "--global");
-  await useGlobalInstall(toolchain, prefix);
-}
-
-/**
- * Upgrades the global installation in `prefix` from git, as the README says. npm 10 moves the old folder aside twice to
- * the same name, and fails before any script of the package runs. The old installation must survive that attempt.
- */
-export async function tryGlobalUpgrade(toolchain: Toolchain, gitUrl: string, prefix: string): Promise<void> {
-  if (majorOfNpm(toolchain, prefix) === 10) {
-    assert.throws(() => install(toolchain, gitUrl, prefix, "--global"), /ENOTEMPTY/);
-    await useGlobalInstall(toolchain, prefix);
-    npm(toolchain, ["uninstall", "--global", "--prefix", prefix, "quorate"], prefix);
-  }
-  await tryGlobalInstall(toolchain, gitUrl, prefix);
-}
-
-async function useGlobalInstall(toolchain: Toolchain, prefix: string): Promise<void> {
   // A write does not load every dependency, but `npm ls` fails if one is missing.
   npm(toolchain, ["ls", "--all", "--global", "--prefix", prefix], prefix);
   const home = mkdtempSync(join(prefix, "member-"));

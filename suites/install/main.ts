@@ -33,7 +33,6 @@ import {
   installLocally,
   RAFT_EXAMPLE_OUTPUT,
   tryGlobalInstall,
-  tryGlobalUpgrade,
   tryLocalInstall,
 } from "./installs.ts";
 import { trySetupExamples } from "./manual-setup.ts";
@@ -121,7 +120,7 @@ async function tryToolchain(toolchain: Toolchain, nodeVersion: string): Promise<
   await tell(`${label}: global, from git`, () => tryGlobalInstall(toolchain, gitUrl, prefix));
   await tell(`${label}: global, from the tarball`, () => tryGlobalInstall(toolchain, tarballIn(context), prefix));
   if (isQuick) return;
-  await tell(`${label}: global, upgraded from git`, () => tryGlobalUpgrade(toolchain, gitUrl, prefix));
+  await tell(`${label}: global, upgraded from git`, () => tryGlobalInstall(toolchain, gitUrl, prefix));
   await tell(`${label}: local, from git`, () => tryLocalInstall(toolchain, gitUrl, folder));
   await tell(`${label}: local, from the tarball`, () => tryLocalInstall(toolchain, tarballIn(folder), folder));
   await tell(`${label}: @quorate/raft from its tarball`, () => tryRaftLibrary(toolchain));

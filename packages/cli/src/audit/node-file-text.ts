@@ -6,7 +6,7 @@ import { createGunzip } from "node:zlib";
 
 const MAGIC_BYTES = 4;
 const GZIP = "1f8b";
-/** External programs for the other formats, by their first bytes. Node's own zstd ignores damage after a whole frame. */
+/** Programs for the other formats, by their first bytes. Node's own zstd ignores damage after a whole frame. */
 const PROGRAMS = [
   ["28b52ffd", "zstd"],
   ["fd377a58", "xz"],
