@@ -43,8 +43,9 @@ export class NodePasswords implements Passwords {
 
   hash(password: string, done: (hash: Uint8Array | Error) => void): Cancel {
     return this.#enqueue(async (bcrypt) => {
-      // etcd writes this version, which denotes the same algorithm as the later ones.
-      return bytesFromLatin1(await bcrypt.hash(password, { cost: this.#cost, version: "2a" }));
+      const hash = await bcrypt.hash(password, this.#cost);
+      // Use the version prefix that etcd writes. `$2a$` and `$2y$` denote the same algorithm.
+      return bytesFromLatin1(hash.replace(/^\$2y\$/, "$2a$"));
     }, done);
   }
 
@@ -52,7 +53,7 @@ export class NodePasswords implements Passwords {
   verify(password: string, hash: Uint8Array | undefined, done: (isRight: boolean | Error) => void): Cancel {
     return this.#enqueue(async (bcrypt) => {
       if (hash !== undefined) return bcrypt.verify(password, latin1FromBytes(hash));
-      await bcrypt.hash(password, { cost: this.#cost });
+      await bcrypt.hash(password, this.#cost);
       return false;
     }, done);
   }
