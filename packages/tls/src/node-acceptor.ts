@@ -25,6 +25,8 @@ export type AcceptorOptions = AdmissionBounds & {
 
 /** The first byte of a TLS handshake. No HTTP request starts with it. */
 const HANDSHAKE_RECORD = 22;
+/** Every layer of a port listens for the end of a connection. With more than 10 listeners, Node would report a leak. */
+const MAX_LISTENERS = 20;
 
 export class Acceptor {
   readonly #options: AcceptorOptions;
@@ -41,6 +43,7 @@ export class Acceptor {
   /** Calls `deliver` once the connection is admitted and its handshake is done. */
   receive(raw: Socket, deliver: (socket: Socket) => void): void {
     const { secure, plain, maxConnections, onRefused } = this.#options;
+    raw.setMaxListeners(MAX_LISTENERS);
     raw.on("error", () => raw.destroy());
     const objection = this.#options.objection?.(raw);
     if (objection !== undefined) {

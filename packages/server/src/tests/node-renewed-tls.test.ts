@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, it } from "node:test";
+import { afterEach, describe, it } from "node:test";
 import { connect } from "node:tls";
 import { get, LabClient, LabMember, newPlace, put, writeIn } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
@@ -14,6 +14,10 @@ type Files = Certificate & { readonly ca: string };
 
 describe("server/node-renewed-tls", () => {
   const root = tempFolder();
+  // The members run in this process. Node would print its warnings into a member's log.
+  const warnings = [];
+  process.on("warning", ({ message }) => warnings.push(message));
+  afterEach(() => assert.deepEqual(warnings.splice(0), []));
 
   /** Files behind a link to their folder, as Kubernetes mounts secrets; the flags that name them. */
   const mount = (name: string, files: Files, prefix = ""): string[] => {
