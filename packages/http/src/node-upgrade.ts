@@ -22,6 +22,8 @@ const PIPELINE_TIMEOUT_MS = 10_000;
 export function handleUpgrades(server: Server, take: (upgraded: Upgraded) => boolean): void {
   const serve = server.listeners("connection");
   const unfinished = lastResponses(server);
+  // node:http reads the body of an Upgrade request itself, so the request could not be handed back to it.
+  Object.assign(server, { shouldUpgradeCallback: (request: IncomingMessage) => !hasBody(request) });
   server.on("upgrade", (request: IncomingMessage, socket: Socket, early: Buffer) => {
     afterResponse(unfinished.get(socket), socket, () => {
       if (take({ request, socket, early })) return;
@@ -31,6 +33,10 @@ export function handleUpgrades(server: Server, take: (upgraded: Upgraded) => boo
       socket.resume();
     });
   });
+}
+
+function hasBody({ headers }: IncomingMessage): boolean {
+  return headers["transfer-encoding"] !== undefined || Number(headers["content-length"] ?? 0) > 0;
 }
 
 /** Tracks the latest response of each connection, for as long as that response is unfinished. */
