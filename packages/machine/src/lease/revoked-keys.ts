@@ -1,10 +1,9 @@
 /** Lists the keys that revoking a lease deletes. The audit log needs this list, because the request names no keys. */
+import type { KeySet } from "@quorate/mvcc";
 
 const MAX_LISTED = 256;
 
 /** `count` is the number of deleted keys, and `keys` lists the first of them as latin1 strings in byte order. */
-import type { KeySet } from "@quorate/mvcc";
-
 export type RevokedKeys = { readonly keys: readonly string[]; readonly count: number };
 
 export function revokedKeys(attached: KeySet): RevokedKeys {
