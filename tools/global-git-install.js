@@ -1,5 +1,5 @@
 /**
- * Makes `npm install --global GIT_URL` work on npm 10 and 11. JavaScript, because nothing is compiled yet.
+ * Makes `npm install --global GIT_URL` work on npm 11. JavaScript, because nothing is compiled yet.
  *
  * npm clones the repository and runs a second, inner `npm install` in the clone to get the build's dependencies. Before
  * npm 12 the inner install inherits `--global`. It then installs no dependency, and replaces the package's global

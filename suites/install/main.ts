@@ -81,8 +81,6 @@ async function buildAsDocker(): Promise<void> {
 async function tryAlias(): Promise<void> {
   execFileSync("tar", ["-xzf", tarballIn(context)], { cwd: folder });
   npm(own, ["pkg", "set", "name=@owner/database"], renamed);
-  // npm 10 runs `prepare` in spite of --ignore-scripts, and the package has no sources to build.
-  npm(own, ["pkg", "delete", "scripts"], renamed);
   await tryLocalInstall(own, `quorate@file:${packBuilt(own, renamed, folder).tarball}`, folder);
 }
 

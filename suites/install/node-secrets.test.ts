@@ -51,9 +51,7 @@ describe("suites/install/node-secrets", () => {
     for (const path of [...SECRETS, ...UNKNOWN, ...WITHOUT_EXTENSION, ...NOTES]) write(path, "secret");
     for (const path of [...SHIPPED, ".gitignore", ".dockerignore", "packages/raft/dist/index.js"])
       write(path, read(path));
-    // The scripts are removed, because npm 10 runs `prepare` in spite of --ignore-scripts.
-    for (const path of ["package.json", "packages/raft/package.json"])
-      write(path, JSON.stringify({ ...JSON.parse(read(path)), scripts: {} }));
+    for (const path of ["package.json", "packages/raft/package.json"]) write(path, read(path));
   });
 
   it("keeps a user's files out of the package", () => {

@@ -1,7 +1,7 @@
 /**
  * Runs a bundled script with V8's code cache, and decides when to save the cache. Node has a compile cache of its own,
- * but that cache omits functions that are compiled lazily. Our cache only speeds up the start. If
- * it is missing or V8 rejects it, the script is compiled as usual.
+ * but that cache omits functions that are compiled lazily. Our cache only speeds up the start. If it is missing
+ * or V8 rejects it, the script is compiled as usual.
  */
 
 import type { EventEmitter } from "node:events";
