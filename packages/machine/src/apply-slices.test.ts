@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { isDeepStrictEqual } from "node:util";
 import { bytesFromLatin1, MemoryBackend, type Prng } from "@quorate/base";
 import {
   CompareTarget,
   type InternalRaftRequestBody,
   newCompare,
   newDeleteRangeRequest,
+  newPutRequest,
   newRangeRequest,
   newTxnRequest,
   type RequestOp,
@@ -96,4 +98,33 @@ describe("machine/apply in slices", () => {
       assert.deepEqual(rowsOf(sliced.backend), rowsOf(whole.backend));
     });
   });
+
+  const deleteAll = { kind: "deleteRange", value: newDeleteRangeRequest({ key: ALL.key, rangeEnd: ALL.rangeEnd }) };
+  for (const request of [deleteAll, { kind: "leaseRevoke", value: { ID: 1n } }]) {
+    it(`reads and deletes only a few long keys in a slice of a ${request.kind}`, (t) => {
+      const { machine } = newMachine();
+      const { index } = machine.parts.store;
+      const entryOf = (body) => ({ index: machine.appliedIndex + 1, data: encode(body) });
+      const keys = Array.from({ length: KEYS }, (_, i) => `${10 + i}`.padEnd(100_000, "x"));
+      machine.apply(entryOf({ kind: "leaseGrant", value: { ID: 1n, TTL: 10 } }), OPTIONS);
+      for (const key of keys)
+        machine.apply(
+          entryOf({ kind: "put", value: newPutRequest({ key: bytesFromLatin1(key), lease: 1n }) }),
+          OPTIONS,
+        );
+
+      const entry = entryOf(request);
+      const { mock: reads } = t.mock.method(Object.getPrototypeOf(index.pages.leaf), "readKey");
+      let applied: Applied | undefined;
+      while (applied === undefined) {
+        const before = index.changes;
+        reads.resetCalls();
+        applied = machine.applyWithin(entry, OPTIONS, { left: 50_000 });
+        assert.ok(index.changes - before <= 5, `${index.changes - before} keys were deleted in one slice`);
+        assert.ok(reads.callCount() < KEYS / 2, `${reads.callCount()} keys were read in one slice`);
+      }
+      assert.equal(machine.parts.store.range(ALL).count, 0);
+      assert.ok(isDeepStrictEqual(applied.outcome.firstKeys ?? applied.outcome.revoked.keys, keys));
+    });
+  }
 });

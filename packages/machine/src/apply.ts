@@ -31,7 +31,6 @@ import { PlainApplier } from "./kv/plain-apply.ts";
 import { type ApplyContext, applyingTxn } from "./kv/txn.ts";
 import type { Work } from "./kv/work.ts";
 import type { Lessor } from "./lease/lessor.ts";
-import { revokedKeys } from "./lease/revoked-keys.ts";
 import type { Cluster, ConfChangeOutcome } from "./membership/cluster.ts";
 import { isOlder } from "./membership/version.ts";
 import { clusterBehavior } from "./membership/version-table.ts";
@@ -350,11 +349,9 @@ export class Machine {
   /** Deletes the keys of a lease in one revision, then the lease. */
   *#revoke(context: ApplyContext, { ID }: LeaseRevokeRequest): Work<Effect> {
     const { store, lessor } = this.#parts;
-    const keys = lessor.attachedTo(ID);
-    const listed = context.wanted && keys.size > 0 ? { revoked: revokedKeys(keys) } : undefined;
-    yield* deletingKeys(context, keys);
+    const revoked = yield* deletingKeys(context, lessor.attachedTo(ID));
     lessor.remove(ID);
-    return { kind: "done", revision: store.currentRev, ...listed };
+    return { kind: "done", revision: store.currentRev, ...(revoked && { revoked }) };
   }
 
   #checkpoint({ checkpoints }: LeaseCheckpointRequest): void {

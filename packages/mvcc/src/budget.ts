@@ -26,6 +26,17 @@ export const WRITE_UNITS = 50;
 const ROW_UNITS = 20;
 const BUILT_ROW_UNITS = 1;
 const UNIT_BYTES_LOG2 = 7;
+/** A key costs `LONG_KEY_UNITS` more for every 256 bytes. */
+const LONG_KEY_BYTES_LOG2 = 8;
+const LONG_KEY_UNITS = 32;
+
+/**
+ * The extra cost of changing a long key, which the index converts and compares byte by byte. The fixed costs cover a
+ * key of less than 256 bytes.
+ */
+export function longKeyUnits(key: string): number {
+  return (key.length >>> LONG_KEY_BYTES_LOG2) * LONG_KEY_UNITS;
+}
 
 /** The cost of reading a row from the backend, or of adding one to a response. */
 export function rowUnits(row: Uint8Array): number {

@@ -2,7 +2,7 @@
  * Deletes a range inside a write transaction, in batches: it looks up some keys, deletes them, and continues in byte
  * order. There are no other writes meanwhile, and readers see nothing before the transaction ends.
  */
-import { type Budget, LOOK_UNITS, WRITE_UNITS } from "./budget.ts";
+import { type Budget, LOOK_UNITS, longKeyUnits, WRITE_UNITS } from "./budget.ts";
 import type { TreeIndex } from "./indexes/tree-index.ts";
 import type { KeyRange } from "./key-range.ts";
 
@@ -64,7 +64,8 @@ export class Deletion {
         next = key;
         return false;
       }
-      budget.left -= LOOK_UNITS;
+      // A batch is deleted without a pause, so long keys must already shorten it here.
+      budget.left -= LOOK_UNITS + longKeyUnits(key);
       found.push(key);
       return true;
     });

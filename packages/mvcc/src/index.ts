@@ -1,7 +1,7 @@
 /** The public API of mvcc: the multi-version key-value store and its watches, on top of the Backend interface. */
 
 export { prefixEnd } from "@quorate/base";
-export { type Budget, endless, entryUnits, LOOK_UNITS, rowUnits, WRITE_UNITS } from "./budget.ts";
+export { type Budget, endless, entryUnits, LOOK_UNITS, longKeyUnits, rowUnits, WRITE_UNITS } from "./budget.ts";
 export type { Change } from "./change.ts";
 export { type CheckpointSource, readCheckpoint, writeCheckpoint } from "./checkpoint/checkpoint.ts";
 export { CheckpointPolicy } from "./checkpoint/checkpoint-policy.ts";

@@ -1,8 +1,9 @@
 /** Single KV requests over the store. Each write is its own transaction, validated before its first change. */
 import { latin1FromBytes } from "@quorate/base";
-import { type KeySet, WRITE_UNITS } from "@quorate/mvcc";
+import { type KeySet, longKeyUnits, WRITE_UNITS } from "@quorate/mvcc";
 import type { DeleteRangeRequest, PutRequest } from "@quorate/proto";
 import { MachineError } from "../errors.ts";
+import { MAX_REVOKED_LISTED, type RevokedKeys } from "../lease/revoked-keys.ts";
 import type { DeleteRangeOutcome, PutOutcome } from "./outcome.ts";
 import { type ApplyContext, executePut, executingDeleteRange } from "./txn.ts";
 import type { Work } from "./work.ts";
@@ -32,16 +33,20 @@ export function* applyingDeleteRange(context: ApplyContext, request: DeleteRange
 }
 
 /**
- * Deletes a lease's keys in one revision.
+ * Deletes a lease's keys in one revision. Returns their list, or undefined if there are none or no caller waits.
  * @param keys Must be in byte order, so that each deletion gets the same sub revision on every member.
  */
-export function* deletingKeys({ store, budget }: ApplyContext, keys: KeySet): Work<void> {
-  if (keys.size === 0) return;
+export function* deletingKeys({ store, budget, wanted }: ApplyContext, keys: KeySet): Work<RevokedKeys | undefined> {
+  const count = keys.size;
+  if (count === 0) return undefined;
+  const listed: string[] = [];
   const txn = store.write();
   for (const key of keys) {
+    if (wanted && listed.length < MAX_REVOKED_LISTED) listed.push(key);
     txn.deleteRange({ from: key, to: `${key}\0`, single: true });
-    budget.left -= WRITE_UNITS;
+    budget.left -= WRITE_UNITS + longKeyUnits(key);
     if (budget.left <= 0) yield;
   }
   txn.end();
+  return wanted ? { keys: listed, count } : undefined;
 }

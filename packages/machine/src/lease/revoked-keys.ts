@@ -1,7 +1,7 @@
 /** Lists the keys that revoking a lease deletes. The audit log needs this list, because the request names no keys. */
 import type { KeySet } from "@quorate/mvcc";
 
-const MAX_LISTED = 256;
+export const MAX_REVOKED_LISTED = 256;
 
 /** `count` is the number of deleted keys, and `keys` lists the first of them as latin1 strings in byte order. */
 export type RevokedKeys = { readonly keys: readonly string[]; readonly count: number };
@@ -9,7 +9,7 @@ export type RevokedKeys = { readonly keys: readonly string[]; readonly count: nu
 export function revokedKeys(attached: KeySet): RevokedKeys {
   const keys: string[] = [];
   for (const key of attached) {
-    if (keys.push(key) === MAX_LISTED) break;
+    if (keys.push(key) === MAX_REVOKED_LISTED) break;
   }
   return { keys, count: attached.size };
 }

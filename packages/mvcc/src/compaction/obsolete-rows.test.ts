@@ -41,4 +41,18 @@ describe("mvcc/obsolete-rows", () => {
       });
     });
   }
+
+  it("drops only a few long keys in a slice", () => {
+    const index = new TreeIndex();
+    const keys = Array.from({ length: 40 }, (_, i) => `${i}`.padEnd(100_000, "x"));
+    for (const [sub, key] of keys.entries()) index.put(key, 2, sub);
+    for (const [sub, key] of keys.entries()) index.tombstone(key, 3, sub);
+    const obsolete = new ObsoleteRows(index, 4);
+    for (let isDone = false; !isDone;) {
+      const before = index.pages.size;
+      isDone = obsolete.drop({ left: 1_000 });
+      assert.ok(before - index.pages.size <= 10, `${before - index.pages.size} keys were dropped in one slice`);
+    }
+    assert.equal(index.pages.size, 0);
+  });
 });

@@ -16,6 +16,8 @@ import { keyAt, type PageTree } from "../pages/page-tree.ts";
 import { RevisionHeap } from "./revision-heap.ts";
 
 const COST = { leaf: 1 / 128, key: 1 / 256, history: 1 / 16, revision: 1 / 64 } as const;
+/** Finding a leaf by a long key costs a row for every so many bytes of that key. */
+const KEY_BYTES_PER_ROW = 256;
 /**
  * Limit on the length of the list of obsolete rows. A full list takes 16 MiB. A larger compaction lists and removes its
  * rows in several rounds.
@@ -109,7 +111,9 @@ export class ObsoleteRows {
       if (budget.left <= 0) return keyAt(leaf, 0);
     }
     if (slot === 0) leaf.isMarked = false;
-    return this.#pages.prune(keyAt(leaf, slot), leaf.count - slot, (page, at) => this.#dropOfKey(page, at, budget));
+    const first = keyAt(leaf, slot);
+    budget.left -= Math.floor(Math.max(from.length, first.length) / KEY_BYTES_PER_ROW);
+    return this.#pages.prune(first, leaf.count - slot, (page, at) => this.#dropOfKey(page, at, budget));
   }
 
   /** Drops the obsolete revisions of one key. Returns false if all are obsolete, so that the caller removes the key. */

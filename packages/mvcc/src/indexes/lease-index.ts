@@ -13,9 +13,11 @@ import type { LeaseAttachments } from "./lease-attachments.ts";
 
 const ID_BYTES = 8;
 /**
- * An iterator copies keys out of the tree in batches of this size, so that the tree may change during the iteration.
+ * An iterator copies keys out of the tree in batches, so that the tree may change during the iteration. A batch ends
+ * when it has reached one of these sizes.
  */
 const BATCH_KEYS = 64;
+const BATCH_BYTES = 1024 * 1024;
 const SLAB_BYTES = 8 * 1024;
 const KEY = new KeyBuffer();
 const PAIR = new KeyBuffer();
@@ -151,8 +153,10 @@ class AttachedKeys implements SortedKeys {
   *[Symbol.iterator](): Iterator<string> {
     for (let from: string | undefined = this.#from; from !== undefined;) {
       const batch: string[] = [];
+      let bytes = 0;
       from = this.#pairs.walk(from, this.#to, (leaf, slot) => {
-        if (batch.length === BATCH_KEYS) return false;
+        if (batch.length === BATCH_KEYS || bytes >= BATCH_BYTES) return false;
+        bytes += leaf.keyLength(slot);
         batch.push(keyAt(leaf, slot).slice(ID_BYTES));
         return true;
       });

@@ -225,8 +225,8 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     also: [
       {
         module: "machine/dist/kv/kv.js",
-        find: "single: true }); budget.left -= WRITE_UNITS; if (budget.left <= 0) yield; } txn.end();",
-        replace: "single: true }); txn.end(); budget.left -= WRITE_UNITS; if (budget.left <= 0) yield; }",
+        find: "if (budget.left <= 0) yield; } txn.end();",
+        replace: "txn.end(); if (budget.left <= 0) yield; }",
       },
     ],
     hint: LEASES,
