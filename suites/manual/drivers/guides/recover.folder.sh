@@ -6,7 +6,8 @@ substitute 'data/$MACHINE-backup' "$BACKUP"
 substitute "sudo systemctl stop quorate-backup" "stop backup"
 substitute "sudo systemctl start quorate-backup" start_backup
 substitute "sudo tar" tar
-substitute "< quorate-backup.tar && rm quorate-backup.tar" '< $MACHINE.tar && rm $MACHINE.tar'
+substitute "< quorate-backup.tar" '< $MACHINE.tar'
+substitute "sync && rm quorate-backup.tar" 'sync && rm $MACHINE.tar'
 scp() { local host=${2%:}; test "$(stat -c %a "$1")" = 600; cp "$1" "m${host##*.}.tar"; }
 start_backup() {
   quorate backup run --to "$BACKUP" --wait-if-refused >> backup.log 2>&1 &
