@@ -6,6 +6,7 @@ export const MAX_REVOKED_LISTED = 256;
 /** `count` is the number of deleted keys, and `keys` lists the first of them as latin1 strings in byte order. */
 export type RevokedKeys = { readonly keys: readonly string[]; readonly count: number };
 
+/** Lists the keys in advance, for a lease that is expiring. The revocation itself lists them as it deletes them. */
 export function revokedKeys(attached: KeySet): RevokedKeys {
   const keys: string[] = [];
   for (const key of attached) {
