@@ -117,7 +117,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: backup
-          image: quorate:0.7.0
+          image: quorate:0.8.0
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -212,7 +212,7 @@ spec:
           labelSelector: { matchLabels: { app.kubernetes.io/name: quorate } }
       containers:
         - name: quorate
-          image: quorate:0.7.0
+          image: quorate:0.8.0
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

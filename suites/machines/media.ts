@@ -30,7 +30,7 @@ export async function makeMedia(part: Part): Promise<string> {
 }
 
 async function addArchives(media: string): Promise<void> {
-  for (const checkout of [ROOT, installed("quorate-1466ccf", "releases")]) await packArchive(checkout, media);
+  for (const checkout of [ROOT, installed("quorate-bb4a519", "releases")]) await packArchive(checkout, media);
 }
 
 /** Docker builds the images itself, from the second stage on. */

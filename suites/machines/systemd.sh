@@ -35,12 +35,12 @@ deploy_cluster() {
 
 # --- The cases.
 
-upgrade_from_0_6_0() {
+upgrade_from_0_7_0() {
   local n
   page guides/deploy
-  substitute "v$VERSION" v0.6.0
+  substitute "v$VERSION" v0.7.0
   deploy_cluster
-  substitute v0.6.0 "v$VERSION"
+  substitute v0.7.0 "v$VERSION"
   each "1 2 3 9" block_on "Install Quorate"
   page guides/upgrade
   await is_healthy
@@ -56,7 +56,7 @@ upgrade_from_0_6_0() {
   as_root 9 <<< "ln -sfn quorate-v$VERSION-linux-amd64 /opt/quorate; systemctl restart quorate-backup"
   block_on 9 "Upgrade each member" 3
   check_writes
-  not shows '0\.6\.0'
+  not shows '0\.7\.0'
   await is_backed_up "$(revision)"
   cut_power 1 2 3 9
   rm ./*.qcow2
@@ -241,6 +241,6 @@ replacement_on_a_new_machine() {
   test "$(quorate get kept --consistency s --endpoints https://10.0.0.4:2379)" = "$(quorate get kept)"
 }
 
-run_cases upgrade_from_0_6_0 deploy power_cut_of_all_machines reboot_of_the_leader audit_log_under_logrotate lost_quorum \
+run_cases upgrade_from_0_7_0 deploy power_cut_of_all_machines reboot_of_the_leader audit_log_under_logrotate lost_quorum \
   all_members_lost replacement_on_the_same_machine own_volume_that_is_missing_at_a_boot address_that_comes_late \
   clock_that_is_a_day_wrong replacement_on_a_new_machine memory_max

@@ -19,6 +19,7 @@ class Large extends Sentence {
 describe("replicate/node-releases", () => {
   const root = tempFolder();
   for (const [version, commit] of [
+    ["0.7.0", "bb4a519"],
     ["0.6.0", "1466ccf"],
     ["0.5.0", "60cdd75"],
     ["0.4.0", "3f41d84"],

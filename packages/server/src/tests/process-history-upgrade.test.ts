@@ -5,6 +5,7 @@ import { release } from "../testing/node-release.ts";
 import { testUpgradeFrom } from "../testing/node-rolling-upgrade.ts";
 
 const PROGRAMS = [
+  { ...release("1466ccf"), name: "0.6.0", hasId: true },
   { ...release("60cdd75"), name: "0.5.0", hasId: true },
   { ...release("3f41d84"), name: "0.4.0", hasId: true },
   { ...release("c39030b"), name: "0.3.0", hasId: true },

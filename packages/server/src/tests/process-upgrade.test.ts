@@ -3,4 +3,4 @@ import { describe } from "node:test";
 import { release } from "../testing/node-release.ts";
 import { testUpgradeFrom } from "../testing/node-rolling-upgrade.ts";
 
-describe("server/process-upgrade", () => testUpgradeFrom({ ...release("1466ccf"), name: "0.6.0", hasId: true }));
+describe("server/process-upgrade", () => testUpgradeFrom({ ...release("bb4a519"), name: "0.7.0", hasId: true }));
