@@ -41,6 +41,7 @@ const SERVICE_ERROR_TEXTS = {
   ReplicaNotPromoted: "quorate: a read replica cannot be promoted: remove it, and join again without --replica",
   HistoryPending: "quorate: the member does not know its history ID yet",
   CatchingUp: "quorate: the member is catching up with the cluster",
+  AccessWithdrawn: "quorate: access to the watched keys was withdrawn: log in and watch again",
   ClientHoldsTooMuch:
     "quorate: this client holds too much memory here: close the watches, streams and connections that it does not need",
 } as const;
@@ -137,6 +138,8 @@ const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   ReplicaNotPromoted: FailedPrecondition,
   HistoryPending: Unavailable,
   CatchingUp: Unavailable,
+  // With this code, etcd's client logs in again and resumes its watches. It would close a cancelled watch silently.
+  AccessWithdrawn: Unavailable,
   ClientHoldsTooMuch: Unavailable,
 };
 

@@ -5,18 +5,23 @@
  *     read the oldest key --found--> send it, watch it --deleted--> read again
  *                         --none--> watch the prefix --a put--> send it, watch that key
  */
-import { prefixEnd, type WatchReply, type WatchStream } from "@quorate/mvcc";
-import { decodeKeyValue, type LeaderRequest, type LeaderResponse } from "@quorate/proto";
+import { type KeyRange, keyRange, prefixEnd, type WatchReply, type WatchStream } from "@quorate/mvcc";
+import { decodeKeyValue, type KeyValue, type LeaderRequest, type LeaderResponse } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
 import { newHeader } from "../call/header.ts";
 import { failCall } from "../call/statuses.ts";
 import { failInner } from "../lock/inner-failure.ts";
 import type { LockQueue } from "../lock/lock-queue.ts";
 import { openWatches } from "../lock/open-watches.ts";
+import type { KeyReader } from "../watch/access-sweep.ts";
 import type { PumpedStream } from "../watch/pump.ts";
+import { ReadAccess } from "../watch/read-access.ts";
 
-export class Observer implements PumpedStream {
+export class Observer implements PumpedStream, KeyReader {
+  /** It is undefined until the first read, which checks the caller like any other read. */
+  access: ReadAccess | undefined = undefined;
   readonly #prefix: Uint8Array;
+  readonly #range: KeyRange;
   readonly #call: Call<LeaderRequest, LeaderResponse>;
   readonly #deps: Pick<LockQueue, "server" | "pump" | "reads">;
   #stream: WatchStream | undefined = undefined;
@@ -32,6 +37,7 @@ export class Observer implements PumpedStream {
     deps: Pick<LockQueue, "server" | "pump" | "reads">,
   ) {
     this.#prefix = prefix;
+    this.#range = keyRange(prefix, prefixEnd(prefix));
     this.#call = call;
     this.#deps = deps;
     call.onCancel = () => this.#unwatch();
@@ -47,6 +53,7 @@ export class Observer implements PumpedStream {
     // Read `#stream` again in each iteration, because `#take` replaces it when the election's leader changes.
     for (let stream = this.#stream; stream !== undefined; stream = this.#stream) {
       if (stream.queued === 0 || this.#isBlocked || !pump.maySend(this)) break;
+      if (!this.#mayRead) return pump.accessSweep.request();
       this.#take(stream.take()!);
     }
     const stream = this.#stream;
@@ -61,21 +68,43 @@ export class Observer implements PumpedStream {
     this.#unwatch();
   }
 
+  ranges(): Iterable<KeyRange> {
+    return [this.#range];
+  }
+
+  withdraw(): void {
+    failCall(this.#call, "AccessWithdrawn");
+    this.#unwatch();
+  }
+
+  get #mayRead(): boolean {
+    return this.access?.permits(this.#range) !== false;
+  }
+
   #look(): void {
     const { server, pump, reads } = this.#deps;
     if (pump.isStopped) return this.stop();
     this.#unwatch();
     server.confirmRead((failure) => {
       if (this.#call.isFinished) return;
-      if (failure === undefined) return reads.oldest(this.#prefix, this.#call, (found) => this.#begin(found));
-      failInner(this.#call, failure === "Stopped" ? failure : "ObserveClosed");
+      if (failure !== undefined) return failInner(this.#call, failure === "Stopped" ? failure : "ObserveClosed");
+      reads.oldest(this.#prefix, this.#call, (found) => this.#begin(found), this.access !== undefined);
     });
   }
 
   #begin({ rows, revision }: { readonly rows: readonly Uint8Array[]; readonly revision: number }): void {
     const row = rows[0];
-    if (row === undefined) this.#watch(this.#prefix, prefixEnd(this.#prefix), revision + 1);
-    else this.#follow(row, revision);
+    this.access ??= new ReadAccess(this.#deps.server, this.#call.client);
+    const mayRead = this.#mayRead;
+    if (this.access.hasNewPassword) failInner(this.#call, "AuthOldRevision");
+    else if (row === undefined) this.#watch(this.#prefix, prefixEnd(this.#prefix), revision + 1);
+    else if (mayRead) this.#follow(row, revision);
+    else this.#holdBack(decodeKeyValue(row));
+  }
+
+  /** Turns the leader's value into an event, which waits like any other until the caller may read it. */
+  #holdBack({ key, modRevision }: KeyValue): void {
+    this.#watch(key, undefined, modRevision);
   }
 
   /** Sends the leader, and watches its key from the next revision on. */
@@ -109,6 +138,7 @@ export class Observer implements PumpedStream {
     if (this.#deps.pump.isStopped) return this.stop();
     this.#unwatch();
     this.#deps.pump.add(this);
+    this.#deps.pump.accessSweep.add(this);
     this.#isVacant = end !== undefined;
     const watch = { key, rangeEnd: end, startRevision, noPut: false, noDelete: this.#isVacant };
     this.#stream = openWatches([watch], this, this.#deps);
@@ -117,6 +147,7 @@ export class Observer implements PumpedStream {
   /** Closes the watch and unregisters from the `WatchPump`, so that nothing leaks if the next read fails. */
   #unwatch(): void {
     this.#deps.pump.delete(this);
+    this.#deps.pump.accessSweep.delete(this);
     this.#stream?.close();
     this.#stream = undefined;
   }

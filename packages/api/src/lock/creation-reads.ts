@@ -25,9 +25,13 @@ export class CreationReads {
     this.#reads = new KvReads(server, server.limits.readPace);
   }
 
-  /** Reads the oldest key and its value, if the caller has permission. `found` is not called if the call ends first. */
-  oldest<Req, Res>(prefix: Uint8Array, call: Call<Req, Res>, found: Found): void {
+  /**
+   * Reads the oldest key and its value, if the caller has permission. `found` is not called if the call ends first.
+   * @param isCheckedLater `found` checks the permission itself.
+   */
+  oldest<Req, Res>(prefix: Uint8Array, call: Call<Req, Res>, found: Found, isCheckedLater = false): void {
     const request = oldestUnder(prefix);
+    if (isCheckedLater) return this.#read(request, call, found);
     this.#read(request, call, found, () => {
       const { auth, lessor: leases } = this.#server.machine.parts;
       checkMayRange({ auth, leases }, call.client.caller, request);

@@ -11,6 +11,7 @@ import type { WatchStream } from "@quorate/mvcc";
 import type { Account } from "../account/account.ts";
 import { stopOnDamage } from "../call/checks.ts";
 import type { EtcdServer } from "../etcd-server.ts";
+import { AccessSweep } from "./access-sweep.ts";
 
 /**
  * How often the pump retries lagging watchers if nothing calls `wake`. etcd retries unsynced watchers every 100 ms, and
@@ -46,6 +47,7 @@ export type Backlog = {
 export class WatchPump {
   /** Events that were handed to calls, for metrics. */
   eventsSent = 0;
+  readonly accessSweep: AccessSweep;
   readonly #server: EtcdServer;
   readonly #open = new Set<PumpedStream>();
   /** `#ready` has the streams with responses to send. `#spare` is an empty set that replaces it during iteration. */
@@ -59,6 +61,7 @@ export class WatchPump {
 
   constructor(server: EtcdServer) {
     this.#server = server;
+    this.accessSweep = new AccessSweep(server);
   }
 
   get isStopped(): boolean {
@@ -77,6 +80,7 @@ export class WatchPump {
 
   /** Sends the events of the entries just applied. */
   flush(): void {
+    this.accessSweep.update();
     try {
       this.#sendAll();
     } catch (error) {
@@ -90,6 +94,7 @@ export class WatchPump {
     this.#isStopped = true;
     this.#cancelTurn?.();
     this.#cancelTimer?.();
+    this.accessSweep.stop();
     for (const stream of [...this.#open]) stream.stop();
     this.#ready.clear();
   }

@@ -1,9 +1,16 @@
 /**
  * etcd's Watch service, which connects a call to its WatchStream. Requests become watches. Responses are sent while the
- * client reads, and otherwise wait in the stream's bounded queue. A slow client does not affect the others.
+ * client reads, and otherwise wait in the stream's bounded queue. A slow client does not affect the others. Events
+ * also wait there if the client may no longer read them, until access-sweep.ts ends the stream.
  */
 import type { Cancel } from "@quorate/base";
-import { DEFAULT_WATCH_STREAM_OPTIONS, type WatchCreate, type WatchReply, type WatchStream } from "@quorate/mvcc";
+import {
+  DEFAULT_WATCH_STREAM_OPTIONS,
+  type KeyRange,
+  type WatchCreate,
+  type WatchReply,
+  type WatchStream,
+} from "@quorate/mvcc";
 import {
   FilterType,
   type HistoryQuery,
@@ -21,8 +28,10 @@ import type { StreamCall } from "../gates/gated-stream.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
 import { HeldWatches } from "../holdings/held-watches.ts";
 import { METHODS } from "../methods.ts";
+import type { KeyReader } from "./access-sweep.ts";
 import { encodeHeartbeat, HEARTBEAT_MS, WatchEncoder } from "./encoding.ts";
 import type { Backlog, PumpedStream, WatchPump } from "./pump.ts";
+import { ReadAccess } from "./read-access.ts";
 
 /** How far a response may exceed the request limit before it is fragmented (etcd's gRPC overhead). */
 const OVERHEAD_BYTES = 512 * 1024;
@@ -66,7 +75,8 @@ export class WatchService {
 }
 
 /** A call with its watches. */
-class ServedStream implements PumpedStream {
+class ServedStream implements PumpedStream, KeyReader {
+  access: ReadAccess | undefined = undefined;
   readonly #call: WatchCall;
   readonly #stream: WatchStream;
   readonly #held: HeldWatches;
@@ -86,6 +96,8 @@ class ServedStream implements PumpedStream {
   #isPaused = false;
   /** True while sending from inside a store transaction. Watches must not be closed then, so closing is deferred. */
   #isInStoreTxn = false;
+  /** True once the watches were interrupted. The call ends when their last responses are sent. */
+  #isWithdrawn = false;
   #isGone = false;
 
   constructor(
@@ -127,6 +139,7 @@ class ServedStream implements PumpedStream {
     if (this.#isGone) return this.#close();
     this.#send();
     const stream = this.#stream;
+    if (this.#isWithdrawn) return stream.queued === 0 ? this.#end("AccessWithdrawn") : undefined;
     if (stream.starved && stream.isLow) {
       stream.starved = false;
       this.#pump.wake();
@@ -140,6 +153,19 @@ class ServedStream implements PumpedStream {
     this.#end("Stopped");
   }
 
+  ranges(): Iterable<KeyRange> {
+    return this.#stream.ranges();
+  }
+
+  withdraw(): void {
+    this.#isWithdrawn = true;
+    this.access = undefined;
+    this.#pump.accessSweep.delete(this);
+    this.#call.pause();
+    this.#stream.interrupt(this.#server.watchable.store.compactRev);
+    this.drain();
+  }
+
   backlog(): Backlog | undefined {
     if (this.#stream.queued === 0 && !this.#server.watchable.isBehind) return undefined;
     return { stream: this.#stream, account: this.#call.account, isBlocked: this.#isBlocked };
@@ -150,7 +176,7 @@ class ServedStream implements PumpedStream {
     const stream = this.#stream;
     const pump = this.#pump;
     this.#server.observer?.watchSendStarted();
-    while (stream.queued > 0 && !this.#isBlocked && !call.isFinished && pump.maySend(this)) {
+    while (stream.queued > 0 && !this.#isBlocked && !call.isFinished && pump.maySend(this) && this.#mayReadNext()) {
       const reply = stream.take()!;
       const { batch } = reply;
       if (batch === undefined) {
@@ -161,12 +187,18 @@ class ServedStream implements PumpedStream {
       } else {
         const body = batch.encoded();
         pump.sent(body.length, batch.events.length);
-        const watched = stream.rangeOf(reply.watchId);
-        this.#isBlocked = !call.writeParts(this.#encoder.bytes, this.#encoder.head(reply), body, watched);
+        this.#isBlocked = !call.writeParts(this.#encoder.bytes, this.#encoder.head(reply), body, reply.watcher?.range);
       }
     }
     this.#server.observer?.watchSendEnded();
     this.#held.update(this.#isBlocked);
+  }
+
+  #mayReadNext(): boolean {
+    const range = this.#stream.nextRange;
+    if (range === undefined || this.access?.permits(range) !== false) return true;
+    this.#pump.accessSweep.request();
+    return false;
   }
 
   #reportCancel({ compactRevision, neededRevision, cancelReason }: WatchReply): void {
@@ -185,6 +217,7 @@ class ServedStream implements PumpedStream {
   }
 
   #onRequest({ requestUnion }: WatchRequest): void {
+    if (this.#isWithdrawn) return;
     switch (requestUnion?.kind) {
       case "createRequest":
         this.#historyQuery = requestUnion.value.history ?? this.#historyQuery;
@@ -217,6 +250,8 @@ class ServedStream implements PumpedStream {
   }
 
   #create(watch: WatchCreate): void {
+    this.access ??= new ReadAccess(this.#server, this.#call.client);
+    this.#pump.accessSweep.add(this);
     this.#stream.create(watch);
     if (watch.startRevision > 0) this.#pump.wake();
     if (!watch.progressNotify) return;
@@ -240,7 +275,7 @@ class ServedStream implements PumpedStream {
     this.drain();
   }
 
-  #end(code: "Stopped" | "ClientHoldsTooMuch"): void {
+  #end(code: "Stopped" | "ClientHoldsTooMuch" | "AccessWithdrawn"): void {
     failCall(this.#call, code);
     this.#close();
   }
@@ -257,6 +292,7 @@ class ServedStream implements PumpedStream {
     this.#stopTicking?.();
     this.#stopHeartbeats?.();
     this.#pump.delete(this);
+    this.#pump.accessSweep.delete(this);
     this.#stream.onReady = undefined;
     this.#stream.onFull = undefined;
     this.#stream.close();

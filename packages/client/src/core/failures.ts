@@ -55,6 +55,8 @@ const BY_MESSAGE: readonly (readonly [start: string, failure: Failure])[] = [
   ["quorate: the member does not know its history ID yet", NOT_SERVED],
   ["quorate: the member is catching up", NOT_SERVED],
   ["quorate: this client holds too much memory", NO_ROOM],
+  // The member is healthy. It refuses the resumed watch with the exact cause.
+  ["quorate: access to the watched keys was withdrawn", refused("Unavailable", "later")],
   ["quorate: the audit log cannot be written", NOT_SERVED],
   ["raft proposal dropped", NOT_SERVED],
   ["etcdserver: unhealthy cluster", refused("Unavailable", "later")],

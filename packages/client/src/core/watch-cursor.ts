@@ -43,11 +43,11 @@ export class WatchCursor {
   }
 
   /**
-   * etcd before 3.5.13 may send a progress response ahead of the events that it covers. So a progress response is
-   * trusted only once a second one has followed, with no events in between.
+   * etcd before 3.5.13 may send a progress response ahead of the events that it covers. So unless it comes from
+   * Quorate, a progress response is trusted only once a second one has followed, with no events in between.
    */
   receiveProgress(stream: WatchStream, revision: number): Advance | undefined {
-    const confirmed = stream.progressRevision;
+    const confirmed = stream.isQuorate ? revision : stream.progressRevision;
     stream.progressRevision = revision;
     stream.reachedRevision = Math.max(stream.reachedRevision, confirmed);
     if (confirmed < this.#nextRevision) return undefined;

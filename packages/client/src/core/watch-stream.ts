@@ -20,6 +20,8 @@ export class WatchStream {
   reachedRevision: number;
   /** The revision of the latest progress response, if no event has followed it. */
   progressRevision = 0;
+  /** Whether the member is known to be Quorate, because it has reported a history ID. */
+  isQuorate = false;
   readonly fragments: WatchResponse[] = [];
   /** The interval of the heartbeats that the member has promised, or 0. */
   heartbeatMs = 0;

@@ -336,10 +336,11 @@ export class ResumingWatch implements WatchControl {
     return verdict === "behind" ? BEHIND : this.#fail(verdict);
   }
 
-  #created(stream: WatchStream, { header, heartbeatMs }: WatchResponse): void {
+  #created(stream: WatchStream, { header, heartbeatMs, historyId }: WatchResponse): void {
     const revision = header?.revision ?? 0;
     stream.createdRevision = revision;
     stream.heartbeatMs = heartbeatMs;
+    stream.isQuorate = historyId !== 0n;
     this.#cursor.created(revision);
     this.#cancelCreateLimit();
     this.#createLimitMs = FIRST_CREATE_LIMIT_MS;

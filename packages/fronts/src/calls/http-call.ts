@@ -16,7 +16,6 @@ import {
 import { type Cancel, MAX_TIMER_MS, type Timers } from "@quorate/base";
 import { type MethodObserver, type RunningWork, StatusCode } from "@quorate/grpc";
 import type { ResponseStream } from "@quorate/http";
-import type { AuthStore } from "@quorate/machine";
 import { isAdmitted, type Reservation, type ResponseBudget } from "./response-budget.ts";
 
 /** Once this many bytes are queued for a client, encoding pauses and the service must wait for the client to read. */
@@ -229,9 +228,7 @@ export type HttpMethods = {
   /** Looks a method up by its gRPC path. */
   find(path: string): ServedMethod | undefined;
   observerOf?(path: string): MethodObserver | undefined;
-  readonly identities: Pick<Identities, "areAsked" | "confirm" | "identify">;
-  /** The current users and roles. */
-  readonly authStore: AuthStore;
+  readonly identities: Pick<Identities, "areAsked" | "confirm">;
   readonly leaderGate: Pick<MethodRegistry["leaderGate"], "observeQuorum">;
   /** Whether keys are attached to a lease, on this member. */
   hasKeys(lease: bigint): boolean;

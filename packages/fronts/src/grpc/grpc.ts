@@ -27,7 +27,6 @@ import type {
 } from "@quorate/grpc";
 import { NO_METADATA } from "@quorate/grpc";
 import type { GrpcPeer } from "@quorate/http";
-import type { AuthStore } from "@quorate/machine";
 import { GrpcClients } from "./grpc-clients.ts";
 
 type RouterUsers = AccountUsers & { readonly onCallFailed?: OnCallFailed | undefined };
@@ -55,10 +54,6 @@ export class ServiceRouter extends MethodRegistry {
     this.#observer = observer;
     this.#tracing = tracing;
     this.#onCallFailed = users?.onCallFailed;
-  }
-
-  get authStore(): AuthStore {
-    return this.#server.machine.parts.auth;
   }
 
   hasKeys(lease: bigint): boolean {
@@ -122,7 +117,7 @@ export type ServicesDeps = ServicesOfApiDeps &
 /** All services of a member, served by gRPC. */
 export class Services extends ServicesOfApi {
   /** Gives the JSON gateway and the REST API access to the same methods. */
-  readonly served: Pick<ServiceRouter, "find" | "observerOf" | "identities" | "authStore" | "leaderGate" | "hasKeys">;
+  readonly served: Pick<ServiceRouter, "find" | "observerOf" | "identities" | "leaderGate" | "hasKeys">;
 
   constructor(router: Router, server: EtcdServer, deps: ServicesDeps) {
     const registry = new ServiceRouter(router, server, deps.observer, deps.tracing, deps);

@@ -469,12 +469,7 @@ describe("fronts/node-rest", () => {
   });
 
   it("ends a watch when its user's access is withdrawn, and only then", async (t) => {
-    const ticks = new Set();
-    const every = (_ms, tick) => {
-      ticks.add(tick);
-      return () => ticks.delete(tick);
-    };
-    const { lab, put } = await open(t, { timers: { ...nodeTimers, every } });
+    const { lab, put } = await open(t);
     const basic = (name) => ({ Authorization: `Basic ${Buffer.from(`${name}:p`).toString("base64")}` });
     const key = btoa("a");
     const withdrawals = {
@@ -493,7 +488,7 @@ describe("fronts/node-rest", () => {
     const anonymous = listen(t, lab, "/kv/a?watch");
     await until(() => anonymous.lastEventId !== "", "the anonymous watch");
     await lab.ok("/v3/auth/enable", {});
-    for (const tick of ticks) tick();
+    lab.services.afterStep();
     await until(() => anonymous.isOver, "the end of an idle watch");
 
     const sources = names.map((name) => listen(t, lab, "/kv/a?watch", basic(name)));

@@ -8,7 +8,6 @@ import { originOf } from "../calls/origin.ts";
 import type { ResponseBudget } from "../calls/response-budget.ts";
 import { jsonClientOf } from "../json/json-client.ts";
 import { BufferedBody } from "./buffered-body.ts";
-import type { WatchGrants } from "./rest-access.ts";
 import { callOf } from "./rest-calls.ts";
 import { ExpiringPut } from "./rest-expiring-put.ts";
 import type { RestOperation } from "./rest-operation.ts";
@@ -37,17 +36,15 @@ export type ParsedRequest = {
 export class RestExchange implements StreamListener {
   readonly #parsed: ParsedRequest;
   readonly #deps: RestDeps;
-  readonly #grants: WatchGrants;
   readonly #body: BufferedBody | undefined;
   #task: RestTask | undefined;
   #cancelLogin: Cancel = () => {};
   #cancelExpiry: Cancel = () => {};
   #isClosed = false;
 
-  constructor(parsed: ParsedRequest, deps: RestDeps, grants: WatchGrants) {
+  constructor(parsed: ParsedRequest, deps: RestDeps) {
     this.#parsed = parsed;
     this.#deps = deps;
-    this.#grants = grants;
     if (parsed.operation.kind !== "put") this.#identify(EMPTY_BYTES);
     else {
       const { timers, maxRequestBytes: maxBytes } = deps;
@@ -100,8 +97,7 @@ export class RestExchange implements StreamListener {
     const { operation, head, stream } = this.#parsed;
     const { methods, timers, budget } = this.#deps;
     const context = { client, stream, methods, timers, budget };
-    if (operation.kind === "watch")
-      return new RestWatch({ ...context, grants: this.#grants, isHeadOnly: head.method === "HEAD" }, operation);
+    if (operation.kind === "watch") return new RestWatch({ ...context, isHeadOnly: head.method === "HEAD" }, operation);
     if (operation.kind === "put" && operation.ttl > 0) return new ExpiringPut(context, operation, value);
     return new CallTask(context, callOf(operation, value, context));
   }

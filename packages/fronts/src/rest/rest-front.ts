@@ -14,7 +14,6 @@ import {
 import type { CorsHeaders, HttpFront } from "../endpoints/client-handlers.ts";
 import { jsonTimeoutOf } from "../json/json-client.ts";
 import { BufferedBody } from "./buffered-body.ts";
-import { WatchGrants } from "./rest-access.ts";
 import { type RestDeps, RestExchange } from "./rest-exchange.ts";
 import { PREFIX, parseOperation } from "./rest-operation.ts";
 import { httpError, RestError, restFailure } from "./rest-status.ts";
@@ -39,11 +38,9 @@ export class RestFront implements HttpFront {
     ],
   };
   readonly #deps: RestDeps;
-  readonly #grants: WatchGrants;
 
   constructor(deps: RestDeps) {
     this.#deps = deps;
-    this.#grants = new WatchGrants(() => deps.methods.authStore, deps.timers);
   }
 
   owns(path: string): boolean {
@@ -64,7 +61,7 @@ export class RestFront implements HttpFront {
       if (timeoutMs === undefined) throw new RestError(`invalid Grpc-Timeout: ${head.header("grpc-timeout")}`);
       if (isExpiredOnArrival(timeoutMs)) return this.#refuse(stream, restFailure(EXPIRED.code, EXPIRED.message));
       checkContent(head);
-      return new RestExchange({ operation: parseOperation(head), head, stream, timeoutMs }, this.#deps, this.#grants);
+      return new RestExchange({ operation: parseOperation(head), head, stream, timeoutMs }, this.#deps);
     } catch (error) {
       if (!(error instanceof RestError)) throw error;
       return this.#refuse(stream, httpError(error.status, StatusCode.InvalidArgument, error.message, error.headers));

@@ -1,11 +1,9 @@
 /**
  * Serves a watch under /kv/. With `?initial`, it first reads and sends the current values, and then watches from the
- * next revision. The watch tells the client when the member loses its quorum, and ends if the user loses access.
+ * next revision. The watch tells the client when the member loses its quorum.
  */
-import { statusOf } from "@quorate/api";
 import type { Cancel } from "@quorate/base";
 import { StatusCode } from "@quorate/grpc";
-import { watchedRange } from "@quorate/mvcc";
 import {
   decodeRangeStreamResponse,
   decodeWatchResponse,
@@ -19,7 +17,6 @@ import {
   type WatchResponse,
   WatchService,
 } from "@quorate/proto";
-import type { Grant, WatchGrants } from "./rest-access.ts";
 import { compactedEvent, encodeEvents, encodeValues, RESET_EVENT, resumeId, syncedEvent } from "./rest-events.ts";
 import type { Watch } from "./rest-operation.ts";
 import { CallTask, type RestTask, type TaskContext } from "./rest-task.ts";
@@ -36,7 +33,6 @@ const PROGRESS: Uint8Array = encodeWatchRequest(
 const REFUSAL = /^rpc error: code = (\w+) desc = (.*)$/;
 
 export type WatchContext = TaskContext & {
-  readonly grants: WatchGrants;
   /** True for a HEAD request, whose response ends after the headers. */
   readonly isHeadOnly: boolean;
 };
@@ -47,7 +43,6 @@ export class RestWatch implements RestTask {
   readonly #events: SseStream;
   /** The call in progress: first the read of the current values, and then the watch. */
   #task: CallTask | undefined;
-  #grant: Grant | undefined;
   #stopProgress: Cancel = () => {};
   #stopQuorum: Cancel | undefined;
   #isOver = false;
@@ -58,20 +53,10 @@ export class RestWatch implements RestTask {
     this.#events = new SseStream(context.stream, context.timers);
   }
 
-  /** Resolves the user first, so that the watch ends when that user loses access. */
   start(): void {
-    const { methods, client, grants, isHeadOnly } = this.#context;
     const { request, initial } = this.#watch;
-    methods.identities.identify(client, (caller) => {
-      if (this.#isOver) return;
-      if (caller === undefined) return this.#denyAtGates();
-      const { key, rangeEnd } = request;
-      const range = watchedRange({ key, rangeEnd: rangeEnd.length === 0 ? undefined : rangeEnd });
-      const watcher = { user: caller.user, usesPassword: client.credentials.token !== undefined, range };
-      this.#grant = grants.open(watcher, () => this.#deny());
-      if (initial === undefined || isHeadOnly) this.#follow(request.startRevision);
-      else this.#list(initial);
-    });
+    if (initial === undefined || this.#context.isHeadOnly) this.#follow(request.startRevision);
+    else this.#list(initial);
   }
 
   drained(): void {
@@ -88,35 +73,13 @@ export class RestWatch implements RestTask {
     this.#isOver = true;
     this.#stopProgress();
     this.#stopQuorum?.();
-    this.#grant?.close();
     this.#task?.over();
     this.#events.drop();
-  }
-
-  /**
-   * Refuses a watch whose token is invalid. The request still goes to the Watch service, so that it is rate-limited and
-   * audited like any other refused call.
-   */
-  #denyAtGates(): void {
-    this.#start(WatchService.watch.path, this.#createRequest(0), {
-      onMessage: (bytes) => {
-        const response = decodeWatchResponse(bytes);
-        const { code, message } = statusOf("InvalidAuthToken");
-        if (response.canceled) this.#cancelled(response);
-        else this.#endSoon(code, message);
-      },
-      onEnd: (code, message) => this.#events.end(code, message),
-    });
   }
 
   #createRequest(startRevision: number): Uint8Array {
     const value = { ...this.#watch.request, startRevision };
     return encodeWatchRequest(newWatchRequest({ requestUnion: { kind: "createRequest", value } }));
-  }
-
-  #deny(): void {
-    const { code, message } = statusOf("PermissionDenied");
-    this.refuse(code, message);
   }
 
   /** Sends the current values. Their events have no IDs, so a client that reconnects midway gets all of them again. */
@@ -163,14 +126,7 @@ export class RestWatch implements RestTask {
     });
   }
 
-  #call(path: string, request: Uint8Array, { onMessage, onEnd }: SseListener): void {
-    const ifPermitted = (bytes: Uint8Array): void => {
-      if (this.#grant?.check() === true) onMessage(bytes);
-    };
-    this.#start(path, request, { onMessage: ifPermitted, onEnd });
-  }
-
-  #start(path: string, request: Uint8Array, listener: SseListener): void {
+  #call(path: string, request: Uint8Array, listener: SseListener): void {
     this.#task?.over();
     this.#task = new CallTask(this.#context, {
       path,

@@ -42,6 +42,11 @@ export type Access = {
    * anyone to guess the password unless they also know the salt.
    */
   readonly passwordStamp: number;
+  /**
+   * The first `passwordStamp` that this store has seen for the user. A new password keeps it, but a new user with the
+   * name of a deleted one has another. It differs between members, so it must not decide how an entry is applied.
+   */
+  readonly firstPasswordStamp: number;
 };
 
 export class AuthStore {
@@ -52,6 +57,8 @@ export class AuthStore {
   #revision: number;
   /** Cached permissions by user name. Unknown names are never cached, so clients cannot make this map grow. */
   readonly #access = new Map<string, Access>();
+  /** By user name, for `Access.firstPasswordStamp`. */
+  readonly #firstPasswordStamps = new Map<string, number>();
 
   /** Loads the auth state from the backend. */
   constructor(backend: Backend, tokens?: SimpleTokens) {
@@ -122,6 +129,7 @@ export class AuthStore {
 
   deleteUser(name: string): void {
     this.#backend.delete("authUsers", encodeUtf8(name));
+    this.#firstPasswordStamps.delete(name);
     this.#changed();
   }
 
@@ -146,11 +154,15 @@ export class AuthStore {
     const user = this.user(name);
     if (user === undefined) return undefined;
     const permissions = user.roles.flatMap((role) => this.role(role)?.keyPermission ?? []);
+    const passwordStamp = crc32c(user.password);
+    const firstPasswordStamp = this.#firstPasswordStamps.get(name) ?? passwordStamp;
+    this.#firstPasswordStamps.set(name, firstPasswordStamp);
     const access = {
       isRoot: user.roles.includes(ROOT),
       reads: spansOf(permissions, PermissionType.READ),
       writes: spansOf(permissions, PermissionType.WRITE),
-      passwordStamp: crc32c(user.password),
+      passwordStamp,
+      firstPasswordStamp,
     };
     this.#access.set(name, access);
     return access;

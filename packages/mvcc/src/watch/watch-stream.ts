@@ -42,6 +42,8 @@ export type WatchReply = {
   /** True if the events were split into fragments and another fragment follows. */
   readonly fragment: boolean;
   readonly batch: EventBatch | undefined;
+  /** The watcher whose events are in `batch`. Its watch may have ended since. */
+  readonly watcher: Watcher | undefined;
   /**
    * The bytes that this response adds to the queue's size. It is 0 if the previous response has the same `batch` of
    * events.
@@ -130,6 +132,8 @@ export class WatchStream implements WatcherQueue {
   #lastBatch: EventBatch | undefined = undefined;
   #nextId = 0;
   #keyBytes = 0;
+  /** True if the last response that was taken is a fragment, and so is followed by another. */
+  #isMidResponse = false;
 
   /** Made by `WatchableStore.openStream`. */
   constructor(store: WatchedStore, options: WatchStreamOptions) {
@@ -193,11 +197,18 @@ export class WatchStream implements WatcherQueue {
     );
   }
 
+  /** The keys of the next response, if it has events. */
+  get nextRange(): KeyRange | undefined {
+    return this.#queue.peek()?.watcher?.range;
+  }
+
   /** Removes and returns the next response to send, or undefined if there is none. */
   take(): WatchReply | undefined {
     if (this.#queue.length === 0) this.#store.publish();
     const reply = this.#queue.shift();
     if (reply?.batch !== undefined) {
+      reply.watcher!.sentRev = reply.batch.lastRev;
+      this.#isMidResponse = reply.fragment;
       this.#queuedEvents--;
       this.#queuedBytes -= reply.ownBytes;
       if (this.#queuedEvents === 0) this.#lastBatch = undefined;
@@ -215,6 +226,7 @@ export class WatchStream implements WatcherQueue {
     const range = watchedRange(request);
     const refusal = this.#refusal(request, isEmptyRange(range));
     if (refusal !== undefined) return this.refuse(refusal);
+    const minRev = request.startRevision === 0 ? revision + 1 : request.startRevision;
     const watcher: Watcher = {
       id: request.watchId === 0 ? this.#freeId() : request.watchId,
       stream: this,
@@ -225,7 +237,8 @@ export class WatchStream implements WatcherQueue {
       prevKv: request.prevKv,
       fragment: request.fragment,
       progressNotify: request.progressNotify,
-      minRev: request.startRevision === 0 ? revision + 1 : request.startRevision,
+      minRev,
+      sentRev: minRev - 1,
       state: "synced",
       waiting: undefined,
       quiet: true,
@@ -242,23 +255,18 @@ export class WatchStream implements WatcherQueue {
     this.#put({ watchId: NO_WATCH_ID, revision, created: true, canceled: true, cancelReason: reason });
   }
 
-  /** Returns the key range of a watch, or undefined once the watch has ended. */
-  rangeOf(watchId: number): KeyRange | undefined {
-    return this.#watchers.get(watchId)?.range;
+  /** Yields the keys of all watches, after those of the next response, whose watch may have ended. */
+  *ranges(): Generator<KeyRange, void> {
+    const { nextRange } = this;
+    if (nextRange !== undefined) yield nextRange;
+    for (const { range } of this.#watchers.values()) yield range;
   }
 
   /** Yields how far each watcher is behind: the revisions from its first unsent event up to the current revision. */
   *lags(): Generator<{ readonly range: KeyRange; readonly revisionsBehind: number }, void> {
-    const oldest = new Map<number, EventBatch>();
-    for (let i = this.#queue.length - 1; i >= 0; i--) {
-      const { watchId, batch } = this.#queue.at(i);
-      if (batch !== undefined) oldest.set(watchId, batch);
-    }
     const nextRev = this.#store.currentRev + 1;
-    for (const { id, range, state, waiting, minRev } of this.#watchers.values()) {
-      const first = (oldest.get(id) ?? waiting?.batches[0])?.events[0]?.change.main;
-      yield { range, revisionsBehind: Math.max(0, nextRev - (first ?? (state === "synced" ? nextRev : minRev))) };
-    }
+    for (const [{ range }, unsentRev] of this.#unsentRevisions())
+      yield { range, revisionsBehind: Math.max(0, nextRev - unsentRev) };
   }
 
   /** Cancels a watch. An unknown id gets no response. */
@@ -295,6 +303,24 @@ export class WatchStream implements WatcherQueue {
     }
   }
 
+  /**
+   * Ends all watches so that the client can resume them on another stream, and queues the last responses for that. All
+   * other events are discarded.
+   *
+   * A client resumes a watch after the last event that it has received. If the watch has been idle, that revision may
+   * have been compacted. Only such a watch gets a progress notification, because its client may not expect one.
+   */
+  interrupt(compactRev: number): void {
+    this.#store.publish();
+    const fragments = this.#remainingFragments();
+    const notifications = [...this.#unsentRevisions()].filter(
+      ([{ sentRev }, unsentRev]) => sentRev < compactRev && unsentRev > sentRev + 1,
+    );
+    this.close();
+    for (const reply of fragments) this.#putBatch(reply.watcher!, reply.revision, reply.batch!, reply.fragment);
+    for (const [{ id }, unsentRev] of notifications) this.#put({ watchId: id, revision: unsentRev - 1 });
+  }
+
   /** Ends all watches, and discards the queued responses. */
   close(): void {
     for (const watcher of [...this.#watchers.values()]) this.#forget(watcher);
@@ -302,6 +328,7 @@ export class WatchStream implements WatcherQueue {
     this.#queuedEvents = 0;
     this.#queuedBytes = 0;
     this.#lastBatch = undefined;
+    this.#isMidResponse = false;
   }
 
   /**
@@ -330,6 +357,27 @@ export class WatchStream implements WatcherQueue {
     this.#put({ watchId: watcher.id, revision: 0, canceled: true, compactRevision, neededRevision: watcher.minRev });
   }
 
+  /** Takes the rest of a response whose first fragments were sent. Any other response would make a client lose it. */
+  #remainingFragments(): WatchReply[] {
+    const fragments: WatchReply[] = [];
+    while (this.#isMidResponse) fragments.push(this.take()!);
+    return fragments;
+  }
+
+  /** Yields each watcher with the first revision of which the client may lack an event. */
+  *#unsentRevisions(): Generator<readonly [Watcher, number], void> {
+    const oldest = new Map<Watcher, EventBatch>();
+    for (let i = this.#queue.length - 1; i >= 0; i--) {
+      const { watcher, batch } = this.#queue.at(i);
+      if (batch !== undefined) oldest.set(watcher!, batch);
+    }
+    const nextRev = this.#store.currentRev + 1;
+    for (const watcher of this.#watchers.values()) {
+      const first = (oldest.get(watcher) ?? watcher.waiting?.batches[0])?.events[0]?.change.main;
+      yield [watcher, first ?? (watcher.state === "synced" ? nextRev : watcher.minRev)];
+    }
+  }
+
   #refusal(request: WatchCreate, emptyRange: boolean): string | undefined {
     if (request.startRevision < 0) return NEGATIVE_START;
     if (emptyRange) return EMPTY_RANGE;
@@ -353,20 +401,20 @@ export class WatchStream implements WatcherQueue {
   #putEvents(watcher: Watcher, batch: EventBatch, revision: number): void {
     watcher.quiet = false;
     if (!watcher.fragment) {
-      this.#putBatch(watcher.id, revision, batch, false);
+      this.#putBatch(watcher, revision, batch, false);
       return;
     }
     const parts = batch.split(this.#options.fragmentBytes);
-    for (let i = 0; i < parts.length; i++) this.#putBatch(watcher.id, revision, parts[i]!, i < parts.length - 1);
+    for (let i = 0; i < parts.length; i++) this.#putBatch(watcher, revision, parts[i]!, i < parts.length - 1);
   }
 
-  #putBatch(watchId: number, revision: number, batch: EventBatch, fragment: boolean): void {
+  #putBatch(watcher: Watcher, revision: number, batch: EventBatch, fragment: boolean): void {
     const ownBytes = batch === this.#lastBatch ? 0 : batch.encoded().length;
     this.#lastBatch = batch;
     this.#queuedEvents++;
     this.#queuedBytes += ownBytes;
     this.#enqueue({
-      watchId,
+      watchId: watcher.id,
       revision,
       created: false,
       canceled: false,
@@ -375,6 +423,7 @@ export class WatchStream implements WatcherQueue {
       cancelReason: "",
       fragment,
       batch,
+      watcher,
       ownBytes,
     });
     this.onQueued?.(batch);
@@ -391,6 +440,7 @@ export class WatchStream implements WatcherQueue {
       cancelReason: reply.cancelReason ?? "",
       fragment: false,
       batch: undefined,
+      watcher: undefined,
       ownBytes: 0,
     });
   }

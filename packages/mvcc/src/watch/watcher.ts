@@ -37,6 +37,8 @@ export type Watcher = {
   readonly progressNotify: boolean;
   /** The next revision to send. Invariant: all earlier events are sent, in the stream's queue, or in `waiting`. */
   minRev: number;
+  /** The revision of the last event that was sent, or else the revision before the first one to report. */
+  sentRev: number;
   state: WatcherState;
   /** The events that did not fit in the stream's queue. It is set only in the state "victim". */
   waiting: { readonly batches: readonly EventBatch[]; readonly revision: number } | undefined;

@@ -35,6 +35,8 @@ type Watch = {
   id: number | undefined;
   /** The client has been sent all events up to this revision. It is 0 until such a revision is known. */
   revision: number;
+  /** True if only the proxy knows `revision`, because it comes from a progress response that was not forwarded. */
+  hasUnsentProgress: boolean;
   /** Collects the fragments of a response, to be joined for a client that does not accept fragments. */
   fragments: WatchResponse[];
   /**
@@ -129,6 +131,7 @@ export class ProxiedWatches {
       control: undefined,
       id: undefined,
       revision: 0,
+      hasUnsentProgress: false,
       fragments: [],
       outage: undefined,
       refusals: 0,
@@ -177,14 +180,22 @@ export class ProxiedWatches {
   }
 
   #onError(watch: Watch, { code, message }: ClientError): void {
-    // Fail the whole stream. Typically the auth token has expired, and the client renews it when it opens a new stream.
-    if (code !== "ClusterChanged" || watch.id === undefined)
-      return this.#fail({ code: StatusCode.Unavailable, message: `cannot resume a watch: ${message}` });
+    if (code !== "ClusterChanged" || watch.id === undefined) return this.#interrupt(message);
     // The cluster was restored or replaced, so the watch's revision is meaningless. Cancel the watch instead of failing
     // the stream, because etcd's clients would resume a failed stream's watches on the new cluster.
     this.#sendOwn({ watchId: watch.id, canceled: true, cancelReason: message });
     this.#header = newResponseHeader();
     this.#remove(watch);
+  }
+
+  /**
+   * Fails the whole stream, typically because its token has expired or its access was withdrawn. The client then logs
+   * in again and resumes its watches. An idle watch needs its progress for that, as its last event may be compacted.
+   */
+  #interrupt(reason: string): void {
+    for (const [watchId, { revision, hasUnsentProgress }] of this.#watches)
+      if (hasUnsentProgress) this.#sendOwn({ watchId, header: { ...this.#header, revision } });
+    this.#fail({ code: StatusCode.Unavailable, message: `cannot resume a watch: ${reason}` });
   }
 
   #cancel(watchId: number): void {
@@ -236,6 +247,7 @@ export class ProxiedWatches {
   #onProgress(watch: Watch, response: WatchResponse): void {
     const revision = response.header?.revision ?? 0;
     if (revision < watch.revision) return;
+    watch.hasUnsentProgress ||= revision > watch.revision;
     watch.revision = revision;
     if (response.watchId === NO_WATCH_ID) this.#stopAwaiting(watch);
     else if (watch.request.progressNotify) this.#forward(watch, response);
@@ -293,6 +305,7 @@ export class ProxiedWatches {
   }
 
   #forward(watch: Watch, response: WatchResponse): void {
+    watch.hasUnsentProgress = false;
     this.#send({ ...response, watchId: watch.id ?? NO_WATCH_ID });
     if (!this.#isBlocked) return;
     this.#paused.add(watch);

@@ -5,10 +5,12 @@
  *     write, login               the state at its log entry
  *     linearizable read          one that was current between the call and the response
  *     serializable read, watch   any that the member had applied, however old
+ *     event of a watch           one that was current between the event's revision and its delivery
  *
  * A read that succeeds must be permitted at the revision whose data it returns. The administrator's reads of users and
  * roles compare each member's auth state with the model's, also after restarts and snapshots.
  */
+import { statusOf } from "@quorate/api";
 import { base64Decode, EMPTY_BYTES } from "@quorate/base";
 import { type InternalRaftRequestBody, newRangeRequest, type Permission, PermissionType } from "@quorate/proto";
 import type { History, Moment, Violation } from "../history/history.ts";
@@ -162,21 +164,42 @@ class AuthCheck {
     }
   }
 
-  /** Only the creation is checked: as in etcd, a watch continues after its permission is withdrawn. */
-  #watch({ login, request: { requestUnion }, responses: [first] }: ServiceCallOf<"watch">, report: Report): void {
+  #watch({ login, request: { requestUnion }, responses, failure }: ServiceCallOf<"watch">, report: Report): void {
+    const [first] = responses;
     if (login === undefined || first === undefined || requestUnion?.kind !== "createRequest") return;
     const { key, rangeEnd } = requestUnion.value;
     const needs = needsOf({ kind: "range", value: newRangeRequest({ key, rangeEnd }) });
     const { canceled, cancelReason: error, header } = first.response;
     const revision = canceled ? undefined : header?.revision;
     this.attempt({ login, needs, called: undefined, returned: first.at, revision, error }, report);
+    if (revision === undefined) return;
+    const allows = (state: AuthState): boolean => !state.isEnabled || permits(state, login.user, needs);
+    for (const { at, response } of responses) {
+      const last = response.events.at(-1)?.kv?.modRevision;
+      if (last !== undefined && !this.#statesSince(last, at).some(allows))
+        report("withdrawn watch", `delivered revision ${last}, when ${login.user} had no permission for it.`);
+    }
+    if (failure?.message !== statusOf("AccessWithdrawn").message) return;
+    // While auth is disabled, a member admits a watch without identifying its user. And a member that installs a
+    // snapshot cannot tell a new password from a new user of the same name.
+    const keeps = (state: AuthState): boolean => state.isEnabled && allows(state) && this.#hasPassword(login, state);
+    if (this.#statesSince(revision, failure.at).every(keeps))
+      report("wrongly denied", `was ended, but ${login.user} had permission for it throughout.`);
+  }
+
+  /** The states from the entry of a revision until a moment. */
+  #statesSince(revision: number, until: Moment): AuthState[] {
+    return this.#states(this.#replay.makers[revision]! + 1, committedBefore(this.#replay, until));
   }
 
   /** A login lasts until its user is deleted or the password is set again. Hashes are salted, so none comes back. */
-  #isValid(login: Login, { users, revision }: AuthState): boolean {
-    const issued = this.#stateOf(login);
+  #isValid(login: Login, state: AuthState): boolean {
     // A member that lags accepts a signed token that is newer than its state.
-    return revision < issued.revision || users.get(login.user)?.hash === issued.users.get(login.user)?.hash;
+    return state.revision < this.#stateOf(login).revision || this.#hasPassword(login, state);
+  }
+
+  #hasPassword(login: Login, { users }: AuthState): boolean {
+    return users.get(login.user)?.hash === this.#stateOf(login).users.get(login.user)?.hash;
   }
 
   /** The state at the last entry of an Authenticate call. */

@@ -1,8 +1,9 @@
 /**
  * The clients of a run with auth. An administrator with root's certificate creates users and roles, enables auth, and
- * then keeps granting and withdrawing. Users try everything, with each token until a member rejects it.
+ * then keeps granting and withdrawing. Users try everything, with each token until a member rejects it. Each
+ * user keeps its newest watch open.
  */
-import { EMPTY_BYTES, type Prng } from "@quorate/base";
+import { type Cancel, EMPTY_BYTES, type Prng } from "@quorate/base";
 import { attempt, DONE, delay, type Operation, type Result, type RpcMethod, race } from "@quorate/client";
 import {
   AuthService,
@@ -123,10 +124,15 @@ export function userTurn(ctx: ClientContext, { timeoutMs }: WorkloadOptions): Tu
   let guess = 0;
   const reconnect = (): void => client.reconnectAs(name, PASSWORDS[guess % PASSWORDS.length]!);
   reconnect();
+  let closeWatch: Cancel = () => {};
+  const keepOpen = (close: Cancel): void => {
+    closeWatch();
+    closeWatch = close;
+  };
   function act(random: Prng): Script<Result<unknown>> {
     const dice = random.below(100);
     if (dice < 6) return client.call(AuthService.roleList, {});
-    if (dice < 16) return attempt(race(createWatch(ctx, random), delay(client.host, timeoutMs)));
+    if (dice < 16) return attempt(race(createWatch(ctx, random, keepOpen), delay(client.host, timeoutMs)));
     return client.ask(randomUserCall(random, ctx));
   }
   return function* (random) {
@@ -137,15 +143,24 @@ export function userTurn(ctx: ClientContext, { timeoutMs }: WorkloadOptions): Tu
 }
 
 /** Ends when the watch is established or refused. */
-function createWatch({ client }: ClientContext, random: Prng): Operation<undefined> {
+function createWatch({ client }: ClientContext, random: Prng, keepOpen: (close: Cancel) => void): Operation<undefined> {
   const { key, rangeEnd = EMPTY_BYTES } = randomInterval(random);
   return (done) => {
+    let end: typeof done | undefined = done;
+    const settle: typeof done = (result) => {
+      const first = end;
+      end = undefined;
+      first?.(result);
+    };
     const watch = client.core.watch(newWatchCreateRequest({ key, rangeEnd }), {
-      onConnected: () => done(DONE),
+      onConnected: () => settle(DONE),
       onEvents: () => {},
-      onError: (error) => done({ error }),
+      onError: (error) => settle({ error }),
     });
-    return () => watch.close();
+    keepOpen(() => watch.close());
+    return () => {
+      end = undefined;
+    };
   };
 }
 

@@ -52,6 +52,15 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
         saveAuthRevision(this.#backend, ++this.#revision);`,
   },
   {
+    name: "watch-outlives-permission",
+    bug: "A watch was authorized only when it was created, and kept delivering events after a revocation.",
+    expects: "auth withdrawn watch",
+    hint: USERS,
+    module: "api/dist/watch/read-access.js",
+    find: "return access.isRoot || access.reads.covers(range);",
+    replace: "return true;",
+  },
+  {
     name: "lock-granted-after-predecessor",
     bug: "A waiter got the lock when the key before its own was deleted, although an older key still held it.",
     expects: "lock two holders; election two leaders",
