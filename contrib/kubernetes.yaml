@@ -238,6 +238,8 @@ spec:
               value: quorate.$(NAMESPACE).svc
             - name: ETCDCTL_ENDPOINTS
               value: quorate-0.$(DOMAIN):2379,quorate-1.$(DOMAIN):2379,quorate-2.$(DOMAIN):2379
+            - name: ETCD_ALLOWED_HOSTS
+              value: "$(POD).quorate,quorate.$(NAMESPACE),quorate-client.$(NAMESPACE),$(POD).quorate.$(NAMESPACE),.svc.cluster.local"
             # A removed member joins again only in a new pod.
             - name: ETCD_REJOIN_TOKEN
               valueFrom: { fieldRef: { fieldPath: metadata.uid } }

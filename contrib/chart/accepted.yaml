@@ -96,7 +96,7 @@ member:
   cipher-suites: {"name":"cipher-suites","isSwitch":false,"pattern":"(TLS_[A-Z0-9_]+[, ]*)*"}
   tls-min-version: {"name":"tls-min-version","isSwitch":false,"pattern":"|TLS1[.][23]"}
   tls-max-version: {"name":"tls-max-version","isSwitch":false,"pattern":"|TLS1[.][23]"}
-  cors: {"name":"cors","isSwitch":false,"pattern":"(([*]|[a-z]+:[^,]+)[, ]*)*"}
+  cors: {"name":"cors","isSwitch":false,"pattern":"(([*]|loopback|[a-z]+:[^,]+)[, ]*)*"}
   host-whitelist: {"name":"host-whitelist","isSwitch":false,"pattern":".*"}
   auth-token: {"name":"auth-token","isSwitch":false,"pattern":"(simple|jwt)(,.*)?"}
   bcrypt-cost: {"name":"bcrypt-cost","isSwitch":false,"pattern":"[1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+"}
@@ -149,6 +149,7 @@ member:
   audit-strict: {"name":"audit-strict","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   auto-defrag: {"name":"auto-defrag","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   auto-leader-transfer: {"name":"auto-leader-transfer","isSwitch":true,"pattern":"1|0|t|f|true|false"}
+  allowed-hosts: {"name":"allowed-hosts","isSwitch":false,"pattern":"(([*]|[a-z0-9_.-]+|[0-9a-f.]*:[0-9a-f.]*:[0-9a-f:.]*) *(,|$) *)*"}
   auto-disarm-nospace: {"name":"auto-disarm-nospace","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   auto-repair: {"name":"auto-repair","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   dashboard: {"name":"dashboard","isSwitch":false,"pattern":"on|read-only|off"}

@@ -40,6 +40,8 @@ spread:
 
 # Members keep old revisions for this long, in h, m or s. 0 keeps all of them.
 autoCompactionRetention: 1h
+# Without TLS and auth, browsers and /kv/ may use the Services' names and these, such as the name of an Ingress.
+allowedHosts: []
 # Members get these flags too, such as --quota-backend-bytes=4294967296.
 extraArgs: []
 
@@ -66,7 +68,7 @@ podSecurityContext:
 # With `true`, the user and the groups 1000 are left out, so that OpenShift assigns them. `auto` looks for its API.
 openShift: auto
 
-# Only the certificates from cert-manager contain the domain.
+# The certificates from cert-manager contain the domain, and members accept their Services' names under it.
 clusterDomain: cluster.local
 
 tls:

@@ -82,6 +82,16 @@ describe("suites/contrib/chart-values", { skip: HELM === undefined && notInstall
     for (const [line, count] of Object.entries(counts)) assert.equal(text.split(line).length - 1, count, line);
   });
 
+  it("tells voters and replicas the names of their Services, and those of allowedHosts", async () => {
+    const text = await render("readReplicas=1,clusterDomain=k8s.example,allowedHosts={db.example}");
+    const namesOf = (set) =>
+      `$(POD).${set},${set}.$(NAMESPACE),${set}-client.$(NAMESPACE),$(POD).${set}.$(NAMESPACE),.svc.k8s.example,db.example`;
+    assert.deepEqual(text.match(/(?<=name: ETCD_ALLOWED_HOSTS\s+value: ")[^"]+/g), [
+      namesOf("shop-quorate"),
+      namesOf("shop-quorate-replica"),
+    ]);
+  });
+
   it("leaves the user and the groups to OpenShift, unless they were chosen", async () => {
     const ids = async (settings: string, ...flags: string[]) => [
       ...new Set((await render(settings, "shop", ...flags)).match(/(runAsUser|runAsGroup|fsGroup): \d+/g)),

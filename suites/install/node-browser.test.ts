@@ -76,7 +76,7 @@ describe("suites/install/node-browser", () => {
     const require = createRequire(import.meta.url);
     const { chromium } = require("playwright-core") as { chromium: { launch(options: object): Promise<Browser> } };
     browser = await chromium.launch({ ...findChromium() });
-    port = await start([]);
+    port = await start(["--cors=loopback"]);
     page = await browser.newPage();
     await page.goto(urlOf(await listenOnLoopback(site)), { timeout: 0 });
   });
@@ -136,7 +136,7 @@ describe("suites/install/node-browser", () => {
   });
 
   it("points to --cors when the page's origin is not allowed", async () => {
-    const endpoint = urlOf(await start(["--cors=https://example.test"]));
+    const endpoint = urlOf(await start([]));
     const problem = await inPage(`return new Promise((resolve) => {
         const db = createClient({ endpoints: "${endpoint}", onEndpointChange: ({ problem }) => {
           if (!problem.startsWith("no response")) db.close().then(() => resolve(problem));

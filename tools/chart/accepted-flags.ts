@@ -20,7 +20,8 @@ const BY_KIND: Partial<Record<Spec["kind"], string>> = {
   int: `[-+]?(${UINT})`,
   duration: DURATION,
   urls: "((https?://[^,/]*:[0-9]+/?|unixs?:[^,]+)[, ]*)*",
-  origins: "(([*]|[a-z]+:[^,]+)[, ]*)*",
+  origins: "(([*]|loopback|[a-z]+:[^,]+)[, ]*)*",
+  hosts: "(([*]|[a-z0-9_.-]+|[0-9a-f.]*:[0-9a-f.]*:[0-9a-f:.]*) *(,|$) *)*",
   gates: `((AllAlpha|AllBeta|${GATE_NAMES.join("|")}) *= *(${BOOL})[, ]*)*`,
 };
 /** A member validates these only after it has parsed them. */

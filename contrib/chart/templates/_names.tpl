@@ -9,6 +9,16 @@
 {{ include "quorate.name" . }}{{ if .Values.readReplicas }}, {{ include "quorate.name" . }}-replica{{ end }}
 {{- end }}
 
+{{/* Returns the names of a member's Services that it does not know by itself, and those of `allowedHosts`. */}}
+{{- define "quorate.allowedHosts" -}}
+{{- $set := printf "%s%s" (include "quorate.name" .) (.isReplica | ternary "-replica" "") }}
+{{- $names := list (printf "$(POD).%s" $set) }}
+{{- range $service := list $set (printf "%s-client" $set) (printf "$(POD).%s" $set) }}
+  {{- $names = append $names (printf "%s.$(NAMESPACE)" $service) }}
+{{- end }}
+{{- concat $names (list (printf ".svc.%s" .Values.clusterDomain)) (.Values.allowedHosts | default list) | join "," }}
+{{- end }}
+
 {{- define "quorate.clientScheme" -}}
 http{{ if .Values.tls.enabled }}s{{ end }}
 {{- end }}

@@ -79,6 +79,8 @@ spec:
             - name: POD
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             {{- include "quorate.clientEnv" . | nindent 12 }}
+            - name: ETCD_ALLOWED_HOSTS
+              value: {{ include "quorate.allowedHosts" . | quote }}
             {{- if or .isReplica (gt (int $size) 1) }}
             # A removed member joins again only in a new pod.
             - name: ETCD_REJOIN_TOKEN

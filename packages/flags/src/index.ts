@@ -43,8 +43,10 @@ export { clientTlsOf, dialTlsOf, memberTlsOf, type ProxyTlsHost } from "./tls-fl
 export {
   addressOfUrl,
   isIp,
+  LOOPBACK_ORIGINS,
   type MemberUrl,
   parseEndpoints,
+  parseHosts,
   parseInitialCluster,
   parseOrigins,
   parseUrls,

@@ -1,4 +1,4 @@
-/** Parses the URLs in flags: member URLs, client endpoints, `--initial-cluster` and the origins of `--cors`. */
+/** Parses the URLs in flags: member URLs, client endpoints, `--initial-cluster`, and web origins and hosts. */
 import { isIpv4, isIpv6, type MemberUrl, parseMemberUrl } from "@quorate/base";
 import { type Parsed, quote } from "./go-values.ts";
 
@@ -6,6 +6,10 @@ export type { MemberUrl };
 
 /** The longest socket path that all supported systems allow. */
 const MAX_SOCKET_BYTES = 103;
+/** In `--cors`, this word stands for the origins of all pages on the browser's own machine. */
+export const LOOPBACK_ORIGINS = "loopback";
+/** A host name or an IPv4 address, with an optional leading dot. */
+const HOST_NAME = /^\.?([\w-]+\.)*[\w-]+\.?$/;
 /** A scheme, a host and an optional port. Browser extensions and apps have their own schemes. */
 const ORIGIN = /^([a-z][a-z\d+.-]*:\/\/(?:\[[\da-f:.]+\]|[\w.-]+)(?::\d{1,5})?)\/?$/i;
 
@@ -38,12 +42,22 @@ export function parseOrigins(list: string): Parsed<readonly string[]> {
   const origins: string[] = [];
   for (const part of list.split(",").map((one) => one.trim())) {
     if (part === "") continue;
-    const origin = part === "*" ? part : ORIGIN.exec(part)?.[1];
+    const origin = part === "*" || part === LOOPBACK_ORIGINS ? part : ORIGIN.exec(part)?.[1];
     const parsed = origin === undefined ? parseUrl(part) : { value: { text: origin } };
     if ("problem" in parsed) return parsed;
     origins.push(parsed.value.text);
   }
   return { value: origins.sort() };
+}
+
+/** Parses `--allowed-hosts`. */
+export function parseHosts(list: string): Parsed<readonly string[]> {
+  const hosts = list.split(",").flatMap((one) => one.trim() || []);
+  const invalid = hosts.find((host) => host !== "*" && !HOST_NAME.test(host) && !isIpv6(host));
+  if (invalid === undefined) return { value: hosts };
+  return {
+    problem: `${invalid} is not a host name: leave out the scheme and the port, and write .DOMAIN for *.DOMAIN`,
+  };
 }
 
 /** True for an IPv4 or IPv6 address, like Go's net.ParseIP. */

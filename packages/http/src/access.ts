@@ -1,22 +1,33 @@
 /**
- * Decides which browser requests the client port accepts. It checks the Host whitelist, which prevents DNS rebinding,
- * and implements the CORS protocol of the Fetch standard. Withholding CORS headers is not enough, because a browser
- * sends plain POSTs and WebSocket handshakes without a preflight. Such requests are therefore refused if their origin
- * is not allowed.
+ * Decides which browser requests the client port accepts. It checks the host name, which prevents DNS rebinding, and
+ * implements the CORS protocol of the Fetch standard. Withholding CORS headers is not enough, because a browser sends
+ * plain POSTs and WebSocket handshakes without a preflight. Such requests are therefore refused if their origin is not
+ * allowed.
  */
 
 import { canonicalHost } from "@quorate/base";
+import { LOOPBACK_ORIGINS } from "@quorate/flags";
 import { type HandlerResponse, type Header, type RequestHead, textLine } from "./handler.ts";
+import { hostName, isLoopback, knownHosts } from "./known-hosts.ts";
 
 export type AccessRules = {
-  /** The host names allowed in requests without TLS. A list that is empty or contains "*" allows any host. */
+  /** The only host names that any request without TLS may have. A list that is empty or contains "*" allows all. */
   readonly hostWhitelist: readonly string[];
-  /** The origins that may make requests. A list that is empty or contains "*" allows any origin. */
+  /** The foreign origins that may make requests. "*" allows all, and `LOOPBACK_ORIGINS` the pages of this machine. */
   readonly corsOrigins: readonly string[];
+  /** The names that browsers may use without TLS and auth, besides those that known-hosts.ts always knows. */
+  readonly allowedHosts?: readonly string[];
+  readonly isAuthEnabled?: (() => boolean) | undefined;
 };
 
 /** Additional request headers that cross-origin pages may send, and response headers that they may read. */
 export type CorsHeaders = { readonly sent: readonly string[]; readonly read: readonly string[] };
+
+export type AccessOptions = {
+  readonly corsHeaders?: CorsHeaders;
+  /** Whether a GET returns keys. A browser's GET may have no Origin, so every caller is then taken for a browser. */
+  readonly getsKeys?: boolean;
+};
 
 export type Admission =
   /** A rejection, or the response to OPTIONS. */
@@ -41,22 +52,26 @@ const JSON_TYPE = /^application\/json\s*(;[^,]*)?$/i;
 const PREFLIGHT_SECONDS = 600;
 const VARY: Header = ["Vary", "Origin"];
 
-export function accessCheck({ hostWhitelist, corsOrigins }: AccessRules, more?: CorsHeaders): AccessCheck {
-  const anyHost = allowsAny(hostWhitelist);
-  const hosts = new Set(hostWhitelist.map(canonicalHost));
-  const anyOrigin = allowsAny(corsOrigins);
-  const origins = new Set(corsOrigins.map(canonicalOrigin));
+/** A page sends no Origin when it loads an image or a script. This header makes the browser discard the response. */
+const NOT_EMBEDDED: Header = ["Cross-Origin-Resource-Policy", "same-origin"];
+
+export function accessCheck(rules: AccessRules, options: AccessOptions = {}): AccessCheck {
+  const anyOrigin = rules.corsOrigins.includes("*");
+  const lists = originList(rules.corsOrigins);
+  const checkWhitelist = whitelistCheck(rules.hostWhitelist);
+  const checkName = rebindingCheck(rules, options);
   return (request) => {
-    const host = hostName(request.host);
-    if (!request.isSecure && !anyHost && !hosts.has(canonicalHost(host))) {
-      return { kind: "handled", response: textLine(421, unknownHostText(host)) };
-    }
     const origin = request.header("origin");
-    const isListed = origin !== undefined && origins.has(canonicalOrigin(origin));
+    const isListed = origin !== undefined && lists(origin);
+    // A page that may call the member under any name gains nothing from DNS rebinding.
+    const refusal =
+      checkWhitelist(request) ??
+      (anyOrigin || isListed ? undefined : (checkName(request) ?? checkEmbedding(request, options)));
+    if (refusal !== undefined) return { kind: "handled", response: refusal };
     const isTrusted = origin === undefined || isListed || isOwnOrigin(origin, request);
     const cors = anyOrigin
-      ? corsHeaders("*", request, more)
-      : [...(isListed ? corsHeaders(origin, request, more) : []), VARY];
+      ? corsHeaders("*", request, options.corsHeaders)
+      : [...(isListed ? corsHeaders(origin, request, options.corsHeaders) : [NOT_EMBEDDED]), VARY];
     if (request.method === "OPTIONS") return { kind: "handled", response: { status: 200, headers: cors, body: "" } };
     if (isTrusted || !mayWrite(request) || (anyOrigin && !borrowsCertificate(request))) {
       return { kind: "admitted", cors, isTrusted };
@@ -64,6 +79,50 @@ export function accessCheck({ hostWhitelist, corsOrigins }: AccessRules, more?: 
     const why = anyOrigin ? '; "*" does not cover requests with a client certificate' : "";
     return { kind: "handled", response: textLine(403, `origin ${origin} is not listed in --cors${why}`, cors) };
   };
+}
+
+type Refusal = HandlerResponse | undefined;
+
+function originList(corsOrigins: readonly string[]): (origin: string) => boolean {
+  const origins = new Set(corsOrigins.filter((origin) => origin.includes(":")).map(canonicalOrigin));
+  const hasLoopback = corsOrigins.includes(LOOPBACK_ORIGINS);
+  return (origin) =>
+    origins.has(canonicalOrigin(origin)) ||
+    (hasLoopback && isLoopback(hostName(/^https?:\/\/([^/]+)$/.exec(origin)?.[1] ?? "")));
+}
+
+/** etcd's check of the host name, which applies to every request without TLS. */
+function whitelistCheck(whitelist: readonly string[]): (request: RequestHead) => Refusal {
+  if (whitelist.length === 0 || whitelist.includes("*")) return () => undefined;
+  const hosts = new Set(whitelist.map(canonicalHost));
+  return ({ host, isSecure }) =>
+    isSecure || hosts.has(canonicalHost(hostName(host))) ? undefined : textLine(421, unlistedHostText(hostName(host)));
+}
+
+/**
+ * Refuses a browser under an unknown host name. A site has neither the member's certificate nor a login, so TLS and
+ * auth each make this check unnecessary. A page with an https origin has come through a proxy that has a certificate.
+ */
+function rebindingCheck(rules: AccessRules, { getsKeys }: AccessOptions): (request: RequestHead) => Refusal {
+  const isKnown = knownHosts([...(rules.allowedHosts ?? []), ...rules.hostWhitelist.filter((name) => name !== "*")]);
+  return ({ host, path, header, isSecure }) => {
+    const origin = header("origin");
+    // The debug pages may quote keys. A page cannot remove Accept-Language, and profilers do not send it.
+    const mayBeBrowser =
+      origin !== undefined || getsKeys || (path.startsWith("/debug/") && header("accept-language") !== undefined);
+    if (!mayBeBrowser || isSecure || origin?.startsWith("https://") || rules.isAuthEnabled?.()) return undefined;
+    const name = hostName(host);
+    if (isKnown(name)) return undefined;
+    return textLine(421, `unknown host name: if it is this member's, start the member with --allowed-hosts=${name}`);
+  };
+}
+
+/** Refuses a key that another origin's page embeds. Even a frame that it cannot read shows whether the key exists. */
+function checkEmbedding({ header }: RequestHead, { getsKeys }: AccessOptions): Refusal {
+  if (!getsKeys || header("origin") !== undefined || header("sec-fetch-dest") === "document") return undefined;
+  const site = header("sec-fetch-site");
+  if (site !== "cross-site" && site !== "same-site") return undefined;
+  return textLine(403, "a page of another origin must be listed in --cors, and must send its origin (crossorigin)");
 }
 
 /** Whether a request may change something. A WebSocket handshake is a GET, but its messages can be writes. */
@@ -79,10 +138,6 @@ export function mayWrite({ method, header }: RequestHead): boolean {
 function borrowsCertificate({ method, header, commonName }: RequestHead): boolean {
   const needsPreflight = method === "POST" ? JSON_TYPE.test(header("content-type") ?? "") : method !== "GET";
   return !needsPreflight && commonName?.() !== undefined;
-}
-
-function allowsAny(list: readonly string[]): boolean {
-  return list.length === 0 || list.includes("*");
 }
 
 /**
@@ -123,13 +178,7 @@ function headerNames(list: string): string[] {
   return names.filter((name) => HEADER_NAME.test(name));
 }
 
-/** A Host header without port and brackets. */
-function hostName(host: string): string {
-  const match = /^\[([^\]]*)\](?::\d*)?$/.exec(host) ?? /^([^:]*):\d*$/.exec(host);
-  return match?.[1] ?? host;
-}
-
-function unknownHostText(host: string): string {
+function unlistedHostText(host: string): string {
   return `
 etcd received your request, but the Host header was unrecognized.
 

@@ -1,5 +1,12 @@
 /** Public surface of http: listeners, handlers, CORS and WebSocket upgrades. */
-export { type AccessCheck, type AccessRules, accessCheck, type CorsHeaders, mayWrite } from "./access.ts";
+export {
+  type AccessCheck,
+  type AccessOptions,
+  type AccessRules,
+  accessCheck,
+  type CorsHeaders,
+  mayWrite,
+} from "./access.ts";
 export {
   badRequest,
   getOnly,

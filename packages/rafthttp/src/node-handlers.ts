@@ -103,6 +103,10 @@ function admit(deps: HandlerDeps, method: string, request: IncomingMessage, resp
 }
 
 function handleStream(deps: HandlerDeps, path: string, request: IncomingMessage, response: ServerResponse): void {
+  // A web page whose name points at this member could pose as a peer, and would receive the log. Its GET has no Origin,
+  // but a page cannot remove this header, which no peer sends.
+  if (request.headers["accept-language"] !== undefined)
+    return refuse(response, 403, "the peer port accepts no requests from web pages\n");
   const match = /^\/raft\/stream\/(msgapp|message)\/([^/]+)$/.exec(path);
   if (match === null) return refuse(response, 404, "invalid path\n");
   const from = idFromHex(match[2] ?? "");

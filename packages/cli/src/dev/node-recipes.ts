@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { assert, parseMemberUrl, platformOf } from "@quorate/base";
 import { httpGet } from "@quorate/client";
+import { LOOPBACK_ORIGINS } from "@quorate/flags";
 import { memberName, type Ports, voterCount } from "./node-ports.ts";
 import type { Recipe } from "./node-supervisor.ts";
 
@@ -22,6 +23,8 @@ export function serverRecipe(root: string, command: string, flags: readonly stri
         ...["--listen-client-urls", clientUrl, "--advertise-client-urls", clientUrl],
         ...["--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl],
         ...clusterFlags(ports, i),
+        // A member refuses a flag whose variable is also set.
+        ...(process.env["ETCD_CORS"] ? [] : ["--cors", LOOPBACK_ORIGINS]),
         ...flags,
       ];
     },

@@ -9,6 +9,7 @@ import { runQuorate, SERVER_MAIN } from "@quorate/harness";
 import {
   canListen,
   freePortRange,
+  request,
   type Spawned,
   spawnLogged,
   spawnNode,
@@ -46,6 +47,8 @@ describe("cli/process-dev", () => {
     const [dir, port] = [join(tempFolder(), "data"), await freePortRange(4)];
     const first = dev(t, dir, "--members=2", `--port=${port}`);
     assert.match(tryOut(await welcome(first), /./), /^OK\nhello, quorummember-1\t.*\nmember-2\t[\s\S]*No problems/);
+    const statusFor = async (Origin) => (await request(port, "PUT", "/kv/page", { headers: { Origin } })).status;
+    assert.deepEqual([await statusFor("http://localhost:5173"), await statusFor("http://other.example")], [204, 403]);
     await refuses(dev(t, dir), new RegExp(`port ${port} is in use: .* running already`));
     await refuses(dev(t, dir, "--members=3"), /created with --members 2/);
     first.child.kill("SIGINT");

@@ -27,6 +27,8 @@ export type OpenOptions = {
   readonly password?: string;
   /** Tolerates the console errors that Chromium logs for failed requests, which would otherwise fail the test. */
   readonly expectFailedRequests?: boolean;
+  /** Tolerates all console errors, for a page whose requests the browser is expected to block. */
+  readonly ignoresConsole?: boolean;
   readonly context?: BrowserContextOptions;
 };
 
@@ -37,6 +39,8 @@ const WITHIN_MS = 60_000;
 const DESKTOP = { width: 1360, height: 860 };
 const PHONE = { width: 375, height: 740 };
 const FAILED_REQUEST = /^Failed to load resource/;
+/** Tests may use these host names for this machine. */
+const TEST_NAMES = "--host-resolver-rules=MAP *.example 127.0.0.1, MAP *.internal 127.0.0.1";
 const SCREENSHOTS = process.env["QUORATE_SCREENSHOTS"];
 /** The command of an installed package, to test that instead of this checkout. */
 const INSTALLED = process.env["QUORATE_INSTALLED"];
@@ -67,7 +71,8 @@ export class BrowserLab {
   }
 
   async start({ size = 3, flags = [] }: LabOptions): Promise<void> {
-    this.#browser = await chromium.launch({ ...findChromium(), timeout: 0 });
+    const { executablePath, args } = findChromium()!;
+    this.#browser = await chromium.launch({ executablePath, args: [...args, TEST_NAMES], timeout: 0 });
     const program = INSTALLED === undefined ? {} : { program: [INSTALLED] };
     this.#cluster = await LabCluster.start({ mode: "spawned", size, flags: ["--bcrypt-cost=4", ...flags], ...program });
     await this.#connect({});
@@ -113,7 +118,8 @@ export class BrowserLab {
     const errors: string[] = [];
     page.on("pageerror", (error) => errors.push(error.stack ?? error.message));
     page.on("console", (message) => {
-      const isExpected = options.expectFailedRequests === true && FAILED_REQUEST.test(message.text());
+      const isExpected =
+        options.ignoresConsole || (options.expectFailedRequests && FAILED_REQUEST.test(message.text()));
       if (message.type() === "error" && !isExpected) errors.push(`${message.text()} (${message.location().url})`);
     });
     t.after(async () => {

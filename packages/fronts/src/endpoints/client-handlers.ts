@@ -4,6 +4,7 @@ import { STATE_PATH } from "@quorate/control";
 import { redactCommandLine } from "@quorate/flags";
 import {
   type AccessCheck,
+  type AccessOptions,
   type AccessRules,
   accessCheck,
   asPost,
@@ -58,8 +59,7 @@ export function clientEndpoints(deps: HealthDeps): ReadonlyMap<string, Handler> 
 export type HttpFront = Pick<StreamedPaths, "owns" | "serve"> & {
   /** Whether a WebSocket may carry its requests. */
   readonly acceptsWebSockets: boolean;
-  readonly corsHeaders?: CorsHeaders;
-};
+} & AccessOptions;
 
 /** Headers of error responses, which cross-origin pages may also read. */
 const REFUSAL_HEADERS: readonly string[] = ["allow", "retry-after", "www-authenticate"];
@@ -68,7 +68,8 @@ const REFUSAL_HEADERS: readonly string[] = ["allow", "retry-after", "www-authent
 export function clientStreams(fronts: readonly HttpFront[], rules: AccessRules): StreamedPaths {
   const guarded = fronts.map((front) => {
     const { sent = [], read = [] } = front.corsHeaders ?? {};
-    return { front, check: accessCheck(rules, { sent, read: [...read, ...REFUSAL_HEADERS] }) };
+    const corsHeaders = { sent, read: [...read, ...REFUSAL_HEADERS] };
+    return { front, check: accessCheck(rules, { corsHeaders, getsKeys: front.getsKeys === true }) };
   });
   const find = (path: string): (typeof guarded)[number] | undefined => guarded.find(({ front }) => front.owns(path));
   return {

@@ -314,7 +314,7 @@ describe("fronts/client-handlers", () => {
     assert.equal(originOf(some, "http://b.com"), undefined);
     assert.equal(originOf(some), undefined);
     assert.equal(originOf(onClient(), "http://b.com"), "*");
-    assert.equal(originOf(onClient({}, { hostWhitelist: [], corsOrigins: [] })), "*");
+    assert.equal(originOf(onClient({}, { hostWhitelist: [], corsOrigins: [] }), "http://b.com"), undefined);
     const options = ask(some, "/anything", { method: "OPTIONS", headers: { origin: "http://a.com" } });
     assert.deepEqual([options.status, options.body, options.headers.length], [200, "", 4]);
     assert.equal(headerOf(options, "vary"), "Origin");

@@ -123,6 +123,34 @@ describe("fronts/access", () => {
     assert.equal(headers[":status"], 204);
   });
 
+  it("knows addresses, names that nobody can register, and the given names", () => {
+    const rules = { hostWhitelist: ["*"], corsOrigins: [], allowedHosts: ["DB.example", ".corp.example"] };
+    const check = accessCheck(rules, { getsKeys: true });
+    const isKnown = (host) =>
+      check({ ...parseTarget("/kv/a"), host, isSecure: false, method: "GET", header: () => {} }).kind === "admitted";
+    const known = ["10.0.0.1:2379", "[::ffff:10.0.0.1]:1", "[fd00::1]", "localhost.", "a.localhost", "m1:2379", ""];
+    known.push("q.ns.svc", "q.ns.svc.cluster.local.", "host.docker.internal", "db.Example.:1", "corp.example");
+    const unknown = ["other.example", "10.0.0.1.example", "localhost.example", "a.db.example", "mycorp.example"];
+    unknown.push("svc.example", "a.nonlocal", "a.local.example.");
+    assert.deepEqual([...known, "a.b.corp.example", ...unknown].filter(isKnown), [...known, "a.b.corp.example"]);
+  });
+
+  it("takes only the pages of this machine for loopback", () => {
+    const check = accessCheck({ hostWhitelist: [], corsOrigins: ["loopback"] });
+    const head = { ...parseTarget("/v3/kv/put"), host: "10.0.0.1", isSecure: false, method: "POST" };
+    const mayWrite = (origin) => check({ ...head, header: (name) => ({ origin })[name] }).kind === "admitted";
+    const local = ["http://localhost:5173", "https://app.localhost", "http://127.0.0.2:1", "http://[::1]:3000"];
+    const others = [
+      "null",
+      "loopback",
+      "",
+      "http://localhost.example",
+      "http://127.0.0.1.example",
+      "http://mylocalhost",
+    ];
+    assert.deepEqual([...local, ...others].filter(mayWrite), local);
+  });
+
   it("rejects cross-origin writes that use the browser's client certificate", () => {
     const check = accessCheck({ hostWhitelist: [], corsOrigins: ["*", APP] });
     const kindOf = (method: string, headers: Fields): string => {

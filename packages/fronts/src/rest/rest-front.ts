@@ -24,6 +24,7 @@ const ALLOW = ["Allow", [...METHODS, "OPTIONS"].join(", ")] as const;
 
 export class RestFront implements HttpFront {
   readonly acceptsWebSockets = false;
+  readonly getsKeys = true;
   readonly corsHeaders: CorsHeaders = {
     sent: ["if-match", "if-none-match"],
     read: [

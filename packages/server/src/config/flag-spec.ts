@@ -9,6 +9,7 @@ import {
   parseGoBool,
   parseGoDuration,
   parseGoInt,
+  parseHosts,
   parseOrigins,
   parseUrls,
 } from "@quorate/flags";
@@ -30,8 +31,10 @@ export type ValueByKind<Choice = string> = {
   urls: readonly MemberUrl[];
   /** name=url,name=url */
   members: string;
-  /** "*" or comma-separated URLs. */
+  /** Comma-separated URLs, "loopback" or "*". */
   origins: readonly string[];
+  /** Comma-separated host names or "*"; the file may also use a list. */
+  hosts: readonly string[];
   /** Comma-separated words; the file may also use a list. */
   strings: readonly string[];
   choice: Choice;
@@ -117,7 +120,9 @@ function parseValue(spec: Pick<FlagSpec, "kind" | "initial" | "choices">, given:
       if (text !== "") return parseUrls(text);
       return spec.initial === "" ? { value: [] } : parseUrls(spec.initial);
     case "origins":
-      return text === "" ? { value: [text] } : parseOrigins(text);
+      return parseOrigins(text);
+    case "hosts":
+      return parseHosts(text);
     case "strings":
       return { value: text === "" ? [] : [...new Set(text.split(",").map((part) => part.trim()))] };
     case "choice":

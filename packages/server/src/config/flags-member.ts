@@ -1,7 +1,7 @@
 /**
  * The flags that map directly to fields of `Config`. flag-fields.ts derives each field's name and type from the flag's
  * row. A row must contain literals and no named constants, because the compiler infers the field's type from the
- * literals. All flags outside the "Quorate" group have etcd's names, types and defaults.
+ * literals. All flags outside the "Quorate" group have etcd's names and types, and except for --cors its defaults.
  */
 
 export const MEMBER = [
@@ -106,7 +106,7 @@ export const CLUSTERING = [
 ] as const;
 
 export const HTTP_ACCESS = [
-  ["cors", "origins", "*", "Origins that browsers may call from (empty or * for all)."],
+  ["cors", "origins", "", "Other origins whose web pages may call this member; loopback for local pages, * for all."],
   ["host-whitelist", "strings", "*", "Host names accepted in HTTP requests without TLS (empty or * for all)."],
 ] as const;
 
@@ -190,6 +190,12 @@ export const QUORATE = [
     "bool",
     "true",
     "Give up leadership when slow or unable to commit, or to a preferred member.",
+  ],
+  [
+    "allowed-hosts",
+    "hosts",
+    "",
+    "More names that browsers and /kv/ may use without TLS and auth; .DOMAIN for all under it, * for all.",
   ],
   ["auto-disarm-nospace", "bool", "true", "Disarm the NOSPACE alarm once every voter is well below its quota."],
   ["auto-repair", "bool", "true", "Replace a damaged or diverged backend with the state of a healthy member."],

@@ -53,6 +53,7 @@ function clusterFields(config: Config): LogFields {
     "listen-metrics-urls": textsOf(config.listenMetricsUrls),
     cors: config.cors,
     "host-whitelist": config.hostWhitelist,
+    "allowed-hosts": config.allowedHosts,
     "initial-cluster": members.join(","),
     "initial-cluster-state": config.initialClusterState,
     "initial-cluster-token": config.initialClusterToken,

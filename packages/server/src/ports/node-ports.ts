@@ -56,6 +56,7 @@ import { newSha256 } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { CredentialSource, HandshakeOptions } from "@quorate/tls";
 import type { Config } from "../config/config.ts";
+import { accessRulesOf } from "./access-rules.ts";
 import { dashboardFiles } from "./node-dashboard-files.ts";
 import { headerPrinter } from "./node-header-printer.ts";
 
@@ -80,7 +81,7 @@ export type OptionalEndpoints = {
   readonly clientMemory?: ClientMemory;
   readonly hasProfiles?: boolean;
   readonly traces?: Traces | undefined;
-  /** The dashboard needs this function, and is not served without it. */
+  /** Without this function the dashboard is not served, and auth counts as disabled. */
   readonly isAuthEnabled?: () => boolean;
 };
 
@@ -249,9 +250,9 @@ export class Ports {
 
   #endpointsOf(health: HealthDeps, optional: OptionalEndpoints): HttpEndpoints {
     const { methods, hasProfiles = false, traces } = optional;
-    const { hostWhitelist, cors: corsOrigins, maxRequestBytes, maxConcurrentStreams } = this.#options;
+    const { maxRequestBytes, maxConcurrentStreams } = this.#options;
     const { logger } = this.#deps;
-    const rules = { hostWhitelist, corsOrigins };
+    const rules = accessRulesOf(this.#options, optional.isAuthEnabled);
     const profiler = hasProfiles ? nodeProfiler((message) => logger.warn(message)) : undefined;
     const more = [
       ...(profiler === undefined ? [] : profileHandlers(profiler, health.server.commandLine)),

@@ -33,6 +33,7 @@ import type { Config } from "../config/config.ts";
 import { positionOf } from "../etcd-backend/node-etcd-data.ts";
 import { dataDirOf, peerTlsOf } from "../node-server-options.ts";
 import { PeerClient } from "../peers/node-peer-client.ts";
+import { accessRulesOf } from "../ports/access-rules.ts";
 import { ensureAutoCertificates, Ports } from "../ports/node-ports.ts";
 import type { ServerDeps } from "../running-server.ts";
 import { damagedPath, makeRoom, setAside } from "./node-damaged-backend.ts";
@@ -175,11 +176,10 @@ class RepairRun {
       () => ports.close(),
     );
     const reader = new ProcessReader();
-    const rules = { hostWhitelist: config.hostWhitelist, corsOrigins: config.cors };
     await ports.listenWhileRepairing(
       receiver,
       repairingPeerHandlers(repairingState(clusterId, id)),
-      repairingClientHandlers(() => renderRepairingMetrics(id, journal.status, reader.read()), rules),
+      repairingClientHandlers(() => renderRepairingMetrics(id, journal.status, reader.read()), accessRulesOf(config)),
     );
     return { client, receiver };
   }

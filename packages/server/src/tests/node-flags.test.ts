@@ -1,7 +1,7 @@
 /** Each flag that changes a running server's behaviour takes effect. */
 import assert from "node:assert/strict";
 import { describe, it, type TestContext } from "node:test";
-import { LabCluster, type LabMember, put } from "@quorate/harness";
+import { enableAuth, LabCluster, type LabMember, put } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { freePort, type Reply, request } from "@quorate/testkit";
 
@@ -42,6 +42,26 @@ describe("server/node-flags", () => {
     const { headers } = await ask({ origin: "http://app.example:80" });
     assert.equal(headers["access-control-allow-origin"], "http://app.example:80");
     assert.equal((await ask({ origin: "http://other.example:80" })).headers["access-control-allow-origin"], undefined);
+  });
+
+  it("refuses an unknown host name only to browsers and /kv/, and only while auth is disabled", async (t) => {
+    const { member } = await startOne(t, ["--advertise-client-urls=http://own.example:2379", "--bcrypt-cost=4"]);
+    const isRefused = async (host, path, more = {}) => {
+      const method = path.startsWith("/v3/") ? "POST" : "GET";
+      return (await request(member.place.clientPort, method, path, { headers: { host, ...more } })).status === 421;
+    };
+    const RANGE = "/v3/kv/range";
+    for (const path of ["/health", "/readyz", "/metrics", "/version", "/quorate/state", "/debug/vars", "/ui/", RANGE])
+      assert.equal(await isRefused("other.example", path), false, path);
+    const refusals = async (host) => [
+      await isRefused(host, "/kv/a", { "x-forwarded-host": "localhost", "x-forwarded-proto": "https" }),
+      await isRefused(host, RANGE, { origin: `http://${host}` }),
+      await isRefused(host, "/kv/a", { origin: `https://${host}` }),
+    ];
+    assert.deepEqual(await refusals("other.example"), [true, true, false]);
+    assert.deepEqual(await refusals("own.example"), [false, false, false]);
+    await enableAuth(member.client, "secret");
+    assert.deepEqual(await refusals("other.example"), [false, false, false]);
   });
 
   it("serves REST and JSON unless disabled, and profiles only if enabled", async (t) => {

@@ -15,7 +15,8 @@ export const dev: Command = command({
   summary: "start a local cluster",
   about:
     "Runs a cluster on 127.0.0.1 until Ctrl-C. Its data and logs are in the directory, by default ./data, and " +
-    "the next start continues with them. Without --port it starts at 2379, and avoids ports that are in use.",
+    "the next start continues with them. Without --port it starts at 2379, and avoids ports that are in use. " +
+    "Web pages on this machine may call it.",
   args: "[dir]",
   flags: {
     dataDir: option("DIR", "the same as the argument", text),

@@ -126,6 +126,7 @@ function textOf(spec: FlagSpec, node: FileNode): Text {
       return isWhole(value) ? { value: `${BigInt(value)}` } : wrongType("an integer", node);
     case "duration":
       return isWhole(value) ? { value: `${BigInt(value)}ns` } : wrongType("an integer number of nanoseconds", node);
+    case "hosts":
     case "strings":
       return node.kind === "list" ? joined(node.items) : plainText(node, "a list of strings");
     default:
