@@ -9,7 +9,9 @@ export function flagsPage(): string {
     "`quorate [flags]` starts a member. `--help` lists the flags, and `--version` prints the versions. " +
       "Durations are written like `1m30s`, and lists have commas. [commands.md](commands.md) has the other commands.",
     "`--config-file PATH` (`ETCD_CONFIG_FILE`) reads all settings from a YAML or JSON file, and ignores flags and " +
-      "variables. A flag's key there is its name, unless the description gives another; a dot marks a section.",
+      "variables. A flag's key there is its name, unless the description gives another; a dot marks a section. " +
+      "A [restriction of certificates](security.md#restrictions-that-would-have-no-effect) must be in the file, " +
+      "or the member does not start.",
     ...groups.flatMap((name) => [
       `## ${name}`,
       table(

@@ -27,6 +27,28 @@
 {{- toJson $given }}
 {{- end }}
 
+{{/* Takes the values of a member's flags. A member refuses a restriction of certificates that would have no effect. */}}
+{{- define "quorate.checkRestrictions" -}}
+{{- $tls := `(?i)(https|unixs):|\$\(` }}
+{{- $clientUrls := print (get . "listen-client-urls") (get . "listen-client-http-urls") (get . "listen-metrics-urls") }}
+{{- range $flag, $value := . }}
+  {{- if regexMatch `(?i)^(|0|f|false|\$\(.*)$` $value }}
+  {{- else if regexMatch "^client-(cert-auth|crl-file|cert-allowed-hostname)$|^peer-client-cert-auth$" $flag }}
+    {{- $prefix := regexFind "^peer-" $flag }}
+    {{- if not (get $ (print $prefix "trusted-ca-file")) }}
+      {{- fail (printf "--%s needs --%strusted-ca-file: enable TLS in the values under tls, or remove the flag" $flag $prefix) }}
+    {{- end }}
+    {{- if not (regexMatch $tls (empty $prefix | ternary $clientUrls (get $ "listen-peer-urls"))) }}
+      {{- fail (printf "--%s needs an https URL to listen on: enable TLS in the values under tls, or remove the flag" $flag) }}
+    {{- end }}
+  {{- else if regexMatch "^peer-(crl-file|cert-allowed-(cn|hostname))$" $flag }}
+    {{- if not (or (get $ "peer-cert-file") (get $ "peer-client-cert-file") (get $ "peer-trusted-ca-file")) }}
+      {{- fail (printf "--%s needs TLS for peers: enable it in the values under tls, or remove the flag" $flag) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
 {{/* Takes a member's rendered `container`, and the `known` flags. */}}
 {{- define "quorate.checkMemberFlags" -}}
 {{- $given := include "quorate.parseArgs" (dict "args" .container.args "known" .known "program" "a member") | fromJson }}
@@ -54,6 +76,7 @@
 {{- if and (get $given "peer-cert-allowed-cn") (get $given "peer-cert-allowed-hostname") }}
   {{- fail "--peer-cert-allowed-cn conflicts with --peer-cert-allowed-hostname, which the chart sets for peer TLS" }}
 {{- end }}
+{{- include "quorate.checkRestrictions" $given }}
 {{- range $flag, $port := dict "listen-client-urls" ":2379" "listen-peer-urls" ":2380" "listen-metrics-urls" ":2381" }}
   {{- if not (regexMatch (print $port `\b|\$\(`) (get $given $flag)) }}
     {{- fail (printf "--%s must include port %s, which the services and probes use" $flag (trimPrefix ":" $port)) }}

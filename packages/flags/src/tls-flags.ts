@@ -2,6 +2,7 @@
 
 import type { FlagValues } from "./flag.ts";
 import type { Parsed } from "./go-values.ts";
+import { droppedRestriction, termsOf } from "./restrictions.ts";
 import { loadTls, OWN_CERTIFICATES, ownTls, type TlsConfig, type TlsFlags, type TlsHost, tlsRules } from "./tls.ts";
 
 export type ProxyTlsHost = TlsHost & {
@@ -33,9 +34,18 @@ export function clientTlsOf(flags: FlagValues, host: TlsHost, listenHost: string
   const validYears = flags.number("self-signed-cert-validity");
   const makesOwn = flags.isOn("auto-tls");
   if (makesOwn && validYears === 0) return { problem: "--self-signed-cert-validity must be >0 (set to 0)" };
-  if (["cert-file", "key-file", "trusted-ca-file"].some((flag) => flags.text(flag) !== "")) {
-    return loadTls(values, "", { ...rules.value, ...host, needsPair: true });
-  }
+  const hasFiles = ["cert-file", "key-file", "trusted-ca-file"].some((flag) => flags.text(flag) !== "");
+  const dropped = droppedRestriction({
+    prefix: "",
+    restrictions: termsOf(flags.text("client-crl-file")).length > 0 ? ["client-crl-file"] : [],
+    // The proxy has no URL to choose TLS with. A CA file turns it on.
+    listensWithTls: true,
+    checksOutgoing: false,
+    isSelfSigned: makesOwn && !hasFiles,
+    hasCa: flags.text("trusted-ca-file") !== "",
+  });
+  if (dropped !== undefined) return { problem: dropped.problem };
+  if (hasFiles) return loadTls(values, "", { ...rules.value, ...host, needsPair: true });
   if (!makesOwn) return { value: undefined };
   const folder = `${flags.text("data-dir")}/${OWN_CERTIFICATES}/proxy`;
   const names = listenHost === "" ? [] : [listenHost];
@@ -71,7 +81,6 @@ function translated(names: Readonly<Record<string, string>>, flags: FlagValues):
   return {
     text: (name) => read(name, (own) => flags.text(own), ""),
     texts: (name) => read<readonly string[]>(name, (own) => flags.texts(own), []),
-    isOn: () => false,
     nameOf: (name) => names[name] ?? name,
   };
 }

@@ -40,7 +40,7 @@ export type TlsConfig = TlsTexts & {
    * because the other side is expected to be self-signed too.
    */
   readonly own: OwnCertificate | undefined;
-  /** Requires a certificate signed by the CA. As in etcd, setting a CA implies this. */
+  /** Requires a certificate signed by the CA. As in etcd, setting a CA implies this. It is never set without one. */
   readonly clientCertAuth: boolean;
   /** The other side's certificate must match these common names and host names. An empty list allows any name. */
   readonly allowedNames: readonly string[];
@@ -100,7 +100,6 @@ const SUITES: ReadonlyMap<string, string> = new Map([
 export type TlsFlags = {
   readonly text: (name: string) => string;
   readonly texts: (name: string) => readonly string[];
-  readonly isOn: (name: string) => boolean;
   /** Translates a member's flag name to the name that the running program uses, for error messages. */
   readonly nameOf?: (name: string) => string;
 };
@@ -181,7 +180,7 @@ export function loadTls(
     return { problem: `--${nameOf(fault.in)}: ${files[fault.in]} ${fault.what}` };
   }
   const { minVersion, maxVersion, ciphers } = host;
-  const clientCertAuth = values.isOn(`${prefix}client-cert-auth`) || found.ca !== undefined;
+  const clientCertAuth = found.ca !== undefined;
   const allowed = {
     allowedNames: prefix === "" ? [] : values.texts("peer-cert-allowed-cn"),
     allowedHostnames: values.texts(prefix === "" ? "client-cert-allowed-hostname" : "peer-cert-allowed-hostname"),

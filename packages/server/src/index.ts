@@ -40,10 +40,11 @@ export { copyHistoryRecord, writeHistoryRecord } from "./bootstrap/node-history-
 export { lockMemberDir, noteRequestedStop } from "./bootstrap/node-member-lock.ts";
 export type { ClusterFlags, ClusterPlan } from "./bootstrap/plan.ts";
 export { GATE_NAMES } from "./config/feature-gates.ts";
-export { FLAGS, flagNamed, parseCommandLine } from "./config/flags.ts";
+export { FLAGS, fileKeyOf, flagNamed, parseCommandLine } from "./config/flags.ts";
 export { createConfigHost } from "./config/node-config-host.ts";
 export type { Notice } from "./config/notice.ts";
 export { type ConfigHost, type Reading, readConfig } from "./config/read-config.ts";
+export { droppedRestrictions } from "./config/tls.ts";
 export {
   type ClusterOptions,
   type EmbeddedCluster,

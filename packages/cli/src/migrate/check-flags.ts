@@ -1,5 +1,6 @@
 /** Checks whether Quorate accepts the flags that the etcd members were started with, as far as they are visible. */
-import { FLAGS, parseCommandLine } from "@quorate/server";
+import { type FlagValues, RESTRICTIONS, termsOf } from "@quorate/flags";
+import { droppedRestrictions, FLAGS, fileKeyOf, parseCommandLine } from "@quorate/server";
 import { type ClusterView, type ReachableMember, reachableIn } from "./cluster-view.ts";
 import { about, type Finding, listed, type Mark, nameOf, sanitize } from "./finding.ts";
 
@@ -32,7 +33,9 @@ function remarksOn({ http }: ReachableMember): Remark[] {
   const { values } = line;
   if (values.text("config-file") !== "") {
     const file = sanitize(values.text("config-file"));
-    remarks.push({ mark: "look", text: `settings are in ${file}, which Quorate reads too` });
+    remarks.push({ mark: "look", text: `settings are in ${file}, which Quorate reads too` }, ...besideFile(values));
+  } else {
+    remarks.push(...withoutEffect(values));
   }
   for (const spec of FLAGS) {
     if (values.isDefault(spec.name)) continue;
@@ -42,4 +45,27 @@ function remarksOn({ http }: ReachableMember): Remark[] {
       remarks.push({ mark: "look", text: `--${spec.name} has no effect: ${spec.noEffect}` });
   }
   return remarks;
+}
+
+/** Reports the restrictions of certificates beside --config-file. We cannot see whether the file repeats them. */
+function besideFile(values: FlagValues): Remark[] {
+  const given = Object.values(RESTRICTIONS)
+    .flat()
+    .filter((flag) => termsOf(values.get(flag)).length > 0);
+  return given.map((flag) => ({
+    mark: "look",
+    text: `etcd ignores --${flag} beside --config-file, and Quorate starts only if the file has the same ${fileKeyOf(flag)}`,
+  }));
+}
+
+/**
+ * Reports the restrictions of certificates that have no effect. A missing URL or file may be set in a variable, which
+ * we cannot see. So only visible URLs without TLS stop the migration.
+ */
+function withoutEffect(values: FlagValues): Remark[] {
+  return droppedRestrictions(values).map(({ cause, listenFlag, problem }) =>
+    cause === "no-tls" && values.isGiven(listenFlag)
+      ? { mark: "stop", text: `Quorate will not start: ${problem}` }
+      : { mark: "look", text: `Quorate will not start, unless ETCD_ variables set what is missing: ${problem}` },
+  );
 }

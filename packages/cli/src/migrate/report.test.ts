@@ -235,6 +235,26 @@ describe("cli/migrate/report", () => {
       /^look flags: m2: settings are in \/e\.yml/,
     ],
     [
+      "a restriction on a port without TLS",
+      cluster({ m2: { http: { flags: ["--listen-client-urls=http://10.0.0.1:1", "--client-cert-auth"] } } }),
+      /^stop flags: m2: Quorate will not start: --client-cert-auth would have no effect/,
+    ],
+    [
+      "a restriction whose URL may be in a variable",
+      cluster({ m2: { http: { flags: ["--peer-client-cert-auth"] } } }),
+      /^look flags: m2: Quorate will not start, unless ETCD_ variables .* --peer-client-cert-auth would have no/,
+    ],
+    [
+      "a restriction whose CA may be in a variable",
+      cluster({ m2: { http: { flags: ["--listen-client-urls=https://10.0.0.1:1", "--client-cert-auth"] } } }),
+      /^look flags: m2: Quorate will not start, unless ETCD_ variables .* needs --trusted-ca-file/,
+    ],
+    [
+      "a restriction beside a configuration file",
+      cluster({ m2: { http: { flags: ["--config-file=/e.yml", "--client-crl-file=crl"] } } }),
+      /^look flags: m2: settings are in .*\nlook flags: m2: etcd ignores --client-crl-file .*security\.crl-file/,
+    ],
+    [
       "settings in the environment",
       cluster({ m2: { http: { flags: [] } } }),
       /^look flags: m2: settings are in ETCD_ variables/,

@@ -86,6 +86,16 @@ describe("proxy/grpc-proxy/command", () => {
     assert.deepEqual(own, { folder: "d/fixtures/proxy", names: ["127.0.0.1"], validYears: 3 });
   });
 
+  it("refuses a revocation list unless it verifies clients", () => {
+    const { cert, key } = authority.issue("proxy");
+    const pair = [`--cert-file=${fileOf("p.crt", cert)}`, `--key-file=${fileOf("p.key", key)}`];
+    const crl = `--client-crl-file=${fileOf("p.crl", authority.revoke())}`;
+    for (const flags of [[], pair, ["--auto-tls"]])
+      assert.match(problemOf(crl, ...flags), /^--client-crl-file would have no effect: .*--trusted-ca-file/);
+    const ca = `--trusted-ca-file=${fileOf("c.crt", authority.ca)}`;
+    assert.match(requestOf(crl, ca, ...pair, "--auto-tls").clients.tls?.crl ?? "", /X509 CRL/);
+  });
+
   it("rejects invalid command lines", () => {
     assert.match(problemOf("--x"), /^unknown flag: --x/);
     assert.match(problemOf("x"), /^unknown command "x"/);

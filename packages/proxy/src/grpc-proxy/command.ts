@@ -24,7 +24,7 @@ const CLIENT_FLAGS: readonly Flag[] = [
   flag("string", "cert-file", "", "server certificate for client connections"),
   flag("string", "key-file", "", "key of --cert-file"),
   flag("string", "trusted-ca-file", "", "require client certificates signed by this CA"),
-  flag("string", "client-crl-file", "", "revocation list for client certificates"),
+  flag("string", "client-crl-file", "", "revocation list for client certificates; needs --trusted-ca-file"),
   flag("bool", "auto-tls", "false", "serve TLS with a self-signed certificate"),
   flag("uint", "self-signed-cert-validity", "1", "validity of the self-signed certificate in years"),
   flag("string", "data-dir", "default.proxy", "directory for the self-signed certificate"),

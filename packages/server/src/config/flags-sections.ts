@@ -82,7 +82,13 @@ export const DISCOVERY: readonly FlagRow[] = [
 export const TLS: readonly FlagRow[] = [
   ["cert-file", "string", "", "Server certificate for client connections, a PEM file.", { file: `${C}/cert-file` }],
   ["key-file", "string", "", "Key of --cert-file.", { file: `${C}/key-file` }],
-  ["client-cert-auth", "bool", "false", "Require client certificates.", { file: `${C}/client-cert-auth` }],
+  [
+    "client-cert-auth",
+    "bool",
+    "false",
+    "Require client certificates; needs --trusted-ca-file.",
+    { file: `${C}/client-cert-auth` },
+  ],
   [
     "client-cert-file",
     "string",
@@ -97,7 +103,7 @@ export const TLS: readonly FlagRow[] = [
     "Key of --client-cert-file.",
     { file: `${C}/client-key-file`, noEffect: NO_CLIENT },
   ],
-  ["client-crl-file", "string", "", "Revocation list for client certificates, PEM or DER.", { file: "none" }],
+  ["client-crl-file", "string", "", "Revocation list for client certificates, PEM or DER.", { file: `${C}/crl-file` }],
   [
     "client-cert-allowed-hostname",
     "strings",
@@ -115,7 +121,13 @@ export const TLS: readonly FlagRow[] = [
   ],
   ["peer-cert-file", "string", "", "Certificate for peer connections, a PEM file.", { file: `${P}/cert-file` }],
   ["peer-key-file", "string", "", "Key of --peer-cert-file.", { file: `${P}/key-file` }],
-  ["peer-client-cert-auth", "bool", "false", "Require peer certificates.", { file: `${P}/client-cert-auth` }],
+  [
+    "peer-client-cert-auth",
+    "bool",
+    "false",
+    "Require peer certificates; needs --peer-trusted-ca-file.",
+    { file: `${P}/client-cert-auth` },
+  ],
   ["peer-client-cert-file", "string", "", "Certificate for dialing peers.", { file: `${P}/client-cert-file` }],
   ["peer-client-key-file", "string", "", "Key of --peer-client-cert-file.", { file: `${P}/client-key-file` }],
   ["peer-trusted-ca-file", "string", "", "Trusted CA for peer certificates.", { file: `${P}/trusted-ca-file` }],
@@ -140,7 +152,7 @@ export const TLS: readonly FlagRow[] = [
     "Generate a self-signed certificate if --peer-cert-file is not set; peers are not verified.",
     { file: `${P}/auto-tls` },
   ],
-  ["peer-crl-file", "string", "", "Revocation list for peer certificates, PEM or DER.", { file: "none" }],
+  ["peer-crl-file", "string", "", "Revocation list for peer certificates, PEM or DER.", { file: `${P}/crl-file` }],
   [
     "peer-skip-client-san-verification",
     "bool",

@@ -50,6 +50,11 @@ export function flagNamed(name: string): FlagSpec | undefined {
   return BY_NAME.get(name);
 }
 
+/** Returns a flag's key in the configuration file, with a dot after each section. */
+export function fileKeyOf(name: string): string {
+  return (flagNamed(name)?.fileKey ?? name).replaceAll("/", ".");
+}
+
 /** Every spelling of every flag. */
 export function flagSpellings(): readonly string[] {
   return [...BY_NAME.keys()];

@@ -319,14 +319,18 @@ describe("server/config/read-config, accepted settings", () => {
     });
     const peers = ["--listen-peer-urls=https://127.0.0.1:2", "--peer-cert-file=c.pem", "--peer-key-file=k.pem"];
     const suites = ["--cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "--tls-max-version=TLS1.3"];
-    assert.deepEqual(run([...peers, ...suites, "--peer-client-cert-auth"], {}, PEM).peerTls, {
-      ...texts,
-      files,
-      clientCertAuth: true,
-      minVersion: "TLSv1.2",
-      maxVersion: "TLSv1.3",
-      ciphers: "ECDHE-RSA-AES128-GCM-SHA256",
-    });
+    assert.deepEqual(
+      run([...peers, ...suites, "--peer-client-cert-auth", "--peer-trusted-ca-file=ca.pem"], {}, PEM).peerTls,
+      {
+        ...texts,
+        ca: "CA",
+        files: { ...files, ca: "ca.pem" },
+        clientCertAuth: true,
+        minVersion: "TLSv1.2",
+        maxVersion: "TLSv1.3",
+        ciphers: "ECDHE-RSA-AES128-GCM-SHA256",
+      },
+    );
   });
 
   it("makes certificates where none are given, for its own hosts", () => {
@@ -340,13 +344,8 @@ describe("server/config/read-config, accepted settings", () => {
     assert.equal(made.peerTls, undefined);
     const peers = run(["--peer-auto-tls"]).peerTls;
     assert.deepEqual(peers?.own, { folder: "default.etcd/fixtures/peer", names: ["localhost"], validYears: 1 });
-    const ignored = ["--peer-auto-tls", "--peer-client-cert-auth", "--peer-cert-allowed-cn=a"];
-    assert.deepEqual(
-      warnings(ignored).filter((line) => line.includes("verifies no certificates")),
-      ["peer-client-cert-auth", "peer-cert-allowed-cn"].map(
-        (flag) => `--${flag} has no effect: --peer-auto-tls verifies no certificates {}`,
-      ),
-    );
+    const ignored = "--peer-trusted-ca-file has no effect: --peer-auto-tls verifies no certificates {}";
+    assert.ok(warnings(["--peer-auto-tls", "--peer-trusted-ca-file=ca.pem"]).includes(ignored));
     const given = [...urls, "--auto-tls", "--cert-file=c.pem", "--key-file=k.pem"];
     assert.equal(run(given, {}, PEM).clientTls?.own, undefined);
     assert.ok(warnings(given, {}, PEM).includes("ignoring client auto TLS since certs given {}"));
@@ -371,8 +370,8 @@ describe("server/config/read-config, accepted settings", () => {
     assert.deepEqual([clientTls?.crl, clientTls?.allowedNames], ["CRL", []]);
     assert.deepEqual(clientTls?.allowedHostnames, ["a.example", "b.example"]);
     assert.deepEqual([peerTls?.crl, peerTls?.allowedNames, peerTls?.allowedHostnames], ["CRL", ["m1", "m2"], []]);
-    const unasked = [...client, "--cert-file=c.pem", "--key-file=k.pem", "--client-crl-file=x.crl"];
-    assert.ok(warnings(unasked, {}, files).some((line) => line.startsWith("--client-crl-file does not apply")));
+    const unasked = ["--peer-cert-file=c.pem", "--peer-key-file=k.pem", "--peer-crl-file=x.crl"];
+    assert.ok(warnings(unasked, {}, files).some((line) => line.startsWith("--peer-crl-file does not apply")));
     const missing = read([...client, ...pair.map((flag) => `--${flag}`), "--client-crl-file=y.crl"], {}, files);
     const message = "--client-crl-file cannot be read: open y.crl: no such file or directory";
     assert.deepEqual(missing, { kind: "refuse", message, exitCode: 1 });
@@ -460,12 +459,17 @@ describe("server/config/read-config, accepted settings", () => {
     assert.doesNotMatch(warnings(["--max-request-bytes", "10485760"]).join(), /exceeded/);
     assert.match(warnings(["--quota-backend-bytes", "9000000000"]).join(), /quota exceeds the maximum value/);
     assert.match(warnings(["--cert-file", "x"]).join(), /ignoring key and cert files .*http:\/\/localhost:2379/);
+    const verifying = ["cert-file=c.pem", "key-file=k.pem", "trusted-ca-file=ca.pem", "client-cert-auth"];
+    const mixed = [
+      ...verifying.flatMap((flag) => [`--${flag}`, `--peer-${flag}`]),
+      ...["--listen-client-http-urls=https://127.0.0.1:1", "--listen-peer-urls=https://127.0.0.1:2,http://127.0.0.1:3"],
+    ];
     assert.match(
-      warnings(["--client-cert-auth"]).join(),
+      warnings(mixed, {}, PEM).join(),
       /scheme is http or unix while --client-cert-auth is enabled; ignoring client cert auth for this URL .*"client-url"/,
     );
     assert.match(
-      warnings(["--peer-client-cert-auth"]).join(),
+      warnings(mixed, {}, PEM).join(),
       /scheme is HTTP while --peer-client-cert-auth is enabled; ignoring client cert auth for this URL .*"peer-url"/,
     );
     assert.deepEqual(warnings(["--name", "a", "--data-dir", "d"]), []);
@@ -520,6 +524,7 @@ experimental-max-learners: 2
 peer-transport-security:
   cert-file: c.pem
   key-file: k.pem
+  trusted-ca-file: ca.pem
   client-cert-auth: true
 socket-options:
   reuse-address: true

@@ -15,6 +15,7 @@ import { decodeText } from "./file/text-encoding.ts";
 import type { ParseYaml } from "./file/tree.ts";
 import { IGNORED_FLAGS, parseCommandLine } from "./flags.ts";
 import { type Build, helpText, versionText } from "./help.ts";
+import { type GivenFile, ignoredRestrictions } from "./ignored-restrictions.ts";
 import { applyImageDefaults } from "./image-defaults.ts";
 import type { Notice } from "./notice.ts";
 import { startLine } from "./start-line.ts";
@@ -59,7 +60,8 @@ export function readConfig(argv: readonly string[], env: Environment, host: Conf
     notices.push({ level: "warn", line: "flag is no longer supported - ignoring", fields: { flag: name } });
   }
   const configFile = line.values.text("config-file") || env["ETCD_CONFIG_FILE"] || "";
-  const values = configFile === "" ? fromFlags(line.values, env, notices) : fromFile(configFile, host, notices);
+  const file = configFile === "" ? undefined : fromFile(configFile, host, notices);
+  const values = file === undefined ? fromFlags(line.values, env, notices) : valuesOf(file);
   // A mistake in the other settings does not keep --version from printing.
   const known = "value" in values ? values.value : line.values;
   const badDefault = applyImageDefaults(env, known, notices);
@@ -67,6 +69,8 @@ export function readConfig(argv: readonly string[], env: Environment, host: Conf
     return { kind: "print", text: versionText(known.text("advertise-version"), host.build) };
   if ("problem" in values) return refuse(values.problem);
   if (badDefault !== undefined) return refuse(badDefault);
+  const ignored = file !== undefined && "value" in file ? ignoredRestrictions(file.value, line.given, env) : [];
+  if (ignored.length > 0) return refuse(ignored.join(". "));
   const built = buildConfig({ ...host, env, values: values.value, fromFile: configFile !== "", notices });
   if (!("problem" in built)) {
     const limits = limitsOf(values.value.text("limits"), host);
@@ -75,6 +79,10 @@ export function readConfig(argv: readonly string[], env: Environment, host: Conf
     return { kind: "run", config, warnings: notices, startLine: (version) => startLine(config, host.build, version) };
   }
   return { kind: "refuse", message: built.problem, exitCode: "exitCode" in built ? built.exitCode : 1 };
+}
+
+function valuesOf(file: Parsed<GivenFile>): Parsed<FlagValues> {
+  return "problem" in file ? file : { value: file.value.values };
 }
 
 function limitsOf(file: string, host: ConfigHost): Parsed<Pick<Config, "limits">> {
@@ -101,7 +109,7 @@ function fromFlags(values: FlagValues, env: Environment, notices: Notice[]): Par
   return applyEnvironment(env, values, notices) ?? { value: values };
 }
 
-function fromFile(path: string, host: ConfigHost, notices: Notice[]): Parsed<FlagValues> {
+function fromFile(path: string, host: ConfigHost, notices: Notice[]): Parsed<GivenFile> {
   let bytes: Uint8Array;
   try {
     bytes = host.readBytes(path);
@@ -123,5 +131,5 @@ function fromFile(path: string, host: ConfigHost, notices: Notice[]): Parsed<Fla
       fields: { path, line: at },
     });
   }
-  return { value: file.value.values };
+  return { value: { ...file.value, path } };
 }

@@ -1,22 +1,27 @@
 /**
  * Builds a member's TLS settings for clients and for peers. It decides where the certificates come from, and reports
- * flags that are missing or have no effect.
+ * flags that are missing or have no effect. A restriction of certificates that has no effect is an error.
  */
 
 import {
+  type DroppedRestriction,
+  droppedRestriction,
   type FlagValues,
   loadTls,
   type MemberUrl,
   OWN_CERTIFICATES,
   ownTls,
   type Parsed,
+  RESTRICTIONS,
   suitesWithoutHttp2,
   type TlsConfig,
   type TlsRules,
+  termsOf,
   tlsRules,
 } from "@quorate/flags";
 import type { BuildInput } from "./build-input.ts";
 import type { Config } from "./config.ts";
+import { fileKeyOf } from "./flags.ts";
 import type { Notice } from "./notice.ts";
 
 type TlsSettings = Pick<Config, "clientTls" | "peerTls">;
@@ -29,15 +34,38 @@ export function tlsOf(input: BuildInput, dataDir: string): Parsed<TlsSettings> {
   const client = [...values.urls("listen-client-urls"), ...values.urls("listen-client-http-urls")];
   const problem = missingPair(values, client) ?? suitesProblem(input, client) ?? validityProblem(values);
   if (problem !== undefined) return { problem };
+  const dropped = droppedRestrictions(values, input.fromFile ? fileKeyOf : undefined);
+  if (dropped.length > 0) return { problem: dropped.map((one) => one.problem).join(". ") };
   warnIfPlaintext(input, CLIENT_SIDE, client);
   warnIfPlaintext(input, PEER_SIDE, values.urls("listen-peer-urls"));
   const clientTls = clientSide(input, rules.value, dataDir);
   if ("problem" in clientTls) return clientTls;
   const peerTls = peerSide(input, rules.value, dataDir);
   if ("problem" in peerTls) return peerTls;
-  warnIfNotRequired(input, CLIENT_SIDE, clientTls.value);
-  warnIfNotRequired(input, PEER_SIDE, peerTls.value);
+  warnIfOnlyOutgoing(input, peerTls.value);
   return { value: { clientTls: clientTls.value, peerTls: peerTls.value } };
+}
+
+/**
+ * Returns the restrictions that would have no effect, for clients and for peers. Reads no files.
+ * @param nameOf returns a flag as the operator writes it.
+ */
+export function droppedRestrictions(
+  values: FlagValues,
+  nameOf?: (flag: string) => string,
+): (DroppedRestriction & { readonly listenFlag: string })[] {
+  return [CLIENT_SIDE, PEER_SIDE].flatMap((side) => {
+    const use = {
+      prefix: side.prefix,
+      restrictions: restrictionsOf(values, side),
+      listensWithTls: listensWithTls(values, side),
+      checksOutgoing: side === PEER_SIDE && hasPeerFiles(values),
+      isSelfSigned: isSelfSigned(values, side),
+      hasCa: values.text(`${side.prefix}trusted-ca-file`) !== "",
+    };
+    const dropped = droppedRestriction(use, nameOf);
+    return dropped === undefined ? [] : [{ ...dropped, listenFlag: side.listeners[0] }];
+  });
 }
 
 type Side = {
@@ -48,10 +76,8 @@ type Side = {
   readonly folder: string;
   /** The names of the flags with the listen and advertise URLs of this side (client or peer). */
   readonly urls: readonly string[];
-  /** The flags that make certificates mandatory. */
-  readonly requiring: readonly string[];
-  /** The flags that restrict which certificates are accepted. */
-  readonly restricting: readonly string[];
+  /** The names of the flags whose https URLs are served with this side's certificates. The main one is first. */
+  readonly listeners: readonly [string, ...string[]];
 };
 
 const CLIENT_SIDE: Side = {
@@ -60,8 +86,7 @@ const CLIENT_SIDE: Side = {
   scheme: "http or unix",
   folder: "client",
   urls: ["listen-client-urls", "listen-client-http-urls", "advertise-client-urls"],
-  requiring: ["client-cert-auth", "trusted-ca-file"],
-  restricting: ["client-crl-file", "client-cert-allowed-hostname"],
+  listeners: ["listen-client-urls", "listen-client-http-urls", "listen-metrics-urls"],
 };
 const PEER_SIDE: Side = {
   prefix: "peer-",
@@ -69,16 +94,13 @@ const PEER_SIDE: Side = {
   scheme: "HTTP",
   folder: "peer",
   urls: ["listen-peer-urls", "initial-advertise-peer-urls"],
-  requiring: ["peer-client-cert-auth", "peer-trusted-ca-file"],
-  restricting: ["peer-crl-file", "peer-cert-allowed-cn", "peer-cert-allowed-hostname"],
+  listeners: ["listen-peer-urls"],
 };
 
 function clientSide(input: BuildInput, rules: TlsRules, dataDir: string): Parsed<TlsConfig | undefined> {
   const { values, readFile, findTlsFault } = input;
-  const urls = ["listen-client-urls", "listen-client-http-urls", "listen-metrics-urls"];
-  const isSecure = urls.flatMap((flag) => values.urls(flag)).some(({ secure }) => secure);
   const own = selfSignedSide(input, CLIENT_SIDE, rules, dataDir);
-  if (!isSecure) return { value: undefined };
+  if (!listensWithTls(values, CLIENT_SIDE)) return { value: undefined };
   return own === undefined
     ? loadTls(values, "", { ...rules, readFile, findTlsFault, needsPair: true })
     : { value: own };
@@ -92,9 +114,8 @@ function peerSide(input: BuildInput, rules: TlsRules, dataDir: string): Parsed<T
   const { values, readFile, findTlsFault } = input;
   const own = selfSignedSide(input, PEER_SIDE, rules, dataDir);
   if (own !== undefined) return { value: own };
-  const needsPair = values.urls("listen-peer-urls").some(({ secure }) => secure);
-  const isGiven = PEER_FILES.some((flag) => values.text(flag) !== "");
-  if (!needsPair && !isGiven) return { value: undefined };
+  const needsPair = listensWithTls(values, PEER_SIDE);
+  if (!needsPair && !hasPeerFiles(values)) return { value: undefined };
   return loadTls(values, "peer-", { ...rules, readFile, findTlsFault, needsPair });
 }
 
@@ -115,8 +136,9 @@ function selfSignedSide(input: BuildInput, side: Side, rules: TlsRules, dataDir:
     notices.push({ level: "warn", line: `ignoring ${side.folder} auto TLS since certs given`, fields: {} });
     return undefined;
   }
-  for (const other of [...side.requiring, ...side.restricting].filter((name) => !values.isDefault(name))) {
-    notices.push({ level: "warn", line: `--${other} has no effect: --${flag} verifies no certificates`, fields: {} });
+  const ca = `${side.prefix}trusted-ca-file`;
+  if (!values.isDefault(ca)) {
+    notices.push({ level: "warn", line: `--${ca} has no effect: --${flag} verifies no certificates`, fields: {} });
   }
   const hosts = side.urls.flatMap((name) => values.urls(name)).map(({ host }) => host);
   const names = [...new Set(hosts.filter((host) => host !== ""))];
@@ -128,17 +150,31 @@ function hasFiles(values: FlagValues, { prefix }: Side): boolean {
   return values.text(`${prefix}cert-file`) !== "" || values.text(`${prefix}key-file`) !== "";
 }
 
+function hasPeerFiles(values: FlagValues): boolean {
+  return PEER_FILES.some((flag) => values.text(flag) !== "");
+}
+
+function isSelfSigned(values: FlagValues, side: Side): boolean {
+  return values.isOn(`${side.prefix}auto-tls`) && !hasFiles(values, side);
+}
+
+function listensWithTls(values: FlagValues, { listeners }: Side): boolean {
+  return listeners.flatMap((flag) => values.urls(flag)).some(({ secure }) => secure);
+}
+
+function restrictionsOf(values: FlagValues, { prefix }: Side): string[] {
+  return RESTRICTIONS[prefix].filter((flag) => termsOf(values.get(flag)).length > 0);
+}
+
 function validityProblem(values: FlagValues): string | undefined {
-  const isNeeded = [CLIENT_SIDE, PEER_SIDE].some(
-    (side) => values.isOn(`${side.prefix}auto-tls`) && !hasFiles(values, side),
-  );
+  const isNeeded = [CLIENT_SIDE, PEER_SIDE].some((side) => isSelfSigned(values, side));
   if (!isNeeded || values.number("self-signed-cert-validity") > 0) return undefined;
   return "--self-signed-cert-validity must be >0 (set to 0)";
 }
 
 function missingPair(values: FlagValues, client: readonly MemberUrl[]): string | undefined {
   if (values.text("cert-file") !== "" && values.text("key-file") !== "") return undefined;
-  if (values.isOn("auto-tls") && !hasFiles(values, CLIENT_SIDE)) return undefined;
+  if (isSelfSigned(values, CLIENT_SIDE)) return undefined;
   const url = client.find(({ secure }) => secure);
   if (url !== undefined) {
     return `TLS key/cert (--cert-file, --key-file) must be provided for client url ${url.text} with HTTPS scheme`;
@@ -163,11 +199,11 @@ function suitesProblem({ values, notices }: BuildInput, client: readonly MemberU
   return undefined;
 }
 
-/** Warns about flags that restrict certificates but have no effect, because certificates are not required. */
-function warnIfNotRequired({ values, notices }: BuildInput, side: Side, tls: TlsConfig | undefined): void {
-  if (tls === undefined || tls.own !== undefined || tls.clientCertAuth) return;
-  for (const flag of side.restricting.filter((name) => !values.isDefault(name))) {
-    const line = `--${flag} does not apply to incoming connections without --${side.prefix}client-cert-auth`;
+/** Warns about restrictions that apply only to the peers that this member dials, because it has no CA file. */
+function warnIfOnlyOutgoing({ values, notices }: BuildInput, tls: TlsConfig | undefined): void {
+  if (tls?.clientCertAuth) return;
+  for (const flag of restrictionsOf(values, PEER_SIDE)) {
+    const line = `--${flag} does not apply to incoming connections without --peer-trusted-ca-file`;
     notices.push({ level: "warn", line, fields: {} });
   }
 }

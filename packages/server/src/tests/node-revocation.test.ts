@@ -1,4 +1,4 @@
-/** Lists of revoked certificates and of allowed names, given to a running member as flags. */
+/** Lists of revoked certificates and of allowed names, given to a running member. */
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
@@ -65,6 +65,26 @@ describe("server/node-revocation", () => {
     assert.match(await ask(t, port, bad), /alert certificate revoked/);
     await member.logged("cannot reload the revocation list; keeping the old one");
     assert.match(member.log, /closed a connection whose certificate was revoked/);
+  });
+
+  it("takes the revocation list from a configuration file", async (t) => {
+    const member = await place("file");
+    const { clientPort: port } = member.place;
+    const [server, good, bad] = [authority.issue("server"), authority.issue("good"), authority.issue("bad")];
+    const settings = {
+      "data-dir": join(root, "file.etcd"),
+      "listen-client-urls": `http://${HOST}:${port},https://${HOST}:${port}`,
+      "listen-peer-urls": member.peerUrl,
+      "client-transport-security": {
+        "cert-file": write("file.crt", server.cert),
+        "key-file": write("file.key", server.key),
+        "trusted-ca-file": write("file-ca.crt", authority.ca),
+        "crl-file": write("file.crl", authority.revoke(serialOf(bad))),
+      },
+    };
+    await member.serveFor(t, [`--config-file=${write("file.json", JSON.stringify(settings))}`]);
+    assert.equal(await ask(t, port, good), "HTTP/1.1 200 OK");
+    assert.match(await ask(t, port, bad), /alert certificate revoked/);
   });
 
   it("disconnects a revoked member, and readmits it", async (t) => {

@@ -9,12 +9,17 @@
 import { FlagValues, isCredentialFlag, type Parsed, quote } from "@quorate/flags";
 import type { FlagSpec } from "../flag-spec.ts";
 import { FLAGS } from "../flags.ts";
+import { type RestrictionKey, restrictionKeys } from "./restriction-keys.ts";
 import type { FileError, FileNode, FilePlace, ParseYaml } from "./tree.ts";
 
 /** A part of the file that has no effect. */
 export type FileRemark = { readonly what: string; readonly line: number };
 
-export type ConfigFile = { readonly values: FlagValues; readonly remarks: readonly FileRemark[] };
+export type ConfigFile = {
+  readonly values: FlagValues;
+  readonly remarks: readonly FileRemark[];
+  readonly restrictionKeys: readonly RestrictionKey[];
+};
 
 /** `path` is the key with its sections, in lower case and joined by "/". */
 type Entry = { readonly path: string; readonly node: FileNode };
@@ -33,9 +38,9 @@ export function parseConfigFile(text: string, file: string, parseYaml: ParseYaml
   const remarks: FileRemark[] = tree.remarks.map(({ what, place }) => ({ what, line: place.line }));
   const { root } = tree;
   // An empty file sets nothing.
-  if (root === undefined || (root.kind === "value" && root.value === null)) return { value: { values, remarks } };
-  if (root.kind !== "section") return { problem: `${at(root.place)}: the file must be a map of keys` };
-  const entries = entriesOf(root, "");
+  const isEmpty = root === undefined || (root.kind === "value" && root.value === null);
+  if (!isEmpty && root.kind !== "section") return { problem: `${at(root.place)}: the file must be a map of keys` };
+  const entries = root?.kind === "section" ? entriesOf(root, "") : [];
   for (const { spec, path } of KEYS) {
     for (const { node } of entries.filter((entry) => entry.path === path)) {
       const fault = isUnset(node) ? undefined : setValue(values, spec, node);
@@ -47,7 +52,9 @@ export function parseConfigFile(text: string, file: string, parseYaml: ParseYaml
     if (SECTIONS.has(path) && !isUnset(node)) return { problem: `${at(node.place)}: ${shown(path)} must be a section` };
     if (!SECTIONS.has(path)) remarks.push({ what: `the unknown key ${shown(path)}`, line: node.place.line });
   }
-  return { value: { values, remarks } };
+  const used = new Set(entries.filter(({ path }) => KNOWN.has(path)).map(({ node }) => node));
+  const keys = [root, ...tree.laterRoots].flatMap((node) => (node === undefined ? [] : restrictionKeys(node, used)));
+  return { value: { values, remarks, restrictionKeys: keys } };
 }
 
 /** The file's keys in the order of the flag table. A flag's etcd 3.5 name is applied last, so it takes precedence. */

@@ -40,8 +40,8 @@ export function parseYaml(text: string, dialect: Dialect = "etcd"): FileTree | F
     prettyErrors: false,
     lineCounter: lines,
   });
-  const [first, second] = dialect === "etcd" ? documents : documents.filter(hasContent);
-  if (first === undefined) return { root: undefined, remarks: [] };
+  const [first, ...later] = dialect === "etcd" ? documents : documents.filter(hasContent);
+  if (first === undefined) return { root: undefined, laterRoots: [], remarks: [] };
   const [error] = first.errors;
   if (error !== undefined) {
     // The parser reports a no-break space after a key only on a later line, so point at the space itself.
@@ -52,10 +52,21 @@ export function parseYaml(text: string, dialect: Dialect = "etcd"): FileTree | F
   const reader = new TreeReader(yaml, { text: source, dialect, placeOf });
   try {
     const root = first.contents === null ? undefined : reader.read(first.contents);
-    const more = second === undefined ? [] : [{ what: "a second document", place: placeOf(second.range[0]) }];
-    return { root, remarks: [...reader.repeated, ...more] };
+    const more = later.slice(0, 1).map(({ range }) => ({ what: "a second document", place: placeOf(range[0]) }));
+    const remarks = [...reader.repeated, ...more];
+    return { root, laterRoots: later.flatMap((document) => readIfValid(reader, document)), remarks };
   } catch (fault) {
     if (fault instanceof TreeError) return { problem: fault.message, place: fault.place };
+    throw fault;
+  }
+}
+
+/** Reads a later document. A mistake in it is no error, because etcd never parses it. */
+function readIfValid(reader: TreeReader, { contents }: Yaml.Document.Parsed): FileNode[] {
+  try {
+    return contents === null ? [] : [reader.read(contents)];
+  } catch (fault) {
+    if (fault instanceof TreeError) return [];
     throw fault;
   }
 }
@@ -106,7 +117,7 @@ class TreeReader {
   }
 
   #readPlain(node: Exclude<Yaml.ParsedNode, Yaml.Alias.Parsed>, place: FilePlace): FileNode {
-    if (this.#yaml.isMap(node)) return { kind: "section", place, entries: this.#entries(node) };
+    if (this.#yaml.isMap(node)) return { kind: "section", place, ...this.#entries(node) };
     if (this.#yaml.isSeq(node)) return { kind: "list", place, items: node.items.map((item) => this.read(item)) };
     const text = String(node.value);
     if (node.type === "QUOTE_DOUBLE" && BYTE_ESCAPE.test(this.#source.text.slice(node.range[0], node.range[1])))
@@ -115,9 +126,10 @@ class TreeReader {
     return { kind: "value", place, text, value: isWord ? resolveScalar(text) : text };
   }
 
-  #entries(map: Yaml.YAMLMap.Parsed): Map<string, FileNode> {
+  #entries(map: Yaml.YAMLMap.Parsed): { entries: Map<string, FileNode>; replaced: [string, FileNode][] } {
     const entries = new Map<string, FileNode>();
     const written = new Set<string>();
+    const all: [string, FileNode][] = [];
     for (const { key: keyNode, value } of map.items) {
       const place = this.#source.placeOf(keyNode.range[0]);
       const key = this.#yaml.isScalar(keyNode) ? String(keyNode.value) : "";
@@ -132,8 +144,9 @@ class TreeReader {
       if (written.has(key)) this.repeated.push({ what: `an earlier value of the duplicate key ${key}`, place });
       written.add(key);
       entries.set(key, found);
+      all.push([key, found]);
     }
-    return entries;
+    return { entries, replaced: all.filter(([key, node]) => entries.get(key) !== node) };
   }
 }
 

@@ -29,7 +29,7 @@ export function rootFieldsOf<Key extends string>(
   if (root.kind === "value") return fieldsOf(root, what, keys);
   const all = root.kind === "list" ? [["rules", root] as const] : [...root.entries];
   const entries = new Map(all.filter(([name]) => !name.startsWith("x-")));
-  return fieldsOf({ kind: "section", place: root.place, entries }, what, keys);
+  return fieldsOf({ kind: "section", place: root.place, entries, replaced: [] }, what, keys);
 }
 
 /**

@@ -14,12 +14,19 @@ export type FileNode = { readonly place: FilePlace } & (
       readonly hasByteEscape?: true;
     }
   | { readonly kind: "list"; readonly items: readonly FileNode[] }
-  | { readonly kind: "section"; readonly entries: ReadonlyMap<string, FileNode> }
+  | {
+      readonly kind: "section";
+      readonly entries: ReadonlyMap<string, FileNode>;
+      /** The keys that are written in this section, but whose values a later key or a later merge has replaced. */
+      readonly replaced: readonly (readonly [string, FileNode])[];
+    }
 );
 
 export type FileTree = {
   /** Undefined for an empty file. */
   readonly root: FileNode | undefined;
+  /** The documents after the first, as far as they are valid. They have no effect. */
+  readonly laterRoots: readonly FileNode[];
   /** Parts of the file that have no effect. */
   readonly remarks: readonly { readonly what: string; readonly place: FilePlace }[];
 };
