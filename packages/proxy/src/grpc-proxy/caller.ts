@@ -20,3 +20,7 @@ export function credentialsOf(metadata: Metadata): Credentials {
 export function statusOf({ cause }: ClientError): Status {
   return typeof cause === "object" && cause !== null && !(cause instanceof Error) ? (cause as Status) : NOT_SENT;
 }
+
+export function isAuthError({ code }: ClientError): boolean {
+  return code === "Unauthenticated" || code === "PermissionDenied";
+}

@@ -19,6 +19,7 @@ import {
 import { healthResponse } from "@quorate/fronts";
 import { getOnly, type Handler } from "@quorate/http";
 import { encodeUtf8, KVService, newRangeRequest, newWatchCreateRequest } from "@quorate/proto";
+import { isAuthError } from "./caller.ts";
 import { withRoundTrips } from "./distance.ts";
 
 /** Attempts are short, so that there is time to try another member if the first is frozen or cut off. */
@@ -75,8 +76,4 @@ function* watchError(client: ClientCore): Task<string> {
   };
   const timeout = delay(client.host, withRoundTrips(WATCH_MS, client.pool));
   return (yield* perform(race(created, timeout))) === true ? "" : "WATCH TIMEOUT";
-}
-
-function isAuthError({ code }: ClientError): boolean {
-  return code === "Unauthenticated" || code === "PermissionDenied";
 }

@@ -1,6 +1,6 @@
 /** Assembles and starts the gRPC proxy. */
 import { hostname } from "node:os";
-import { type ClientCore, parseEndpoint, translationsInto } from "@quorate/client";
+import { type ClientCore, parseEndpoint } from "@quorate/client";
 import { type MemberUrl, parseEndpoints } from "@quorate/flags";
 import { route } from "@quorate/fronts";
 import { Turn } from "@quorate/grpc";
@@ -15,6 +15,7 @@ import { fullHealth, readHealth } from "./health.ts";
 import { ownMemberList, type RegisteredProxy } from "./member-list.ts";
 import { MemberPicker } from "./member-picker.ts";
 import { ownMetrics } from "./metrics.ts";
+import { NamespaceGuard } from "./namespace-guard.ts";
 import { openClientMemory } from "./node-client-memory.ts";
 import { memberMetrics } from "./node-member-metrics.ts";
 import { connectMembers, type MemberCredentials, memberCredentials } from "./node-members.ts";
@@ -52,7 +53,7 @@ export async function startProxy(request: ProxyRequest, logger: StructuredLogger
     members: new MemberPicker(client.pool, client.host),
     now: turn.now,
     metrics: calls,
-    translations: namespace === "" ? new Map() : translationsInto(encodeUtf8(namespace)),
+    namespace: namespace === "" ? undefined : new NamespaceGuard(encodeUtf8(namespace)),
     own: advertiseUrl === "" ? new Map() : ownMemberList({ self, prefix: registration?.prefix, client }),
   });
   const handlers = handlersOf({ client, credentials, calls });

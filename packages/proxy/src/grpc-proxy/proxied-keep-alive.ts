@@ -3,10 +3,11 @@
  * survives the loss of a member. Responses are sent in the order of the requests.
  */
 import type { Cancel } from "@quorate/base";
-import { type Caller, ignore, type Result } from "@quorate/client";
+import { type Caller, ignore, operationOf, perform, type Result, type Task } from "@quorate/client";
 import type { ServerCall } from "@quorate/grpc";
 import { type LeaseKeepAliveRequest, type LeaseKeepAliveResponse, LeaseService } from "@quorate/proto";
 import { statusOf } from "./caller.ts";
+import type { NamespaceGuard } from "./namespace-guard.ts";
 
 type Renewal = { result: Result<LeaseKeepAliveResponse> | undefined; cancel: Cancel };
 
@@ -14,7 +15,11 @@ type Renewal = { result: Result<LeaseKeepAliveResponse> | undefined; cancel: Can
 const MAX_PENDING = 128;
 const OPTIONS = { attemptMs: 1_000 };
 
-export function proxyKeepAlive(call: ServerCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse>, caller: Caller): void {
+export function proxyKeepAlive(
+  call: ServerCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse>,
+  caller: Caller,
+  namespace: NamespaceGuard | undefined,
+): void {
   const pending: Renewal[] = [];
   let hasEnded = false;
   const cancelAll = (): void => {
@@ -42,10 +47,19 @@ export function proxyKeepAlive(call: ServerCall<LeaseKeepAliveRequest, LeaseKeep
   call.onMessage = (request) => {
     const renewal: Renewal = { result: undefined, cancel: ignore };
     if (pending.push(renewal) >= MAX_PENDING) call.pause();
-    const renew = caller.call(LeaseService.leaseKeepAlive, request, OPTIONS);
-    renewal.cancel = renew((result) => {
+    renewal.cancel = operationOf(renew(request, caller, namespace))((result) => {
       renewal.result = result;
       flush();
     });
   };
+}
+
+function* renew(
+  request: LeaseKeepAliveRequest,
+  caller: Caller,
+  namespace: NamespaceGuard | undefined,
+): Task<LeaseKeepAliveResponse> {
+  const method = LeaseService.leaseKeepAlive;
+  if (namespace !== undefined) yield* perform(namespace.admit(method.path, method.encodeRequest(request), caller));
+  return yield* perform(caller.call(method, request, OPTIONS));
 }

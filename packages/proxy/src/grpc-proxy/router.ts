@@ -2,7 +2,8 @@
  * Routes every gRPC method of a member. A call is forwarded as raw bytes, unless the proxy has its own handler for it.
  */
 import type { ClientMemory, HeldKind } from "@quorate/api";
-import type { Caller, ClientCore, Host, Translation } from "@quorate/client";
+import type { Cancel } from "@quorate/base";
+import { type Caller, type ClientCore, type Host, ignore, type Translation } from "@quorate/client";
 import { bytesMethod, type MethodObserver, Router, type ServerCall } from "@quorate/grpc";
 import {
   ElectionService,
@@ -16,8 +17,9 @@ import {
   WatchService,
 } from "@quorate/proto";
 import { ALL_SERVICES, type GrpcMetrics, RateLimiter, type StructuredLogger } from "@quorate/telemetry";
-import { credentialsOf } from "./caller.ts";
+import { credentialsOf, statusOf } from "./caller.ts";
 import { holdCall } from "./held-call.ts";
+import type { NamespaceGuard } from "./namespace-guard.ts";
 import { ProxiedCall, type ProxiedCallDeps } from "./proxied-call.ts";
 import { proxyKeepAlive } from "./proxied-keep-alive.ts";
 import { ProxiedWatches } from "./proxied-watches.ts";
@@ -30,11 +32,9 @@ export type RouterDeps = ProxiedCallDeps & {
   readonly metrics: GrpcMetrics;
   readonly memory: ClientMemory;
   readonly logger: StructuredLogger;
-  /**
-   * Both maps are indexed by method path. `translations` adds the --namespace prefix to keys and strips it again. `own`
-   * has the handlers for the methods that the proxy answers itself.
-   */
-  readonly translations: ReadonlyMap<string, Translation>;
+  /** Undefined without --namespace. */
+  readonly namespace: NamespaceGuard | undefined;
+  /** The handlers for the methods that the proxy answers itself, indexed by method path. */
   readonly own: ReadonlyMap<string, LocalHandler>;
 };
 
@@ -82,11 +82,11 @@ function addReflection(router: Router, methods: readonly AnyMethod[], { metrics,
  * Adds Watch and LeaseKeepAlive, the two methods with client streams. The proxy serves these streams itself, so that
  * they survive the loss of a member.
  */
-function addStreams(router: Router, { client, metrics, memory, translations, logger }: RouterDeps): void {
+function addStreams(router: Router, { client, metrics, memory, namespace, logger }: RouterDeps): void {
   const callerOf = ({ metadata }: Pick<ServerCall, "metadata">): Caller => client.actAs(credentialsOf(metadata));
   const { watch } = WatchService;
   const { leaseKeepAlive } = LeaseService;
-  const translation = translations.get(watch.path) as Translation<WatchRequest, WatchResponse> | undefined;
+  const translation = namespace?.translations.get(watch.path) as Translation<WatchRequest, WatchResponse> | undefined;
   const translated = translation && {
     ...watch,
     decodeRequest: (bytes: Uint8Array) => translation.request(watch.decodeRequest(bytes)),
@@ -104,7 +104,7 @@ function addStreams(router: Router, { client, metrics, memory, translations, log
   router.handleStream(
     leaseKeepAlive,
     (call) => {
-      if (holdCall(call, "renewals", memory) !== undefined) proxyKeepAlive(call, callerOf(call));
+      if (holdCall(call, "renewals", memory) !== undefined) proxyKeepAlive(call, callerOf(call), namespace);
     },
     observerOf(leaseKeepAlive.path, metrics),
   );
@@ -121,7 +121,7 @@ function noRoomLog(logger: StructuredLogger, host: Host): () => void {
 function addForwarded(router: Router, method: AnyMethod, deps: RouterDeps): void {
   const { path } = method;
   const plain = bytesMethod(path, method);
-  const translation = deps.translations.get(path);
+  const translation = deps.namespace?.translations.get(path);
   // Keys are rewritten for --namespace inside the decoders, so that a malformed message fails only its own call.
   const { decodeRequest, decodeResponse } = translation === undefined ? plain : decodersOf(method, translation);
   const forwarded = { upstream: { ...plain, decodeResponse }, decodeRequest: method.decodeRequest };
@@ -130,7 +130,24 @@ function addForwarded(router: Router, method: AnyMethod, deps: RouterDeps): void
     const holding = kind && holdCall(call, kind, deps.memory);
     if (kind === undefined || holding !== undefined) new ProxiedCall(forwarded, call, request, deps).begin(holding);
   };
-  router.handle({ ...plain, decodeRequest }, deps.own.get(path) ?? forward, observerOf(path, deps.metrics));
+  const handler = guarded(path, deps.own.get(path) ?? forward, deps);
+  router.handle({ ...plain, decodeRequest }, handler, observerOf(path, deps.metrics));
+}
+
+/** Under --namespace, the handler gets only the requests that the namespace admits. */
+function guarded(path: string, handler: LocalHandler, { namespace, client }: RouterDeps): LocalHandler {
+  if (namespace === undefined) return handler;
+  return (request, call) => {
+    let cancel: Cancel = ignore;
+    // The check often ends synchronously, and the handler then sets its own `onCancel`. So this one is set first.
+    call.onCancel = () => cancel();
+    const admit = namespace.admit(path, request, client.actAs(credentialsOf(call.metadata)));
+    cancel = admit(({ error }) => {
+      if (error === undefined) return handler(request, call);
+      const { code, message } = statusOf(error);
+      call.fail(code, message);
+    });
+  };
 }
 
 function decodersOf(
