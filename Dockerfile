@@ -1,7 +1,7 @@
 # One member of Quorate. Data is in the volume. Put flags after the image name; variables and files work as without a container:
 #
 #     docker build --tag quorate .
-#     docker run --publish 2379:2379 --volume quorate:/var/lib/quorate quorate
+#     docker run --publish 127.0.0.1:2379:2379 --volume quorate:/var/lib/quorate quorate
 #
 # The targets etcd-3.5, etcd-3.6 and etcd-3.7 replace etcd's image of that version:
 #

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { ETCD_RELEASES, skipWithoutLinux, tempFolder } from "@quorate/testkit";
@@ -54,6 +54,14 @@ describe("suites/install/node-services", () => {
     assert.ok(flags.length > 0);
     for (const flag of flags) assert.ok(isFlag(flag), flag);
     assert.ok(final.some(({ name, text }) => name === "USER" && text === "1000:1000"));
+  });
+
+  it("publishes the ports of containers only on loopback", () => {
+    const files = ["Dockerfile", "README.md", ...globSync(["docs/**/*.md", "contrib/compose*.yaml"], { cwd: ROOT })];
+    const published = /(?:docker run .*(?:--publish|-p)[ =]|ports: \[")([^\s"]+)/g;
+    const ports = files.flatMap((file) => [...read(file).matchAll(published)].map(([, port]) => `${file} ${port}`));
+    assert.ok(ports.length > 0);
+    for (const port of ports) assert.match(port, / 127\.0\.0\.1:/);
   });
 
   it("has a target of the Dockerfile for each release of etcd", () => {

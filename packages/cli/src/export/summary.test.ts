@@ -40,7 +40,16 @@ etcd --name n1 \\
     );
   });
 
-  it("listens on 0.0.0.0 for a host name, quotes for the shell, and omits unknown values", () => {
+  it("does not suggest listening on all addresses without TLS", () => {
+    const member = newMember({ id: 1n, name: "m", peerUrls: ["http://db-1:2380"], clientUrls: ["http://db-1:2379"] });
+    const text = formatSummary(request, { ...exported, member });
+    assert.match(
+      text,
+      /replace ADDRESS with .*--listen-peer-urls http:\/\/ADDRESS:2380 .*urls http:\/\/ADDRESS:2379 /s,
+    );
+  });
+
+  it("listens on 0.0.0.0 for a host name with TLS, quotes for the shell, and omits unknown values", () => {
     const urls = { peerUrls: ["https://db-1.internal:2380"], clientUrls: ["https://[::1]:2379", "unix:///run/e.sock"] };
     const member = newMember({ id: 1n, name: "it's; $x", ...urls });
     const text = formatSummary(request, { ...exported, member, version: undefined, keys: undefined, behind: 7 });

@@ -5,6 +5,8 @@ import { type ClusterMember, parseVersion } from "@quorate/machine";
 import type { ExportRequest } from "./command.ts";
 import type { Exported } from "./node-export.ts";
 
+const PLACEHOLDER_URL = "http://ADDRESS";
+
 /** Formats the summary of an export, including a final newline. */
 export function formatSummary({ dataDir, to }: ExportRequest, exported: Exported): string {
   const { member, memberCount, clusterId, version, revision, keys, behind } = exported;
@@ -18,12 +20,18 @@ export function formatSummary({ dataDir, to }: ExportRequest, exported: Exported
   ];
   const lines = figures.flatMap(([name, value]) => (value === undefined ? [] : [`  ${name.padEnd(10)}${value}`]));
   const isSecure = [...member.peerUrls, ...member.clientUrls].some((url) => /^(https|unixs):/.test(url));
+  const command = startCommand(to, member);
+  const edits = [
+    ...(isSecure ? ["add the TLS flags"] : []),
+    ...(command.includes(PLACEHOLDER_URL) ? ["replace ADDRESS with the IP address to listen on"] : []),
+  ];
+  const advice = edits.length > 0 ? ` (${edits.join(", and ")})` : "";
   return [
     ...[`exported ${dataDir} to ${to}`, ...lines].map(printable),
     "",
-    `Only one of the two may run from now on. To start ${etcdOf(version)}${isSecure ? " (add the TLS flags)" : ""}:`,
+    `Only one of the two may run from now on. To start ${etcdOf(version)}${advice}:`,
     "",
-    startCommand(to, member),
+    command,
     "",
   ].join("\n");
 }
@@ -47,7 +55,10 @@ function startCommand(dataDir: string, { name, peerUrls, clientUrls }: ClusterMe
   return `etcd ${given.map(([flag, value]) => `${flag} ${shellWord(value)}`).join(" \\\n  ")}`;
 }
 
-/** etcd binds only to IP addresses, so a host name becomes 0.0.0.0. */
+/**
+ * etcd binds only to IP addresses, so a host name must be replaced. Without TLS, 0.0.0.0 could open the member to a
+ * network that it never listened on, so the user must fill in the address.
+ */
 function listenUrls(urls: readonly string[]): string {
   const parsed = parseUrls(urls.join(","));
   if ("problem" in parsed) return urls.join(",");
@@ -55,7 +66,7 @@ function listenUrls(urls: readonly string[]): string {
     .map(({ text, host, port, secure, socket }) =>
       socket !== undefined || host === "localhost" || isIp(host)
         ? text
-        : `${secure ? "https" : "http"}://0.0.0.0:${port}`,
+        : `${secure ? "https://0.0.0.0" : PLACEHOLDER_URL}:${port}`,
     )
     .join(",");
 }
