@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { gzipSync } from "node:zlib";
-import { concatBytes, fromHex, Prng, toHex } from "@quorate/base";
+import { deflateRawSync, gzipSync } from "node:zlib";
+import { concatBytes, crc32c, fromHex, Prng, toHex } from "@quorate/base";
 import { drawSeed, rerun, rounds } from "@quorate/testkit";
 import { comparedTexts } from "./compare.ts";
 import { decodeValue } from "./decode.ts";
@@ -15,8 +15,16 @@ const JSON_SECRET = '{"kind":"Secret","apiVersion":"v1","stringData":{"password"
 /** With the signature, and with strings as bytes, as Kubernetes writes it. */
 const CBOR_SECRET = Buffer.from("\xd9\xd9\xf7\xa3Ddata\xa1Ap\xd6Fs3cr3tDkindFSecretJapiVersionBv1", "latin1");
 
+/** Returns a frame with a correct checksum. */
+function frameOf(algorithm: number, ...body: Uint8Array[]): Uint8Array {
+  const head = utf8(`\0k8s${String.fromCharCode(algorithm)}`);
+  const checksum = Buffer.alloc(4);
+  checksum.writeUInt32LE(crc32c(concatBytes([head, ...body])));
+  return concatBytes([head, checksum, ...body]);
+}
+
 async function read(bytes: Uint8Array, showsSecrets = false) {
-  const decoded = (await decodeValue(bytes)) ?? assert.fail(`${toHex(bytes.subarray(0, 40))} is decoded`);
+  const decoded = (await decodeValue(bytes, "key")) ?? assert.fail(`${toHex(bytes.subarray(0, 40))} is decoded`);
   return { ...decoded, text: textOfTree(decoded.tree, { showsSecrets }) };
 }
 
@@ -65,8 +73,57 @@ describe("decode/decode", () => {
     }
   });
 
+  it("reads the frames in which Kubernetes compresses values", async () => {
+    const pod = await read(VALUES.deflatedPod);
+    assert.deepEqual(
+      [pod.label, pod.text],
+      ["Kubernetes Pod (v1), protobuf, compressed", (await read(VALUES.pod)).text],
+    );
+    for (const value of [VALUES.deflatedSecret, VALUES.storedSecret, gzipSync(VALUES.storedSecret)]) {
+      assert.match((await read(value)).text, /password: \(hidden\)/);
+      assert.match((await read(value, true)).text, SECRET_TEXTS);
+    }
+  });
+
+  it("hides all of a frame or an envelope that may be a Secret", async () => {
+    const secret = utf8("s3cr3t");
+    const cases = [
+      [VALUES.storedSecret.subarray(0, -1), /checksum/],
+      [utf8("\0k8s"), /checksum/],
+      [frameOf(2, secret), /algorithm 2/],
+      [frameOf(0, secret), /no Kubernetes object/],
+      [frameOf(0, hex("0a 06"), secret), /no Kubernetes object/],
+      [frameOf(0, VALUES.storedSecret), /no Kubernetes object/],
+      [frameOf(1), /damaged/],
+      [frameOf(1, hex("06"), secret), /damaged/],
+      [frameOf(1, hex("05"), deflateRawSync(secret)), /damaged/],
+      [frameOf(1, hex("05"), deflateRawSync(new Uint8Array(9 << 20))), /inflates to more than/],
+      [utf8("k8s\0s3cr3t"), /names no kind/],
+    ] as const;
+    for (const [value, notice] of cases) {
+      const decoded = await read(value);
+      assert.deepEqual([decoded.hasSecrets, decoded.text], [true, "(hidden)\n"]);
+      assert.match(decoded.notice!, notice);
+    }
+  });
+
+  it("hides whatever is under the key of a Secret, unless it is empty or encrypted", async () => {
+    const textUnder = async (key: string, value: Uint8Array): Promise<string | undefined> => {
+      const decoded = await decodeValue(value, key);
+      return decoded && textOfTree(decoded.tree);
+    };
+    for (const key of ["/registry/secrets/default/db", "/kubernetes.io/secrets/default/db"]) {
+      for (const value of [utf8("s3cr3t"), VALUES.secret.subarray(1), gzipSync("s3cr3t"), VALUES.pod])
+        assert.equal(await textUnder(key, value), "(hidden)\n");
+      assert.match((await textUnder(key, VALUES.secret))!, /name: db/);
+      assert.match((await textUnder(key, VALUES.encrypted))!, /provider: aescbc/);
+      assert.equal(await textUnder(key, utf8("")), undefined);
+    }
+    assert.equal(await textUnder("app/secrets/rotation", utf8("daily")), undefined);
+  });
+
   it("says which hidden fields have changed, and hides what a Secret is compared with", async () => {
-    const versionOf = async (bytes: Uint8Array) => ({ bytes, decoded: await decodeValue(bytes) });
+    const versionOf = async (bytes: Uint8Array) => ({ bytes, decoded: await decodeValue(bytes, "key") });
     const [before, after] = [await versionOf(VALUES.secret), await versionOf(VALUES.changedSecret)];
     const texts = comparedTexts(before, after, false);
     assert.match(texts[1], /password: \(hidden, changed\)\n {2}user: \(hidden\)\n/);
@@ -100,7 +157,10 @@ describe("decode/decode", () => {
     assert.match((await read(hex(`d9d9f7${"81".repeat(100_000)}00`))).notice!, /more than 100 levels/);
     assert.match((await read(hex(`d9d9f79f${"00".repeat(200_001)}ff`))).notice!, /more than 200000 fields/);
     assert.match((await read(hex("d9d9f7 9b ffffffffffffffff"))).notice!, /cut short/);
-    assert.equal(await decodeValue(utf8(`{"apiVersion":${"[".repeat(50_000)}${"]".repeat(50_000)}}`)), undefined);
+    assert.equal(
+      await decodeValue(utf8(`{"apiVersion":${"[".repeat(50_000)}${"]".repeat(50_000)}}`), "key"),
+      undefined,
+    );
     let nested = hex("0801");
     for (let i = 0; i < 60; i++) nested = concatBytes([Uint8Array.of(0x0a, nested.length), nested]);
     assert.equal((await read(nested)).text.match(/1:/g)?.length, 33);
@@ -112,7 +172,7 @@ describe("decode/decode", () => {
     const texts = [`\n ${sentence}`, "hi(a0b8c", `" ${sentence}(\0`, "\x1b[31mred\x1b[0m", '{"a":1}', "k8s", "", "42"];
     for (const one of texts)
       for (const encoding of ["utf8", "utf16le"] as const)
-        assert.equal(await decodeValue(Buffer.from(one, encoding)), undefined, JSON.stringify(one));
+        assert.equal(await decodeValue(Buffer.from(one, encoding), "key"), undefined, JSON.stringify(one));
   });
 
   it("takes at most one random value in 10,000 for protobuf or CBOR", async (t) => {
@@ -121,7 +181,7 @@ describe("decode/decode", () => {
     let mistaken = 0;
     for (let i = 0; i < count; i++) {
       const bytes = Uint8Array.from({ length: [2, 4, 8, 12, 16, 20, 32, 64][i % 8]! }, () => prng.below(256));
-      if ((await decodeValue(bytes)) !== undefined) mistaken++;
+      if ((await decodeValue(bytes, "key")) !== undefined) mistaken++;
     }
     t.diagnostic(`${mistaken} of ${count}`);
     assert.ok(mistaken <= count / 10_000, `${mistaken} of ${count}`);
@@ -134,7 +194,7 @@ describe("decode/decode", () => {
       for (let round = 0; round < rounds(100, 3_000); round++) {
         const bytes = value.slice();
         for (let i = 0; i < 3; i++) bytes[prng.below(bytes.length)] = prng.below(256);
-        const printed = decodeValue(bytes).then((one) => one && [textOfTree(one.tree), jsonOfTree(one.tree)]);
+        const printed = decodeValue(bytes, "key").then((one) => one && [textOfTree(one.tree), jsonOfTree(one.tree)]);
         await assert.doesNotReject(printed, rerun("decode", seed));
       }
   });

@@ -1,11 +1,12 @@
 /** Recognizes the format of a value, and decodes it. Decoding never throws, and its work is bounded. */
 import { EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { readCbor } from "./cbor.ts";
-import { inflate } from "./gzip.ts";
+import { inflate } from "./inflate.ts";
 import { readJson } from "./json.ts";
+import { openFrame } from "./kubernetes-frame.ts";
 import { objectTypeOf, readObject } from "./kubernetes-protobuf.ts";
 import { bytesAt, guessProtobuf, splitFields } from "./protobuf.ts";
-import { hideSecret } from "./secrets.ts";
+import { hideSecret, isSecretKey } from "./secrets.ts";
 import {
   attempt,
   type Budget,
@@ -38,7 +39,7 @@ export type Decoded = {
   readonly notice?: string;
 };
 
-const SIGNATURES = { kubernetes: "k8s\0", cbor: "\xd9\xd9\xf7", gzip: "\x1f\x8b\x08" } as const;
+const SIGNATURES = { kubernetes: "k8s\0", frame: "\0k8s", cbor: "\xd9\xd9\xf7", gzip: "\x1f\x8b\x08" } as const;
 /**
  * The prefix of a value that Kubernetes encrypted. It captures the provider, its version, and the key or KMS plugin.
  */
@@ -51,21 +52,47 @@ const NAMES_SECRET = /kind\W{0,9}[Ff]?Secret/;
 const MAX_PREFIX_BYTES = 512;
 
 /**
- * Decodes a stored value. Returns undefined for ordinary text, ordinary JSON, and bytes of an unknown format.
+ * Decodes a stored value, and marks what must be hidden. Every place that shows a value follows this one rule. Returns
+ * undefined for ordinary text, ordinary JSON, and bytes of an unknown format.
  *
  * The dashboard calls this function only if its own check, `mayDecode`, passes. That check must therefore accept every
- * value that this function can decode.
+ * value that this function can decode or hide.
+ * @param key is the value's key. Under the key of a Secret, a value is hidden even if it is not recognized as one.
  */
-export async function decodeValue(bytes: Uint8Array): Promise<Decoded | undefined> {
-  if (!startsWith(bytes, SIGNATURES.gzip)) return decodeUncompressed(bytes);
-  const inflated = await inflate(bytes);
+export async function decodeValue(bytes: Uint8Array, key: string): Promise<Decoded | undefined> {
+  if (bytes.length === 0) return undefined;
+  const encrypted = decodeEncrypted(bytes);
+  if (encrypted !== undefined) return encrypted;
+  const decoded = await (startsWith(bytes, SIGNATURES.gzip) ? decodeGzip(bytes) : decodeContents(bytes));
+  if (decoded?.hasSecrets === true || !isSecretKey(key)) return decoded;
+  const notice = "This value is hidden, because its key is that of a Kubernetes Secret.";
+  return hidden({ label: "Unknown format", tree: textOrBytes(bytes), ...decoded, notice });
+}
+
+async function decodeGzip(bytes: Uint8Array): Promise<Decoded> {
+  const inflated = await inflate(bytes, "gzip");
   if (inflated instanceof Undecodable) return undecoded("gzip", bytes, inflated);
-  const inner = decodeUncompressed(inflated);
+  const inner = decodeEncrypted(inflated) ?? (await decodeContents(inflated));
   if (inner !== undefined) return { ...inner, label: `${inner.label}, gzip` };
   const tree = textOrBytes(inflated);
   const json = tree.kind === "text" && /^\s*[{[]/.test(tree.text) && attempt((budget) => readJson(tree.text, budget));
   if (json === false || json instanceof Undecodable) return { label: "gzip", tree, hasSecrets: false };
   return { label: "JSON, gzip", tree: json, hasSecrets: false };
+}
+
+/** A frame always holds a Kubernetes object. If its kind cannot be read, it may be a Secret, so all of it is hidden. */
+async function decodeContents(bytes: Uint8Array): Promise<Decoded | undefined> {
+  if (!startsWith(bytes, SIGNATURES.frame)) return decodeUncompressed(bytes);
+  const label = "Compressed by Kubernetes";
+  const object = await openFrame(bytes);
+  if (object instanceof Undecodable) return hidden(undecoded(label, bytes, object));
+  const inner = decodeUncompressed(object);
+  if (inner !== undefined && textAt(inner.tree, "kind")) return { ...inner, label: `${inner.label}, compressed` };
+  return hidden({
+    label,
+    tree: textOrBytes(object),
+    notice: "This value holds no Kubernetes object that can be read.",
+  });
 }
 
 function decodeUncompressed(bytes: Uint8Array): Decoded | undefined {
@@ -74,17 +101,15 @@ function decodeUncompressed(bytes: Uint8Array): Decoded | undefined {
     const tree = attempt((budget) => readCbor(bytes, budget).tree);
     return tree instanceof Undecodable ? undecoded("CBOR", bytes, tree) : described(tree, "CBOR");
   }
-  const encrypted = decodeEncrypted(bytes);
-  if (encrypted !== undefined) return encrypted;
   const plain = plainTextOf(bytes);
   if (plain !== undefined) return decodeJson(plain, bytes);
   return guessed("protobuf", bytes, guessProtobuf) ?? guessed("CBOR", bytes, readCbor);
 }
 
-function decodeEnvelope(bytes: Uint8Array): Decoded | undefined {
+function decodeEnvelope(bytes: Uint8Array): Decoded {
   const envelope = bytes.subarray(SIGNATURES.kubernetes.length);
   const type = objectTypeOf(envelope);
-  if (type === undefined) return undefined;
+  if (type === undefined) return hidden(undecoded("Kubernetes protobuf", bytes, new Undecodable("it names no kind")));
   const head: Entry[] = [
     ["apiVersion", text(type.apiVersion)],
     ["kind", text(type.kind)],
@@ -146,9 +171,14 @@ function described(tree: Tree, format: string): Decoded {
 }
 
 function undecoded(label: string, bytes: Uint8Array, problem: Undecodable): Decoded {
-  const tree = textOrBytes(bytes);
-  const hasSecrets = NAMES_SECRET.test(latin1FromBytes(bytes));
-  return { label, tree: hasSecrets ? { kind: "secret", path: "", tree } : tree, hasSecrets, notice: noticeOf(problem) };
+  const decoded = { label, tree: textOrBytes(bytes), hasSecrets: false, notice: noticeOf(problem) };
+  return NAMES_SECRET.test(latin1FromBytes(bytes)) ? hidden(decoded) : decoded;
+}
+
+/** Hides all of a value. */
+function hidden(decoded: Omit<Decoded, "hasSecrets">): Decoded {
+  const { tree } = decoded;
+  return { ...decoded, tree: tree.kind === "secret" ? tree : { kind: "secret", path: "", tree }, hasSecrets: true };
 }
 
 function noticeOf({ message }: Undecodable): string {

@@ -140,7 +140,7 @@ function readField(cursor: Cursor): Field | undefined {
 }
 
 /** Reads a varint. Returns undefined unless it has the shortest encoding, which real encoders always use. */
-function readVarint(cursor: Cursor): bigint | undefined {
+export function readVarint(cursor: Cursor): bigint | undefined {
   let value = 0n;
   for (let shift = 0n; shift < 64n; shift += 7n) {
     const byte = cursor.bytes[cursor.at++];

@@ -8,6 +8,13 @@ const PUBLIC: readonly string[] = ["apiVersion", "kind", "type", "immutable"];
 /** In these maps the keys are shown and only the values are hidden. */
 const MAPS: readonly string[] = ["data", "stringData"];
 
+/** kube-apiserver stores a Secret at PREFIX/secrets/NAMESPACE/NAME. The prefix is /registry unless it is configured. */
+const SECRET_KEY = /\/registry\/secrets\/|\/secrets\/[^/]+\/[^/]+$/;
+
+export function isSecretKey(key: string): boolean {
+  return SECRET_KEY.test(key);
+}
+
 export function hideSecret(object: Tree): Tree {
   return withFields(object, "", ([name, tree]) => {
     if (name === "metadata") return withFields(tree, name, hideAnnotations);

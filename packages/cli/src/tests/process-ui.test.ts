@@ -98,6 +98,8 @@ describe("cli/process-ui", () => {
   it("prints decoded values without secrets or control characters", async () => {
     await db.put("d/pod", KUBERNETES_VALUES.pod);
     await db.put("d/secret", KUBERNETES_VALUES.secret);
+    await db.put("d/secret-framed", KUBERNETES_VALUES.storedSecret);
+    await db.put("d/secrets/default/damaged", "s3cr3t");
     await db.put("d/text\x1b", "\x1b[2J\x9b");
     await db.put("d/zipped", gzipSync("\x9b\r"));
     const ctl = new Ctl({ ETCDCTL_ENDPOINTS: endpoints });

@@ -49,7 +49,7 @@ export function ConfirmChange({ path, state, onState, title, action, value, onDo
           compaction.
         </p>
       )}
-      <DiffView label="The change" before={seen?.value ?? EMPTY_BYTES} after={value ?? EMPTY_BYTES} />
+      <DiffView path={path} label="The change" before={seen?.value ?? EMPTY_BYTES} after={value ?? EMPTY_BYTES} />
     </Confirm>
   );
 }

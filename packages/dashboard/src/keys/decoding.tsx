@@ -1,6 +1,7 @@
 /**
  * Decodes values of known formats, such as Kubernetes objects, for display. The decoders are downloaded on first use. A
  * value that may need decoding stays hidden during the download, because the value could be a Kubernetes Secret.
+ * Every view that shows a stored value must do so inside `Decoding`.
  */
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
@@ -9,6 +10,7 @@ import { Button } from "../ui/button.tsx";
 import { escapeText } from "../ui/bytes.ts";
 import { Failure, Loading, Notice } from "../ui/states.tsx";
 import type { ReadableForm } from "./diff.ts";
+import type { Key } from "./intervals.ts";
 import type { Readable } from "./readable.ts";
 import { utf8Of } from "./value-text.ts";
 
@@ -24,20 +26,27 @@ export type Shown = {
 };
 
 type DecodingProps = {
+  readonly path: Key;
   /** A single value, or two versions of a value to compare. */
   readonly values: readonly [Uint8Array] | readonly [before: Uint8Array, after: Uint8Array];
   /** Renders the result. `shown` is undefined if no value has a known format. */
   readonly children: (shown: Shown | undefined) => ComponentChildren;
 };
 
-export function Decoding({ values, children }: DecodingProps) {
-  const isPlain = useMemo(() => !values.some(mayDecode), values);
-  return isPlain ? children(undefined) : <Decoded values={values}>{children}</Decoded>;
+export function Decoding({ path, values, children }: DecodingProps) {
+  const isPlain = useMemo(() => !path.includes("/secrets/") && !values.some(mayDecode), [path, ...values]);
+  return isPlain ? (
+    children(undefined)
+  ) : (
+    <Decoded path={path} values={values}>
+      {children}
+    </Decoded>
+  );
 }
 
 /**
- * Returns false for ordinary text, which needs no decoder. This check is kept apart from the decoders, so that showing
- * ordinary text does not download them.
+ * Returns false for ordinary text, which needs no decoder unless its key may be that of a Secret. This check is kept
+ * apart from the decoders, so that showing ordinary text does not download them.
  */
 function mayDecode(bytes: Uint8Array): boolean {
   const text = utf8Of(bytes);
@@ -53,9 +62,11 @@ export function decodedForm(shown: Shown | undefined): ReadableForm | undefined 
 
 type Result = { readonly readable: Readable | undefined };
 
-function Decoded({ values, children }: DecodingProps) {
-  const load = async (): Promise<Result> => ({ readable: await (await import("./readable.ts")).readableOf(values) });
-  const { value: loaded, error } = useLoad(load, values);
+function Decoded({ path, values, children }: DecodingProps) {
+  const load = async (): Promise<Result> => ({
+    readable: await (await import("./readable.ts")).readableOf(values, path),
+  });
+  const { value: loaded, error } = useLoad(load, [path, ...values]);
   // Keep the previous view while a changed value is being decoded, to preserve the focus and the scroll position.
   const last = useMemo((): { view?: ComponentChildren } => ({}), []);
   // Remember which result the user revealed, so that the next version or key is hidden again.

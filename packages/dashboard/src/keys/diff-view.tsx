@@ -10,16 +10,26 @@ import { plural } from "../ui/format.ts";
 import { Decoding, decodedForm, type Shown } from "./decoding.tsx";
 import { diffValues, readableForm } from "./diff.ts";
 import type { DiffLine, TextLine } from "./diff-line.ts";
+import type { Key } from "./intervals.ts";
 import { Pager, pageOf } from "./pager.tsx";
 import { Code, visible } from "./value-view.tsx";
 
-type DiffViewProps = { readonly label: string; readonly before: Uint8Array; readonly after: Uint8Array };
+type DiffViewProps = {
+  readonly path: Key;
+  readonly label: string;
+  readonly before: Uint8Array;
+  readonly after: Uint8Array;
+};
 
 const PAGE_LINES = 200;
 const SIGNS = { same: " ", removed: "-", added: "+" } as const;
 
 export function DiffView(props: DiffViewProps) {
-  return <Decoding values={[props.before, props.after]}>{(shown) => <Diff {...props} decoded={shown} />}</Decoding>;
+  return (
+    <Decoding path={props.path} values={[props.before, props.after]}>
+      {(shown) => <Diff {...props} decoded={shown} />}
+    </Decoding>
+  );
 }
 
 function Diff({ label, before, after, decoded }: DiffViewProps & { readonly decoded: Shown | undefined }) {

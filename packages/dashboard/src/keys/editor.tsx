@@ -12,6 +12,7 @@ import { describeSave, isUnknownOutcome, saveKey } from "./changes.ts";
 import { ConfirmChange, type KeyProps } from "./confirm-change.tsx";
 import { DiffView } from "./diff-view.tsx";
 import { afterSave, type Draft, draftBytes, isChanged, type SetDraft } from "./drafts.ts";
+import type { Key } from "./intervals.ts";
 import { ValueInput } from "./value-input.tsx";
 
 type DraftProps = { readonly draft: Draft; readonly onDraft: SetDraft };
@@ -34,7 +35,7 @@ export function Editor({ draft, onDraft, ...props }: KeyProps & DraftProps) {
   return (
     <>
       <form class="stack" onSubmit={onSubmit}>
-        {hasConflict && <Conflict seen={draft.seen!} current={state.entry} />}
+        {hasConflict && <Conflict path={props.path} seen={draft.seen!} current={state.entry} />}
         <ValueInput draft={draft} onDraft={onDraft} hasFocus isBusy={isSaving} />
         {error !== undefined && <Notice tone="danger">{explain(error)} Your draft is kept.</Notice>}
         <div class="row">
@@ -131,7 +132,9 @@ function ConfirmDiscard({ draft, onDraft, onClose }: DraftProps & { readonly onC
   );
 }
 
-function Conflict({ seen, current }: { readonly seen: Entry; readonly current: Entry | undefined }) {
+type ConflictProps = { readonly path: Key; readonly seen: Entry; readonly current: Entry | undefined };
+
+function Conflict({ path, seen, current }: ConflictProps) {
   const what = current === undefined && seen.lease !== undefined ? "This key has expired or was deleted" : undefined;
   const title = what ?? `Somebody has ${current ? "changed" : "deleted"} this key`;
   return (
@@ -141,7 +144,7 @@ function Conflict({ seen, current }: { readonly seen: Entry; readonly current: E
         {current && current.lease !== seen.lease && "They have changed its lease. "}
         Your draft is kept below.
       </Notice>
-      {current && <DiffView label="Their change" before={seen.value} after={current.value} />}
+      {current && <DiffView path={path} label="Their change" before={seen.value} after={current.value} />}
     </div>
   );
 }

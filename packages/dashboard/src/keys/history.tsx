@@ -185,7 +185,7 @@ function VersionView({
       {entry !== undefined && (shown === "value" || before === undefined) ? (
         <ValueView value={entry.value} name={path} />
       ) : (
-        <DiffView label="Changes" before={before ?? EMPTY_BYTES} after={entry?.value ?? EMPTY_BYTES} />
+        <DiffView path={path} label="Changes" before={before ?? EMPTY_BYTES} after={entry?.value ?? EMPTY_BYTES} />
       )}
       {restored?.entry && (
         <ConfirmChange

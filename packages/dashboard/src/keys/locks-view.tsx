@@ -8,6 +8,7 @@ import { Badge, Card } from "../ui/layout.tsx";
 import { Await, Empty, Notice } from "../ui/states.tsx";
 import { type Column, Table } from "../ui/table.tsx";
 import { Bytes } from "../ui/text.tsx";
+import { Decoding } from "./decoding.tsx";
 import { type Key, keyOf } from "./intervals.ts";
 import { KeyText } from "./key-text.tsx";
 import { findLocks, type LockState, readLock } from "./leases.ts";
@@ -89,7 +90,7 @@ function Lock({ lock: { prefix, queue, count } }: { readonly lock: LockState }) 
       cell: ({ lease }) => (lease === undefined ? "None: it never expires" : <LeaseLink id={lease} />),
     },
     { title: "Key", cell: (entry) => <KeyLink path={keyOf(entry)} /> },
-    { title: "Value", cell: ({ value }) => <Preview value={value} /> },
+    { title: "Value", cell: (entry) => <Value entry={entry} /> },
     { title: "Fencing token", numeric: true, cell: ({ createRevision }) => createRevision },
   ];
   const waiters = <span class="muted">{count === 1 ? "No waiters" : plural(count - 1, "waiter")}</span>;
@@ -100,6 +101,14 @@ function Lock({ lock: { prefix, queue, count } }: { readonly lock: LockState }) 
       </div>
       {count > queue.length && <p class="keys-pager muted">and {formatCount(count - queue.length)} more</p>}
     </Card>
+  );
+}
+
+function Value({ entry }: { readonly entry: Entry }) {
+  return (
+    <Decoding path={keyOf(entry)} values={[entry.value]}>
+      {(shown) => (shown?.isHiding === true ? <span class="muted">(hidden)</span> : <Preview value={entry.value} />)}
+    </Decoding>
   );
 }
 

@@ -8,6 +8,7 @@ describeInBrowser("dashboard/keys/process-decoded", { size: 1 }, (lab) => {
   it("loads the decoders for the first value that needs them, and shows each format", async (t) => {
     const formats = [
       [VALUES.pod, "Kubernetes Pod (v1), protobuf", "image: nginx:1.27"],
+      [VALUES.deflatedPod, "Kubernetes Pod (v1), protobuf, compressed", "image: nginx:1.27"],
       [VALUES.customJson, "Kubernetes Widget (example.com/v1), JSON", "<b>blue</b>"],
       [VALUES.customCbor, "Kubernetes Widget (example.com/v1), CBOR", "teeth: 12"],
       [VALUES.encrypted, "Encrypted by Kubernetes: aescbc, key key1", "provider: aescbc"],
@@ -67,6 +68,37 @@ describeInBrowser("dashboard/keys/process-decoded", { size: 1 }, (lab) => {
     assert.match((await page.getByRole("region", { name: "Changes" }).textContent())!, /- +password: s3cr3t-one/);
     await page.getByRole("button", { name: "Version 1" }).click();
     await isHiddenWith("password: (hidden)");
+  });
+
+  it("hides a Secret in a frame, and whatever else is under the key of a Secret", async (t) => {
+    const key = "/registry/secrets/default/db";
+    await lab.db.put("framed", VALUES.storedSecret);
+    await lab.db.put(key, "s3cr3t-one");
+    await lab.db.put(key, "s3cr3t-two");
+    const page = await lab.open(t, `#/keys?key=${key}`);
+    const isHiddenIn = async (region: string, text: string): Promise<void> => {
+      await page.getByRole("region", { name: region }).getByText(text).first().waitFor();
+      assert.doesNotMatch(await page.content(), SECRET_TEXTS);
+    };
+    await isHiddenIn("Value", "(hidden)");
+    await page.getByRole("button", { name: "Delete", exact: true }).click();
+    await isHiddenIn("The change", "(hidden)");
+    await page.keyboard.press("Escape");
+    await page.getByRole("link", { name: "Versions" }).click();
+    await isHiddenIn("Changes", "(hidden, changed)");
+    await page.evaluate((hash) => location.assign(hash), "#/keys?key=framed");
+    await isHiddenIn("Value", "password: (hidden)");
+  });
+
+  it("hides a Secret in the view of locks", async (t) => {
+    await lab.db.put("vault/1", "the holder");
+    await lab.db.put("vault/2", '{"data":{"password":"s3cr3t"},"apiVersion":"v1","kind":"Secret"}');
+    await lab.db.put("vault/3", VALUES.storedSecret);
+    const page = await lab.open(t, "#/keys/locks?name=vault");
+    await page.getByText("the holder").waitFor();
+    assert.doesNotMatch(await page.content(), SECRET_TEXTS);
+    await page.getByText("(hidden)").nth(1).waitFor();
+    assert.doesNotMatch(await page.content(), SECRET_TEXTS);
   });
 
   it("does not compare Secrets as stored when they look equal", async (t) => {

@@ -10,8 +10,8 @@ export type Readable = {
 };
 
 /** Decodes a value, or two versions of a value. Returns undefined if none has a known format. */
-export async function readableOf(values: readonly Uint8Array[]): Promise<Readable | undefined> {
-  const versions = await Promise.all(values.map(async (bytes) => ({ bytes, decoded: await decodeValue(bytes) })));
+export async function readableOf(values: readonly Uint8Array[], key: string): Promise<Readable | undefined> {
+  const versions = await Promise.all(values.map(async (bytes) => ({ bytes, decoded: await decodeValue(bytes, key) })));
   const last = versions.findLast(({ decoded }) => decoded !== undefined)?.decoded;
   if (last === undefined) return undefined;
   const [before, after] = versions;

@@ -26,7 +26,11 @@ const FIELD_NAME = /^([ -]*)([^\s:"'-][^\s:]*)(?=:(?: |$))/m;
 
 /** `children` are extra buttons, shown beside those for copying and downloading. */
 export function ValueView(props: ValueViewProps) {
-  return <Decoding values={[props.value]}>{(decoded) => <Forms {...props} decoded={decoded} />}</Decoding>;
+  return (
+    <Decoding path={props.name} values={[props.value]}>
+      {(decoded) => <Forms {...props} decoded={decoded} />}
+    </Decoding>
+  );
 }
 
 function Forms({ value, name, children, decoded }: ValueViewProps & { readonly decoded: Shown | undefined }) {

@@ -1,4 +1,5 @@
 /** Prints entries for `get --decode`. The output is meant for people, so control characters are always escaped. */
+import { latin1FromBytes } from "@quorate/base";
 import type { Entry } from "@quorate/client";
 import { decodeValue, jsonOfTree, textOfTree } from "@quorate/decode";
 import { printable } from "@quorate/flags";
@@ -10,7 +11,7 @@ export type DecodedOptions = { readonly hasKeys: boolean; readonly showsSecrets:
 
 export async function printDecoded(out: Output, entries: readonly Entry[], options: DecodedOptions): Promise<void> {
   for (const entry of entries) {
-    const decoded = await decodeValue(entry.value);
+    const decoded = await decodeValue(entry.value, latin1FromBytes(entry.keyBytes));
     if (out.isJson) {
       const fields = decoded && { format: decoded.label, notice: decoded.notice };
       const json = { ...entryJson(entry, !decoded), ...fields, decoded: decoded && jsonOfTree(decoded.tree, options) };

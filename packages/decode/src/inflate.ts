@@ -1,4 +1,4 @@
-/** Inflates gzip with the runtime's own decoder, up to a bound. */
+/** Inflates gzip or raw DEFLATE with the runtime's own decoder, up to a bound. */
 import { concatBytes } from "@quorate/base";
 import { Undecodable } from "./tree.ts";
 
@@ -9,8 +9,8 @@ const MAX_INFLATED_BYTES = 8 * 1024 * 1024;
  */
 const PIECE_BYTES = 4096;
 
-export async function inflate(bytes: Uint8Array): Promise<Uint8Array | Undecodable> {
-  const { readable, writable } = new DecompressionStream("gzip");
+export async function inflate(bytes: Uint8Array, format: "gzip" | "deflate-raw"): Promise<Uint8Array | Undecodable> {
+  const { readable, writable } = new DecompressionStream(format);
   const reader = readable.getReader();
   // Ignore an error from writing, because `reader.read` below reports the same error.
   feed(writable.getWriter(), bytes).catch(() => {});
