@@ -105,12 +105,16 @@ function whitelistCheck(whitelist: readonly string[]): (request: RequestHead) =>
  */
 function rebindingCheck(rules: AccessRules, { getsKeys }: AccessOptions): (request: RequestHead) => Refusal {
   const isKnown = knownHosts([...(rules.allowedHosts ?? []), ...rules.hostWhitelist.filter((name) => name !== "*")]);
-  return ({ host, path, header, isSecure }) => {
+  return (request) => {
+    const { host, path, header, isSecure } = request;
     const origin = header("origin");
-    // The debug pages may quote keys. A page cannot remove Accept-Language, and profilers do not send it.
-    const mayBeBrowser =
-      origin !== undefined || getsKeys || (path.startsWith("/debug/") && header("accept-language") !== undefined);
-    if (!mayBeBrowser || isSecure || origin?.startsWith("https://") || rules.isAuthEnabled?.()) return undefined;
+    // Other reads are public, and the dashboard's files must load to show this refusal. But the debug pages may quote
+    // keys. A page cannot remove Accept-Language, and profilers do not send it.
+    const isChecked =
+      getsKeys ||
+      (origin !== undefined && mayWrite(request)) ||
+      (path.startsWith("/debug/") && header("accept-language") !== undefined);
+    if (!isChecked || isSecure || origin?.startsWith("https://") || rules.isAuthEnabled?.()) return undefined;
     const name = hostName(host);
     if (isKnown(name)) return undefined;
     return textLine(421, `unknown host name: if it is this member's, start the member with --allowed-hosts=${name}`);

@@ -1,4 +1,4 @@
-/** An open watch or observer gets no event once its user may no longer read the keys, and is not disturbed otherwise. */
+/** A watch or an observer gets no event once its user may no longer read the keys, and is not disturbed otherwise. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1 as ascii, latin1FromBytes, StatusCode } from "@quorate/base";

@@ -119,9 +119,10 @@ describeInBrowser("dashboard/frame/process-web-pages", { size: 2, flags: [STEADY
   });
 
   it("names the flag that the dashboard needs behind a proxy without TLS", async (t) => {
-    await (await openBehindProxy(t, "http")).getByText("--allowed-hosts=dash.example").waitFor();
+    const unchanged = await openBehindProxy(t, "http");
     const rewritten = await openBehindProxy(t, "http", urlOf(member().place.clientPort).slice("http://".length));
     await rewritten.getByText(/origin http:\/\/dash\.example:\d+ is not listed in --cors/).waitFor();
+    await unchanged.getByText("--allowed-hosts=dash.example").waitFor();
   });
 
   it("serves the names of --allowed-hosts, and with --cors=loopback the pages of this machine", async (t) => {

@@ -12,7 +12,8 @@ const SENTENCES: Partial<Record<ClientErrorCode, string>> = {
 
 export function explain(error: unknown): string {
   const message = escapeText(messageOf(error)).replace(/^(etcdserver: |quorate: )(mvcc: )?/, "");
-  if (!(error instanceof ClientError)) return sentenceOf(message);
+  // A bare HTTP status is no decision about the user. Its text names the cause, such as an origin that --cors lacks.
+  if (!(error instanceof ClientError) || message.startsWith("HTTP")) return sentenceOf(message);
   if (error.code !== "Unavailable" && error.code !== "Timeout") return SENTENCES[error.code] ?? sentenceOf(message);
   if (isNoLeader(error)) return "This member has no leader: it is not connected to a quorum.";
   if (message.includes("for learner")) return "This member is a learner. Open the dashboard of a voting member.";

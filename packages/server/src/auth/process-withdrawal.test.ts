@@ -1,4 +1,4 @@
-/** What real clients make of a watch that ends with its access: at a voter, at a read replica, and through the proxy. */
+/** What real clients make of a watch that ends with its access: at a voter, at a replica, and through the proxy. */
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { describe, it } from "node:test";
