@@ -20,6 +20,7 @@ import { ReadAccess } from "../watch/read-access.ts";
 export class Observer implements PumpedStream, KeyReader {
   /** It is undefined until the first read, which checks the caller like any other read. */
   access: ReadAccess | undefined = undefined;
+  readonly watches = 1;
   readonly #prefix: Uint8Array;
   readonly #range: KeyRange;
   readonly #call: Call<LeaderRequest, LeaderResponse>;

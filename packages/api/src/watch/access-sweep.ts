@@ -15,11 +15,14 @@ import type { ReadAccess } from "./read-access.ts";
 const SLICE_UNITS = 4_000;
 /** The cost of a stream, whose user's permissions may have to be read from the backend. */
 const STREAM_UNITS = 20;
+/** The cost of ending one watch. */
+const END_UNITS = 10;
 
 /** A stream that delivers keys to a client. */
 export interface KeyReader {
   /** It is undefined until the stream has a watch. */
   readonly access: ReadAccess | undefined;
+  readonly watches: number;
   /** The keys whose events the stream has yet to deliver. */
   ranges(): Iterable<KeyRange>;
   /** Ends the stream with the status `AccessWithdrawn`. */
@@ -38,6 +41,8 @@ export class AccessSweep {
   /** Whether a sweep must begin, after the one that is running. */
   #isDue = false;
   #work: Work<void> | undefined = undefined;
+  /** The work that the current slice may still do. */
+  #unitsLeft = 0;
   #cancelTurn: Cancel | undefined = undefined;
   /** The last entry that has revoked a permission, and whether the sweep still waits for the entry after it. */
   #revocation = { index: 0, isWaiting: false, cancel: (): void => {} };
@@ -103,6 +108,7 @@ export class AccessSweep {
   }
 
   #runSlice(): void {
+    this.#unitsLeft = SLICE_UNITS;
     this.#work ??= this.#sweeping();
     if (this.#work.next().done === true) this.#work = undefined;
     this.#schedule();
@@ -110,21 +116,21 @@ export class AccessSweep {
 
   *#sweeping(): Work<void> {
     this.#isDue = false;
-    let units = 0;
     for (const reader of this.#readers) {
-      let isPermitted = true;
-      units += STREAM_UNITS;
-      for (const range of reader.ranges()) {
-        if (++units > SLICE_UNITS) {
-          units = 0;
-          yield;
-        }
-        isPermitted = reader.access?.permits(range) !== false;
-        if (!isPermitted) break;
-      }
+      const isPermitted = yield* this.#checking(reader);
       if (!this.#readers.has(reader)) continue;
+      this.#unitsLeft -= STREAM_UNITS + (isPermitted ? 0 : END_UNITS * reader.watches);
       if (isPermitted) reader.drain();
       else reader.withdraw();
+      if (this.#unitsLeft <= 0) yield;
     }
+  }
+
+  *#checking(reader: KeyReader): Work<boolean> {
+    for (const range of reader.ranges()) {
+      if (--this.#unitsLeft <= 0) yield;
+      if (reader.access?.permits(range) === false) return false;
+    }
+    return true;
   }
 }

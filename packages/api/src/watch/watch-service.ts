@@ -153,6 +153,10 @@ class ServedStream implements PumpedStream, KeyReader {
     this.#end("Stopped");
   }
 
+  get watches(): number {
+    return this.#stream.size;
+  }
+
   ranges(): Iterable<KeyRange> {
     return this.#stream.ranges();
   }

@@ -239,4 +239,16 @@ describe("api/watch/withdrawn-watches", () => {
     }
     assert.deepEqual(stream.status, WITHDRAWN);
   });
+
+  it("ends many streams over several turns", async (t) => {
+    const { lab, step, watch } = await start(t);
+    for (let i = 0; i < 20; i++) await watch(Array(200).fill(K));
+    await step(DELETE);
+    for (let left = 4_000; left > 0;) {
+      await nextTurn();
+      const { synced } = lab.server.watchable.counts;
+      assert.ok(synced < left && left - synced <= 1_000, `${left - synced} watches ended in one turn`);
+      left = synced;
+    }
+  });
 });
