@@ -77,6 +77,7 @@ member:
   client-cert-file: {"name":"client-cert-file","isSwitch":false,"pattern":".*"}
   client-key-file: {"name":"client-key-file","isSwitch":false,"pattern":".*"}
   client-crl-file: {"name":"client-crl-file","isSwitch":false,"pattern":".*"}
+  client-cert-allowed-cn: {"name":"client-cert-allowed-cn","isSwitch":false,"pattern":".*"}
   client-cert-allowed-hostname: {"name":"client-cert-allowed-hostname","isSwitch":false,"pattern":".*"}
   trusted-ca-file: {"name":"trusted-ca-file","isSwitch":false,"pattern":".*"}
   auto-tls: {"name":"auto-tls","isSwitch":true,"pattern":"1|0|t|f|true|false"}

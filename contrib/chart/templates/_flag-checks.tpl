@@ -33,7 +33,7 @@
 {{- $clientUrls := print (get . "listen-client-urls") (get . "listen-client-http-urls") (get . "listen-metrics-urls") }}
 {{- range $flag, $value := . }}
   {{- if regexMatch `(?i)^(|0|f|false|\$\(.*)$` $value }}
-  {{- else if regexMatch "^client-(cert-auth|crl-file|cert-allowed-hostname)$|^peer-client-cert-auth$" $flag }}
+  {{- else if regexMatch "^client-(cert-auth|crl-file|cert-allowed-(cn|hostname))$|^peer-client-cert-auth$" $flag }}
     {{- $prefix := regexFind "^peer-" $flag }}
     {{- if not (get $ (print $prefix "trusted-ca-file")) }}
       {{- fail (printf "--%s needs --%strusted-ca-file: enable TLS in the values under tls, or remove the flag" $flag $prefix) }}

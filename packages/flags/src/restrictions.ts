@@ -7,7 +7,7 @@ import { bareText } from "./go-values.ts";
 
 /** The flags that restrict who may connect, by the prefix of their side: "" for clients, and "peer-" for peers. */
 export const RESTRICTIONS = {
-  "": ["client-cert-auth", "client-crl-file", "client-cert-allowed-hostname"],
+  "": ["client-cert-auth", "client-crl-file", "client-cert-allowed-cn", "client-cert-allowed-hostname"],
   "peer-": ["peer-client-cert-auth", "peer-crl-file", "peer-cert-allowed-cn", "peer-cert-allowed-hostname"],
 } as const;
 

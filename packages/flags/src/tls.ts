@@ -181,9 +181,10 @@ export function loadTls(
   }
   const { minVersion, maxVersion, ciphers } = host;
   const clientCertAuth = found.ca !== undefined;
+  const side = prefix || "client-";
   const allowed = {
-    allowedNames: prefix === "" ? [] : values.texts("peer-cert-allowed-cn"),
-    allowedHostnames: values.texts(prefix === "" ? "client-cert-allowed-hostname" : "peer-cert-allowed-hostname"),
+    allowedNames: values.texts(`${side}cert-allowed-cn`),
+    allowedHostnames: values.texts(`${side}cert-allowed-hostname`),
   };
   return { value: { ...found, ...allowed, files, own: undefined, clientCertAuth, minVersion, maxVersion, ciphers } };
 }

@@ -64,12 +64,7 @@ describe("cli/process-proxy-namespace", () => {
 
   it("refuses calls about the whole cluster", async () => {
     assert.match(await statusOf(MaintenanceService.snapshot), REFUSED);
-    for (const method of [
-      MaintenanceService.hashKV,
-      ClusterService.memberAdd,
-      AuthService.roleGet,
-      LeaseService.leaseLeases,
-    ])
+    for (const method of [MaintenanceService.hashKV, ClusterService.memberAdd, AuthService.roleGet])
       assert.match(await statusOf(method as Method<unknown, unknown>), REFUSED, method.path);
   });
 

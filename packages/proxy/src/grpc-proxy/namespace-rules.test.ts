@@ -26,6 +26,7 @@ describe("proxy/grpc-proxy/namespace-rules", () => {
       "KV/Compact",
       "Lease/LeaseGrant",
       "Lease/LeaseKeepAlive",
+      "Lease/LeaseLeases",
       "Lease/LeaseRevoke",
       "Maintenance/Alarm",
       "Maintenance/Status",

@@ -48,6 +48,8 @@ const WITH_KEYS: readonly Row[] = [
 
 const WITHOUT_KEYS: readonly Row[] = [
   allowed(LeaseService.leaseGrant),
+  // The list has only IDs. The dashboard finds a namespace's locks and leases through it.
+  allowed(LeaseService.leaseLeases),
   checked(LeaseService.leaseKeepAlive, ({ ID }) => usesLeases([ID])),
   checked(LeaseService.leaseRevoke, ({ ID }) => ({ kind: "revokesLease", id: ID })),
   // Kubernetes needs these three. A compaction also discards the old revisions of other namespaces.

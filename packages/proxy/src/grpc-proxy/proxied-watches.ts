@@ -80,6 +80,8 @@ export class ProxiedWatches {
   #progress: { readonly awaited: Set<Watch>; readonly cancel: Cancel; isAskedAgain: boolean } | undefined;
   /** The latest header from a member, for the proxy's own responses. */
   #header: ResponseHeader = newResponseHeader();
+  /** Set once the stream must fail. It first waits for the progress of the watches that still work. */
+  #interruption: Status | undefined;
   #nextId = 0;
   #isBlocked = false;
 
@@ -180,7 +182,7 @@ export class ProxiedWatches {
   }
 
   #onError(watch: Watch, { code, message }: ClientError): void {
-    if (code !== "ClusterChanged" || watch.id === undefined) return this.#interrupt(message);
+    if (code !== "ClusterChanged" || watch.id === undefined) return this.#interrupt(watch, message);
     // The cluster was restored or replaced, so the watch's revision is meaningless. Cancel the watch instead of failing
     // the stream, because etcd's clients would resume a failed stream's watches on the new cluster.
     this.#sendOwn({ watchId: watch.id, canceled: true, cancelReason: message });
@@ -191,11 +193,22 @@ export class ProxiedWatches {
   /**
    * Fails the whole stream, typically because its token has expired or its access was withdrawn. The client then logs
    * in again and resumes its watches. An idle watch needs its progress for that, as its last event may be compacted.
+   * @param failed the watch that cannot continue.
    */
-  #interrupt(reason: string): void {
+  #interrupt(failed: Watch, reason: string): void {
+    if (this.#interruption === undefined) {
+      this.#interruption = { code: StatusCode.Unavailable, message: `cannot resume a watch: ${reason}` };
+      this.#call.pause();
+      this.#requestProgress();
+    }
+    if (this.#progress === undefined) this.#failAfterProgress(this.#interruption);
+    else this.#stopAwaiting(failed);
+  }
+
+  #failAfterProgress(status: Status): void {
     for (const [watchId, { revision, hasUnsentProgress }] of this.#watches)
       if (hasUnsentProgress) this.#sendOwn({ watchId, header: { ...this.#header, revision } });
-    this.#fail({ code: StatusCode.Unavailable, message: `cannot resume a watch: ${reason}` });
+    this.#fail(status);
   }
 
   #cancel(watchId: number): void {
@@ -274,6 +287,7 @@ export class ProxiedWatches {
     const progress = this.#progress;
     this.#progress = undefined;
     progress?.cancel();
+    if (this.#interruption !== undefined) return this.#failAfterProgress(this.#interruption);
     const known = [...this.#watches].map(([watchId, { revision }]) => ({ watchId, revision }));
     const [first] = known;
     const isCommon = first !== undefined && known.every(({ revision }) => revision === first.revision);

@@ -3,13 +3,14 @@ import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { describe, it } from "node:test";
 import { connect } from "@quorate/client";
-import { authenticate, ETCD_RELEASES, enableAuth, LabCluster, LabProxy, put } from "@quorate/harness";
-import { AuthService, encodeUtf8, KVService, newAuthUserAddRequest, newPermission } from "@quorate/proto";
+import { authenticate, ETCD_RELEASES, enableAuth, LabCluster, LabProxy, put, watchPrefix } from "@quorate/harness";
+import { AuthService, encodeUtf8, KVService, newAuthUserAddRequest, newPermission, WatchService } from "@quorate/proto";
 import { spawnLogged, waitUntil } from "@quorate/testkit";
 import { addReplica } from "../testing/node-replica.ts";
 
 const WITHIN_MS = 60_000;
 const [OLDEST, , NEWEST] = ETCD_RELEASES;
+const readOf = (from, to) => newPermission({ key: encodeUtf8(from), rangeEnd: encodeUtf8(to) });
 
 function watchWithEtcdctl(t, { program: [etcd] }, endpoint, log) {
   const argv = [join(dirname(etcd), "etcdctl"), `--endpoints=${endpoint}`, "--dial-timeout=1m", "--user=alice:pw"];
@@ -38,7 +39,7 @@ describe("server/auth/process-withdrawal", () => {
     t.after(() => proxy.stop());
     await client.ok(AuthService.userAdd, newAuthUserAddRequest({ name: "alice", password: "pw" }));
     await client.ok(AuthService.roleAdd, { name: "k" });
-    await client.ok(AuthService.roleGrantPermission, { name: "k", perm: newPermission({ key: encodeUtf8("k") }) });
+    await client.ok(AuthService.roleGrantPermission, { name: "k", perm: readOf("k", "l") });
     await client.ok(AuthService.userGrantRole, { user: "alice", role: "k" });
 
     const watchers = [];
@@ -66,12 +67,23 @@ describe("server/auth/process-withdrawal", () => {
       return haveAll("first private");
     });
 
+    // The proxy ends this stream for its first watch. The second is idle, and must learn how far it has come.
+    await client.ok(AuthService.roleAdd, { name: "o" }, asRoot);
+    await client.ok(AuthService.roleGrantPermission, { name: "o", perm: readOf("o", "p") }, asRoot);
+    await client.ok(AuthService.userGrantRole, { user: "alice", role: "o" }, asRoot);
+    const shared = proxy.client().stream(WatchService.watch, await authenticate(client, "alice", "pw"));
+    for (const prefix of ["k", "o"]) shared.call.write(watchPrefix(prefix));
+    await shared.until(2);
+    const latest = (await client.ok(KVService.put, put("x", ""), asRoot)).header.revision;
+
     await client.ok(AuthService.userRevokeRole, { name: "alice", role: "k" }, asRoot);
     await client.ok(KVService.put, put("k", "secret"), asRoot);
     await waitUntil("all watches are denied", WITHIN_MS, () => {
       for (const { output } of watchers) assert.doesNotMatch(output(), /secret/);
       return haveAll("permission denied");
     });
-    await Promise.all(watchers.map(({ ended }) => ended));
+    await Promise.all([shared, ...watchers].map(({ ended }) => ended));
+    const notification = shared.messages.at(-1);
+    assert.deepEqual([notification.watchId, notification.header.revision >= latest], [1, true]);
   });
 });

@@ -105,6 +105,13 @@ export const TLS: readonly FlagRow[] = [
   ],
   ["client-crl-file", "string", "", "Revocation list for client certificates, PEM or DER.", { file: `${C}/crl-file` }],
   [
+    "client-cert-allowed-cn",
+    "strings",
+    "",
+    "Common names; a client certificate must have one of them. etcd has this setting only in the file.",
+    { file: `${C}/allowed-cn` },
+  ],
+  [
     "client-cert-allowed-hostname",
     "strings",
     "",

@@ -35,10 +35,6 @@ export function ignoredRestrictions(file: GivenFile, flags: ReadonlyMap<string, 
 function keyProblem({ path, line, text, flags }: RestrictionKey, file: GivenFile): string | undefined {
   const name = path.join(".");
   const problem = (why: string): string => `${file.path}:${line}: ${problemOf(name, why)}`;
-  if (flags.length === 0) {
-    const why = `only peers can be restricted by common name. Use ${fileKeyOf("client-cert-allowed-hostname")}`;
-    return termsOf(text.split(",")).length === 0 ? undefined : problem(why);
-  }
   const lost = flags.find((flag) => !isEnforced(flag, text, file.values));
   if (lost === undefined) return undefined;
   const [section, key] = fileKeyOf(lost).split(".");

@@ -97,8 +97,9 @@ function boundsProblem(values: FlagValues): string | undefined {
   if (!/^(0|[1-9]\d{0,8})\.(0|[1-9]\d{0,8})\.(0|[1-9]\d{0,8})$/.test(version)) {
     return `--advertise-version must be a version N.N.N, not ${quote(version)}`;
   }
-  const [names, hosts] = [values.texts("peer-cert-allowed-cn"), values.texts("peer-cert-allowed-hostname")];
-  if (names.length > 0 && hosts.length > 0) {
+  for (const side of ["client", "peer"]) {
+    const [names, hosts] = [values.texts(`${side}-cert-allowed-cn`), values.texts(`${side}-cert-allowed-hostname`)];
+    if (names.length === 0 || hosts.length === 0) continue;
     const [cns, hostnames] = [names.map(quote).join(" "), hosts.map(quote).join(" ")];
     return `AllowedCNs and AllowedHostnames are mutually exclusive (cns=[${cns}], hostnames=[${hostnames}])`;
   }

@@ -67,7 +67,7 @@ describe("server/node-revocation", () => {
     assert.match(member.log, /closed a connection whose certificate was revoked/);
   });
 
-  it("takes the revocation list from a configuration file", async (t) => {
+  it("takes the revocation list and the allowed common names from a configuration file", async (t) => {
     const member = await place("file");
     const { clientPort: port } = member.place;
     const [server, good, bad] = [authority.issue("server"), authority.issue("good"), authority.issue("bad")];
@@ -80,11 +80,13 @@ describe("server/node-revocation", () => {
         "key-file": write("file.key", server.key),
         "trusted-ca-file": write("file-ca.crt", authority.ca),
         "crl-file": write("file.crl", authority.revoke(serialOf(bad))),
+        "allowed-cn": ["good", "bad"],
       },
     };
     await member.serveFor(t, [`--config-file=${write("file.json", JSON.stringify(settings))}`]);
     assert.equal(await ask(t, port, good), "HTTP/1.1 200 OK");
     assert.match(await ask(t, port, bad), /alert certificate revoked/);
+    assert.match(await ask(t, port, authority.issue("other")), /alert bad certificate/);
   });
 
   it("disconnects a revoked member, and readmits it", async (t) => {

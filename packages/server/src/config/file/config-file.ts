@@ -63,6 +63,8 @@ const KEYS: readonly { readonly spec: FlagSpec; readonly path: string }[] = FLAG
   if (spec.oldName !== undefined) paths.push(spec.oldName);
   // etcd 3.6 spells the key differently from the flag.
   if (spec.name === "snapshot-catchup-entries") paths.push("experimental-snapshot-catch-up-entries");
+  // Many files have the flag's name in this section. With etcd they work, because a CA file has the same effect.
+  if (spec.name === "peer-client-cert-auth") paths.unshift("peer-transport-security/peer-client-cert-auth");
   return paths.map((path) => ({ spec, path }));
 });
 

@@ -10,18 +10,18 @@ export type RestrictionKey = {
   readonly line: number;
   /** The value in its command-line form. */
   readonly text: string;
-  /** The flags that the key may stand for. It is empty if there is no such restriction for the key's side. */
+  /** The flags that the key may stand for. */
   readonly flags: readonly string[];
 };
 
-type Kind = { readonly ending: RegExp; readonly client?: string; readonly peer: string };
+type Kind = { readonly ending: RegExp; readonly client: string; readonly peer: string };
 
 /** A key is recognized by its last letters, so that the names of flags and variables match too. */
 const KINDS: readonly Kind[] = [
   { ending: /certauth$/, client: "client-cert-auth", peer: "peer-client-cert-auth" },
   { ending: /crl(file)?$/, client: "client-crl-file", peer: "peer-crl-file" },
   { ending: /allowedhostnames?$/, client: "client-cert-allowed-hostname", peer: "peer-cert-allowed-hostname" },
-  { ending: /allowedcns?$/, peer: "peer-cert-allowed-cn" },
+  { ending: /allowedcns?$/, client: "client-cert-allowed-cn", peer: "peer-cert-allowed-cn" },
 ];
 
 /** Aliases can make a small file unfold into a huge tree, so the search stops at this depth. */
@@ -41,18 +41,18 @@ export function restrictionKeys(
   const letters = (path.at(-1) ?? "").toLowerCase().replaceAll(/[^a-z]/g, "");
   const kind = KINDS.find(({ ending }) => ending.test(letters));
   if (kind === undefined) return [];
-  const side = sideOf(path, kind);
+  const side = sideOf(path);
   // A section that only holds an anchor is not a mistake, if an alias brings its value to the right place.
   if (side === undefined && used.has(node)) return [];
-  const flags = (side === undefined ? [kind.client, kind.peer] : [kind[side]]).filter((flag) => flag !== undefined);
+  const flags = side === undefined ? [kind.client, kind.peer] : [kind[side]];
   return [{ path, line: node.place.line, text: textOf(node), flags }];
 }
 
 /** Returns the side that a key is meant for, or undefined if its sections do not tell. */
-function sideOf(path: readonly string[], kind: Kind): "client" | "peer" | undefined {
+function sideOf(path: readonly string[]): "client" | "peer" | undefined {
   if (path.some((key) => /peer/i.test(key))) return "peer";
   // The names of flags without "peer" are those for clients.
-  if (path.length === 1) return kind.client === undefined ? "peer" : "client";
+  if (path.length === 1) return "client";
   return path.slice(0, -1).some((section) => /client/i.test(section)) ? "client" : undefined;
 }
 
