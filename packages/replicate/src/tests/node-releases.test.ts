@@ -58,7 +58,7 @@ describe("replicate/node-releases", () => {
         assert.equal(await three.propose(text("b"), { id: "b" }), "a b");
         await assert.rejects(
           three.propose(text(""), { id: "long" }),
-          leader === "new" || version === "0.6.0" ? /rejected earlier/ : /applied earlier/,
+          leader === "new" || version >= "0.6.0" ? /rejected earlier/ : /applied earlier/,
         );
         // Only a voter can take over, so this waits for both promotions.
         for (const id of [2, 3, 1]) await one.transferLeadership(id);
@@ -70,7 +70,8 @@ describe("replicate/node-releases", () => {
         assert.equal(await second.propose(text("g")), "a b c d e f g");
       });
 
-      if (leader === "new") continue;
+      // This is about releases that know neither quick restarts nor non-voters.
+      if (leader === "new" || version >= "0.7.0") continue;
       it(`restarts quickly, moves and keeps a non-voter beside ${version}`, { skip }, async (t) => {
         const released = (await import(pathToFileURL(path!).href)) as typeof current;
         const urls: Record<number, string> = {};
