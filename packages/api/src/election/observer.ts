@@ -96,6 +96,7 @@ export class Observer implements PumpedStream, KeyReader {
   #begin({ rows, revision }: { readonly rows: readonly Uint8Array[]; readonly revision: number }): void {
     const row = rows[0];
     this.access ??= new ReadAccess(this.#deps.server, this.#call.client);
+    // This check comes first, because it also updates `hasNewPassword`.
     const mayRead = this.#mayRead;
     if (this.access.hasNewPassword) failInner(this.#call, "AuthOldRevision");
     else if (row === undefined) this.#watch(this.#prefix, prefixEnd(this.#prefix), revision + 1);
