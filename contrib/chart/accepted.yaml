@@ -157,6 +157,7 @@ member:
   etcd-copy: {"name":"etcd-copy","isSwitch":false,"pattern":"stop|continuous"}
   leader-priority: {"name":"leader-priority","isSwitch":false,"pattern":"[1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+"}
   force-new-cluster-ignore-quorum: {"name":"force-new-cluster-ignore-quorum","isSwitch":true,"pattern":"1|0|t|f|true|false"}
+  force-new-cluster-keep-revisions: {"name":"force-new-cluster-keep-revisions","isSwitch":true,"pattern":"1|0|t|f|true|false"}
   limits: {"name":"limits","isSwitch":false,"pattern":".*"}
   memory-limit-bytes: {"name":"memory-limit-bytes","isSwitch":false,"pattern":"[-+]?([1-9][0-9_]*|0[0-7_]*|0[xob][0-9a-f_]+)"}
   enable-v2: {"name":"enable-v2","isSwitch":true,"pattern":"1|0|t|f|true|false"}

@@ -36,6 +36,8 @@ const PHASE_REVISIONS = 100;
 /** Every tenth restore is of three members. */
 const CLUSTER_EVERY = 10;
 const KEY_FILE = join(import.meta.dirname, "../../../packages/backup/testdata/format-2.key");
+/** Far more than the writes of a run. */
+const MIN_RAISED_REVISION = 1e13;
 
 const text = (initial: string) => ({ type: "string", default: initial }) as const;
 const { values } = parseArgs({
@@ -141,8 +143,10 @@ async function checkRestore(dir: string, { revision, keys }: Sample, size: numbe
   const cluster = new LabCluster({ mode: "inside", size });
   try {
     const members = await cluster.placeAll();
+    // One member raises the revision by itself. Several keep it, so that the restored revision is checked too.
+    const common = [`--identity=${KEY_FILE}`, `--revision=${revision}`, ...(size > 1 ? ["--keep-revisions"] : [])];
     for (const member of members) {
-      const flags = [`--identity=${KEY_FILE}`, `--revision=${revision}`, ...restoreFlags(member, members)];
+      const flags = [...common, ...restoreFlags(member, members)];
       await commandOutput(process.execPath, [SERVER_MAIN, "backup", "restore", dir, ...flags], { timeoutMs: 0 });
     }
     await Promise.all(members.map((member) => cluster.boot(member)));
@@ -151,7 +155,8 @@ async function checkRestore(dir: string, { revision, keys }: Sample, size: numbe
       await member.ready();
       const db = await connectTo([member.clientUrl]);
       assert.deepEqual(await keysAt(db), keys);
-      assert.equal((await db.range({ key: "none" })).revision, revision);
+      const current = (await db.range({ key: "none" })).revision;
+      assert.ok(size > 1 ? current === revision : current > MIN_RAISED_REVISION, `the revision is ${current}`);
       assert.deepEqual(await detachedKeys(db), []);
       hashes.add((await db.maintenance.hashKV()).hash);
       await db.close();

@@ -28,6 +28,11 @@ export function isEtcdctl(command = ""): boolean {
   return /(^|[\\/])etcdctl$/.test(command);
 }
 
+/** Whether the program was started through a link named etcdctl or etcdutl, and so keeps the defaults of etcd. */
+export function isEtcdTool(command = ""): boolean {
+  return /(^|[\\/])etcd[cu]tl$/.test(command);
+}
+
 /**
  * Chooses the program that handles a command line:
  * - `server` runs a member.
@@ -74,7 +79,7 @@ function commandFirst(words: readonly string[]): string[] {
   while (/^-(?!-$)/.test(words[at] ?? "")) {
     const flag = words[at]!;
     if (isClientFlag(flag)) at += lengthOfFlag(flag);
-    else at += /=|^(-h|--help|--skip-hash-check|--mark-compacted)$/.test(flag) ? 1 : 2;
+    else at += /=|^(-h|--help|--skip-hash-check|--mark-compacted|--keep-revisions)$/.test(flag) ? 1 : 2;
   }
   const name = words[at];
   if (name === undefined || name === "--") return [...words];

@@ -1,7 +1,8 @@
 /** `quorate snapshot`: etcdutl's restore and status commands. A separate program, which a member never loads. */
 import type { Progress } from "@quorate/telemetry";
+import { isEtcdTool } from "./dispatch.ts";
 import { runCommand } from "./node-command.ts";
-import { checkBump } from "./snapshot/bump.ts";
+import { type Bump, chooseBump } from "./snapshot/bump.ts";
 import { type RestoreRequest, readSnapshotCommand } from "./snapshot/command.ts";
 import { describeAuth, describeSize } from "./snapshot/contents.ts";
 import { highestRevisionBeside } from "./snapshot/node-highest-revision.ts";
@@ -10,23 +11,27 @@ import { readStatus } from "./snapshot/node-status.ts";
 import { formatStatus } from "./snapshot/status.ts";
 
 async function restore(request: RestoreRequest, progress: Progress): Promise<undefined> {
-  const { bumpRevision: bump, file } = request;
-  const backedUp = await highestRevisionBeside(file);
-  const warnings: string[] = [];
-  const checkRevision = (lastRow: number, saved: number): void => {
-    const revisions = { base: bump === 0 ? saved : lastRow, highestRevision: Math.max(backedUp, saved) };
-    warnings.push(...checkBump({ bump, ...revisions, nowMs: Date.now() }));
+  const backedUp = await highestRevisionBeside(request.file);
+  const keepsRevisions = request.keepsRevisions === true || isEtcdTool(process.argv[1]);
+  let chosen: Bump | undefined;
+  const choose = (base: number, saved: number): number => {
+    const revisions = { saved, base, highest: Math.max(backedUp, saved), nowMs: Date.now() };
+    chosen = chooseBump({ ...request, keepsRevisions }, revisions);
+    return chosen.bump;
   };
-  const { plan, revision, sizeBytes, savedBytes, isAuthEnabled } = await restoreSnapshot(
-    { ...request, checkRevision, mayBlock: true },
+  const { plan, revision, savedRevision, sizeBytes, savedBytes, isAuthEnabled } = await restoreSnapshot(
+    { ...request, chooseBump: choose, mayBlock: true },
     progress,
   );
-  progress.say(`restored ${request.file} to ${request.dataDir}: revision ${revision}, ${describeMember(plan)}`);
+  const raised = revision === savedRevision ? "" : `, raised to ${revision}`;
+  progress.say(
+    `restored ${request.file} to ${request.dataDir}: revision ${savedRevision}${raised}, ${describeMember(plan)}`,
+  );
   progress.say(`${describeAuth(isAuthEnabled)} Users and roles are those that were saved with these keys.`);
   progress.say("Leases start their TTL again, or the remaining TTL of their last checkpoint.");
   progress.say(describeSize(sizeBytes, savedBytes));
   progress.say("The directory is for Quorate. For etcd, restore the same snapshot with etcd's own etcdutl.");
-  for (const warning of warnings) progress.say(warning);
+  if (chosen?.warning !== undefined) progress.say(chosen.warning);
 }
 
 await runCommand(async (argv, progress) => {

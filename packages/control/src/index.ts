@@ -67,8 +67,9 @@ export { dialFailureOf } from "./progress/dial-failure.ts";
 export { STALLS, type Stall, stallLimitMs } from "./progress/monitor.ts";
 export type { PeerLink } from "./progress/ports.ts";
 export { checkForcedStart, membersInLog } from "./recovery/force-guard.ts";
-export { forceNewCluster } from "./recovery/force-new-cluster.ts";
+export { type ForcedMember, type ForcedWrite, forceNewCluster } from "./recovery/force-new-cluster.ts";
 export { checkRivals, forceClaimPath } from "./recovery/force-rivals.ts";
+export { startRevisionOf } from "./recovery/start-revision.ts";
 export { divergenceReason } from "./repair/monitor.ts";
 export { type RepairDeps, type RepairEnd, type RepairFiles, repairBackend } from "./repair/procedure.ts";
 export {
@@ -98,7 +99,7 @@ export {
 } from "./repair/record.ts";
 export { peerUrlsInLog } from "./repair/stored-log.ts";
 export { RestoreAgreement, type RestoreDeps, type RestoreVerdict } from "./restore/agreement.ts";
-export { type BackupPoint, type RestorePlan, type Staged, startRevisionOf } from "./restore/plan.ts";
+export type { BackupPoint, RestorePlan, Staged } from "./restore/plan.ts";
 export type { Founders } from "./restore/report.ts";
 export { requireBackup } from "./restore/require-backup.ts";
 export { ServingPolicy } from "./serving/policy.ts";

@@ -7,9 +7,8 @@ import { knownToRun } from "./reachability.ts";
 
 type Forcing = Extract<Recovery, { action: "force-new-cluster" }>;
 /**
- * The plan when the best survivor is a read replica. A replica may lack revisions that clients have already seen, and
- * those revision numbers must not be reused. So the plan restores the replica's data with --bump-revision instead of
- * using --force-new-cluster.
+ * The plan when the best survivor is a read replica. A replica is often far from the voters' machines, so the plan
+ * restores its data there instead of using --force-new-cluster.
  */
 type FromReplica = Omit<Forcing, "action"> & { readonly action: "restore-replica" };
 
@@ -142,9 +141,9 @@ function needsPassword({ authError, members }: Observations): boolean {
 function replicaStepsOf(report: Forced, cluster: Observations): Step[] {
   const text =
     `${describe(report.best, cluster).name} is a read replica. Restore the first new voter from its data directory DIR. ` +
-    '"Only replicas are left" in docs/guides/recover.md has N, the other flags and the next steps';
+    '"Only replicas are left" in docs/guides/recover.md has the other flags and the next steps';
   const restore = ["quorate", "snapshot", "restore", "DIR/member/snap/db", "--skip-hash-check"];
-  return [stopStepOf(report, cluster), { text, flags: [...restore, "--bump-revision", "N", "--mark-compacted"] }];
+  return [stopStepOf(report, cluster), { text, flags: restore }];
 }
 
 function stopStepOf({ survivors, unseen }: Forced, cluster: Observations): Step {

@@ -78,6 +78,7 @@ export {
   decodeMembershipEntry,
   encodeMembershipEntry,
   hasReplicaFormat,
+  membershipChangeOf,
   REPLICA_FORMAT,
 } from "./membership/replica-format.ts";
 export { type CheckedChange, checkPeerUrls, mayAddVoter, mayPromote, mayRemove } from "./membership/validate.ts";

@@ -7,20 +7,11 @@ import {
   type Applied,
   type ApplyOptions,
   type ConfChangeOutcome,
-  decodeMembershipEntry,
   type Machine,
-  UnknownEntryError,
+  membershipChangeOf,
 } from "@quorate/machine";
 import { type Budget, WRITE_UNITS } from "@quorate/mvcc";
-import {
-  AlarmType,
-  type ConfChange,
-  type Entry,
-  EntryType,
-  entryTypeName,
-  type Message,
-  type SnapshotMetadata,
-} from "@quorate/proto";
+import { AlarmType, type ConfChange, type Entry, EntryType, type Message, type SnapshotMetadata } from "@quorate/proto";
 import type { Effects } from "./events.ts";
 import type { MemberFigures } from "./member-options.ts";
 import type { Proposals } from "./proposals.ts";
@@ -251,9 +242,7 @@ export class Applier<W> {
 
   #applyChange(entry: Entry, budget: Budget): ApplyEvent {
     budget.left -= WRITE_UNITS;
-    const change = decodeMembershipEntry(entry);
-    // etcd changes one member at a time, and also crashes on any other kind of configuration change.
-    if (change === undefined) throw new UnknownEntryError(entry.index, `data of type ${entryTypeName(entry.type)}`);
+    const change = membershipChangeOf(entry);
     const outcome = this.#state.machine.applyConfChange(entry.index, change);
     assert(outcome !== undefined, "raft hands out each entry once");
     return { kind: "confChange", change, outcome };

@@ -1,4 +1,5 @@
 /** Public surface of member: one member of the cluster as a pure function of events. Start at member.ts. */
+export type { ReplicatedState } from "./applier.ts";
 export type { AutoCompactionOptions } from "./auto-compaction.ts";
 export type { OwnProposal } from "./duties.ts";
 export { type FailureCode, isDamage, MEMBER_ERROR_TEXTS, type MemberErrorCode } from "./errors.ts";

@@ -26,7 +26,7 @@ export { type RangeUsage, storedBytes } from "./range/range-usage.ts";
 export { Selection } from "./range/selection.ts";
 export { openStore, Restore } from "./restore.ts";
 export { decodeRevision, encodeRevision, isTombstone, type Revision } from "./rows/revision.ts";
-export { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT } from "./rows/schema.ts";
+export { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT, raiseRevision } from "./rows/schema.ts";
 export type { Store } from "./store.ts";
 export type { CommitListener } from "./store-state.ts";
 export { EventBatch, WatchEvent } from "./watch/event.ts";

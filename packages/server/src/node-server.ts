@@ -211,12 +211,12 @@ class QuorateServer implements RunningServer {
   async #openMember(first: FirstStart | undefined): Promise<OpenedMember> {
     const { dir, logger } = this.#deps;
     const options = this.#options;
+    const peerUrls = options.hasGivenPeerUrls ? textsOf(options.initialAdvertisePeerUrls) : undefined;
     return openMember({
       ...this.#backendOptions(),
       dir,
       first,
-      forceNewCluster: options.forceNewCluster,
-      peerUrls: options.hasGivenPeerUrls ? textsOf(options.initialAdvertisePeerUrls) : undefined,
+      force: options.forceNewCluster ? { peerUrls, keepsRevisions: options.forceNewClusterKeepRevisions } : undefined,
       keepSegments: options.maxWals,
       keepSnapshots: options.maxSnapshots,
       defragThresholdBytes: options.bootstrapDefragThresholdMegabytes * MEGABYTE,

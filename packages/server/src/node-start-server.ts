@@ -11,7 +11,7 @@ import { denialAdvice } from "@quorate/files";
 import { createNodeDisk, hasWal } from "@quorate/storage";
 import { RecentWarnings } from "@quorate/telemetry";
 import { type OpenedAudit, openAudit } from "./audit/node-audit.ts";
-import { recordStart } from "./bootstrap/node-forced-start.ts";
+import { recordStart } from "./bootstrap/node-forced-marker.ts";
 import type { Config } from "./config/config.ts";
 import { Rejoin } from "./join/node-rejoin.ts";
 import type { MemberServer } from "./member/node-member-server.ts";

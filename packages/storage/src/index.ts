@@ -44,6 +44,7 @@ export {
 export { PinnedPages } from "./backend/node-pinned-pages.ts";
 export { inSlices } from "./backend/node-slices.ts";
 export { BboltError, type BboltErrorCode } from "./bbolt/errors.ts";
+export { checkKeyRow } from "./bbolt/key-rows.ts";
 export { type FileSource, openFileSource, prefetch } from "./bbolt/node-file-source.ts";
 export { type BucketSizes, type ImagePlan, ImagePlanner, type PairSizes, planImage } from "./bbolt/plan.ts";
 export { BboltImage, type BucketReader, type ReadOptions } from "./bbolt/reader.ts";

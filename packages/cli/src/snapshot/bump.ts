@@ -1,19 +1,25 @@
 /**
- * Checks that --bump-revision raises the revision above any that clients may have seen. The members are restored at
- * different times, and all must accept the same bump. So the current time affects only the advice, and never causes an
- * error. Does no I/O.
+ * Decides by how much a restore raises the revision, so that it exceeds any that clients may have seen. By default the
+ * clock decides. But the members of a cluster are restored at different times, and must agree. So they need the same
+ * --bump-revision, and the current time then affects only the advice, and never causes an error. Does no I/O.
  */
 import { startRevisionOf } from "@quorate/control";
+import type { RestoreRequest } from "./command.ts";
 
-export type Bump = {
-  /** The value of --bump-revision, which is 0 without the flag. */
-  readonly bump: number;
-  /** The revision that the bump is added to. */
+export type Revisions = {
+  /** The revision of the restored data. */
+  readonly saved: number;
+  /** The revision that the bump is added to. It is below `saved` if a compaction has removed the last rows. */
   readonly base: number;
   /** The highest revision that the cluster is known to have reached, including before earlier restores. */
-  readonly highestRevision: number;
+  readonly highest: number;
   readonly nowMs: number;
+  /** The flags that select the same data, if the source can have other data by the time of the next member's restore. */
+  readonly sameData?: string;
 };
+
+/** With a bump of 0, the revisions are kept. */
+export type Bump = { readonly bump: number; readonly warning?: string };
 
 /**
  * The suggested --bump-revision is derived from the clock, so it grows over time. But the operator must restore all
@@ -21,27 +27,38 @@ export type Bump = {
  */
 const ADVICE_LASTS_MS = 24 * 60 * 60_000;
 
-/**
- * Returns the warnings.
- * @throws Error if the bump is too small.
- */
-export function checkBump({ bump, base, highestRevision, nowMs }: Bump): string[] {
-  // --restore-from starts a cluster at a very high revision, which it derives from the clock. If such a restore has
-  // happened since the last backup, clients have seen revisions far above `highestRevision`. So the suggested bump uses
-  // the same formula with the current time, which gives a higher revision still.
-  const enough = startRevisionOf({ highestRevision }, nowMs) - base;
-  const remedy = `give all members the same bump, such as --bump-revision ${enough} --mark-compacted`;
-  if (bump === 0) {
-    const change = highestRevision > base ? `goes back from ${highestRevision} to ${base}` : "is not raised";
-    return [
-      `Warning: the revision ${change}, so clients that have seen a later one can miss changes. Restart them, or ${remedy}.`,
-    ];
+/** @throws Error if the given bump is too small, or if several members have none. */
+export function chooseBump(
+  { bumpRevision, keepsRevisions, cluster }: Pick<RestoreRequest, "bumpRevision" | "keepsRevisions" | "cluster">,
+  revisions: Revisions,
+): Bump {
+  const { saved, base, highest, nowMs, sameData } = revisions;
+  const enough = startRevisionOf(highest, nowMs) - base;
+  const flags = `--bump-revision ${enough} --mark-compacted`;
+  const remedy = `give all members the same bump, such as ${flags}`;
+  if (bumpRevision > 0) return checkGiven(bumpRevision, revisions, remedy);
+  if (keepsRevisions) {
+    const change = highest > saved ? `goes back from ${highest} to ${saved}` : "is not raised";
+    const risk = "so clients that have seen a later one can miss changes";
+    return { bump: 0, warning: `Warning: the revision ${change}, ${risk}. Restart them, or ${remedy}.` };
   }
-  if (base + bump <= highestRevision)
+  const members = cluster.initialCluster.size;
+  if (members === 1) return { bump: enough };
+  throw new Error(
+    `a restore raises the revision, and all ${members} members must agree on it. Restore each of them with\n` +
+      `  ${sameData === undefined ? flags : `${sameData} ${flags}`}\n` +
+      "To keep the revisions instead, which is safe only if no client has seen a later one, add --keep-revisions.",
+  );
+}
+
+function checkGiven(bump: number, { base, highest, nowMs }: Revisions, remedy: string): Bump {
+  if (base + bump <= highest)
     throw new Error(
       `--bump-revision ${bump} is too small: it gives revision ${base + bump}, but the cluster has reached revision ` +
-        `${highestRevision}, so resumed watches would hang; ${remedy}`,
+        `${highest}, so resumed watches would hang; ${remedy}`,
     );
-  if (base + bump >= startRevisionOf({ highestRevision: 0 }, nowMs - ADVICE_LASTS_MS)) return [];
-  return [`If --restore-from has restored the cluster since this data was saved, this bump is too small: ${remedy}.`];
+  if (base + bump >= startRevisionOf(0, nowMs - ADVICE_LASTS_MS)) return { bump };
+  // An earlier recovery has taken its revision from the clock, so clients have seen revisions far above `highest`.
+  const cause = "If the cluster has been restored or forced since this data was saved";
+  return { bump, warning: `${cause}, this bump is too small: ${remedy}.` };
 }

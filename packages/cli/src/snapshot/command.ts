@@ -26,12 +26,14 @@ export type RestoreRequest = {
   readonly skipHashCheck: boolean;
   /** This is added to the revision, and all earlier revisions are marked as compacted. With 0, neither happens. */
   readonly bumpRevision: number;
+  /** The flag --keep-revisions. Without it, the command chooses a bump if none is given. */
+  readonly keepsRevisions?: boolean;
   /**
-   * Lets the caller refuse the restore by throwing.
-   * @param base the revision to which --bump-revision is added.
+   * Replaces `bumpRevision` once the snapshot has been read. It may refuse the restore by throwing.
+   * @param base the revision to which the bump is added.
    * @param saved the snapshot's revision.
    */
-  readonly checkRevision?: (base: number, saved: number) => void;
+  readonly chooseBump?: (base: number, saved: number) => number;
   /** When the restored data was saved. This is recorded in the new data directory. */
   readonly savedMs?: number;
   /** Says when the backup last saw the original cluster running. This is recorded in the new data directory. */
@@ -65,8 +67,9 @@ export const RESTORE_FLAGS: readonly Flag[] = [
   flag("string", "initial-cluster-token", "etcd-cluster", "distinguishes the new cluster from one with the same URLs"),
   flag("string", "initial-advertise-peer-urls", "http://localhost:2380", "this member's URLs in --initial-cluster"),
   flag("bool", "skip-hash-check", "false", "accept a missing or wrong SHA-256, as in a file from a data directory"),
-  flag("uint", "bump-revision", "0", "raise the revision by this much, to stay ahead of what clients have seen"),
+  flag("uint", "bump-revision", "0", "raise the revision by this much; otherwise the clock decides how much"),
   flag("bool", "mark-compacted", "false", "with --bump-revision, mark all earlier revisions as compacted"),
+  flag("bool", "keep-revisions", "false", "do not raise and compact the revision, so later ones are used again"),
   flag("uint", "initial-memory-map-size", "0", "accepted for compatibility with etcdutl; has no effect"),
 ];
 
@@ -89,6 +92,8 @@ export const RESTORE: Command = {
   about: [
     "Creates the data directory of a new cluster's member from a snapshot. Run it for every member with the same " +
       "file and --initial-cluster, and that member's --name; then start the members with the same flags.",
+    "The revision is raised above any that clients have seen, and compacted. Several members need the same " +
+      "--bump-revision for that, which the command prints. Under the names etcdutl and etcdctl, it keeps the revisions.",
     "If FILE is member/snap/db in a member's data directory, the backend and WAL there are used, even if FILE is missing.",
   ],
   usage: [["quorate snapshot restore FILE [flags]"]],
@@ -139,6 +144,9 @@ function readRestore(file: string, flags: FlagValues): SnapshotCommand {
   if (bumpRevision > 0 !== flags.isOn("mark-compacted")) {
     return refuse("--mark-compacted required if --bump-revision > 0, and not allowed otherwise", EXIT_BAD_ARGUMENTS);
   }
+  const keepsRevisions = flags.isOn("keep-revisions");
+  if (keepsRevisions && bumpRevision > 0)
+    return refuse("give only one of --bump-revision and --keep-revisions", EXIT_BAD_ARGUMENTS);
   const initialAdvertisePeerUrls = parseUrls(flags.text("initial-advertise-peer-urls"));
   if ("problem" in initialAdvertisePeerUrls) return refuse(initialAdvertisePeerUrls.problem);
   const initialCluster = parseInitialCluster(flags.text("initial-cluster"));
@@ -152,6 +160,6 @@ function readRestore(file: string, flags: FlagValues): SnapshotCommand {
     initialAdvertisePeerUrls: initialAdvertisePeerUrls.value,
   };
   const walDir = flags.text("wal-dir") || undefined;
-  const request = { file, dataDir, walDir, cluster, skipHashCheck: flags.isOn("skip-hash-check"), bumpRevision };
-  return { kind: "restore", request };
+  const skipHashCheck = flags.isOn("skip-hash-check");
+  return { kind: "restore", request: { file, dataDir, walDir, cluster, skipHashCheck, bumpRevision, keepsRevisions } };
 }

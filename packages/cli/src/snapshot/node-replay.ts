@@ -52,6 +52,7 @@ export async function withReplayed<T>(
     ...origin,
     without: [...(origin.without ?? []), ...(replay?.writesAllKeys === true ? (["key"] as const) : [])],
     quotaBytes,
+    checksKeyRows: true,
     isInline,
     onProgress: ({ readBytes, totalBytes }) => progress.report("importing", readBytes, totalBytes),
   });

@@ -3,13 +3,15 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { join } from "node:path";
 import { before, describe, it } from "node:test";
 import { concatBytes, MemoryBackend } from "@quorate/base";
-import { encodeUtf8 } from "@quorate/proto";
+import { encodeRevision } from "@quorate/mvcc";
+import { encodeKeyValue, encodeUtf8, newKeyValue } from "@quorate/proto";
 import { UNFINISHED_RESTORE } from "@quorate/server";
 import { exportImage, newSha256, withDigest } from "@quorate/storage";
 import { Progress } from "@quorate/telemetry";
 import { tempFolder } from "@quorate/testkit";
 import { readSnapshotCommand } from "./command.ts";
 import { restoreSnapshot } from "./node-restore.ts";
+import { readStatus } from "./node-status.ts";
 
 const DIGEST_BYTES = 32;
 
@@ -18,14 +20,19 @@ describe("cli/snapshot/node-restore", () => {
   let saved: Uint8Array;
   let mayBlock = true;
   before(async () => {
+    saved = await snapshotWith(() => {});
+  });
+
+  async function snapshotWith(addRows): Promise<Uint8Array> {
     const backend = new MemoryBackend();
+    addRows(backend);
     for (let i = 0; i < 500; i++) backend.put("lease", Uint8Array.of(i >> 8, i), new Uint8Array(100).fill(i));
     backend.startCommit({ index: 5, term: 2 });
     backend.finishCommit();
     const chunks: Uint8Array[] = [];
     for await (const chunk of (await exportImage(backend.snapshot())).chunks) chunks.push(chunk);
-    saved = concatBytes([...withDigest(chunks, newSha256())]);
-  });
+    return concatBytes([...withDigest(chunks, newSha256())]);
+  }
 
   async function restore(bytes: Uint8Array, ...flags: string[]): Promise<void> {
     const file = join(root, "file.db");
@@ -55,6 +62,21 @@ describe("cli/snapshot/node-restore", () => {
     for (const [bytes, why, ...flags] of cases) {
       await assert.rejects(restore(bytes, target, ...flags), why);
       assert.deepEqual(readdirSync(root), ["file.db"]);
+    }
+  });
+
+  it("refuses, as `status` does, rows that were damaged before the SHA-256 was computed", async () => {
+    const key = encodeRevision({ main: 2, sub: 0 });
+    const row = encodeKeyValue(newKeyValue({ key: encodeUtf8("k"), createRevision: 2, modRevision: 2, version: 1 }));
+    for (const [badKey, badRow, why] of [
+      [key.with(8, 0x5e), row, /has no valid revision/],
+      [key.with(0, 0x80), row, /has no valid revision/],
+      [Uint8Array.of(...key, 0x75), row, /has no valid revision/],
+      [key, row.subarray(0, 2), /is no key-value pair/],
+    ]) {
+      const bytes = await snapshotWith((backend) => backend.put("key", badKey, badRow));
+      await assert.rejects(restore(bytes, `--data-dir=${join(root, "rows")}`), why);
+      await assert.rejects(readStatus(join(root, "file.db"), new Progress({ isTerminal: false, write() {} })), why);
     }
   });
 

@@ -20,7 +20,7 @@ import { pathExists } from "@quorate/files";
 import { quote } from "@quorate/flags";
 import { Alarms, Cluster, encodeMember } from "@quorate/machine";
 import { v2Document } from "@quorate/member";
-import { encodeRevision, META_SCHEDULED_COMPACT } from "@quorate/mvcc";
+import { raiseRevision } from "@quorate/mvcc";
 import {
   AlarmAction,
   alarmTypeName,
@@ -59,6 +59,8 @@ const FIRST_REVISION = 1;
 export type Restored = {
   readonly plan: ClusterPlan;
   readonly revision: number;
+  /** The revision before it was raised. */
+  readonly savedRevision: number;
   readonly sizeBytes: number;
   /** The size of the imported bbolt file and the replayed changes. */
   readonly savedBytes: number;
@@ -118,11 +120,12 @@ async function fill(dir: DataDir, plan: ClusterPlan, source: Source, { request, 
     const { isAuthEnabled, compactRevision } = contentsOf((bucket) => rowsOf(backend, bucket));
     // As in etcdutl, --bump-revision is added to the revision of the last stored row. The compacted revision may be
     // higher, because a compaction can remove the last rows.
-    const revision = Math.max(replayed + request.bumpRevision, compactRevision, FIRST_REVISION);
-    request.checkRevision?.(replayed, Math.max(replayed, compactRevision));
+    const savedRevision = Math.max(replayed, compactRevision, FIRST_REVISION);
+    const bump = request.chooseBump?.(replayed, savedRevision) ?? request.bumpRevision;
+    const revision = Math.max(replayed + bump, savedRevision);
     const data = addMembers(backend, plan, request.file);
     disarmAlarms(backend, progress);
-    if (request.bumpRevision > 0) compactTo(backend, revision);
+    if (bump > 0) raiseRevision(backend, revision);
     await commit(backend);
     const { savedMs } = request;
     await writeHistoryRecord(dir, {
@@ -135,7 +138,7 @@ async function fill(dir: DataDir, plan: ClusterPlan, source: Source, { request, 
     });
     writeLog(dir, plan, { data, metadata });
     const savedBytes = statSync(source.image).size + (source.replay?.bytes ?? 0);
-    return { plan, revision, sizeBytes: backend.stats.sizeBytes, savedBytes, isAuthEnabled };
+    return { plan, revision, savedRevision, sizeBytes: backend.stats.sizeBytes, savedBytes, isAuthEnabled };
   });
 }
 
@@ -169,17 +172,6 @@ function addMembers(backend: HostBackend, plan: ClusterPlan, file: string): Uint
     assert(kind === "applied", "the members of a new cluster differ");
   }
   return v2Document(cluster);
-}
-
-/**
- * Raises the revision to `main`, so that the cluster does not reuse revision numbers that clients have already seen.
- * All earlier revisions are marked as compacted. As in etcd, the new revision is stored as an empty row. That row
- * decodes as a put of the empty key, which is harmless because no request can access that key.
- */
-function compactTo(backend: HostBackend, main: number): void {
-  const revision = encodeRevision({ main, sub: 0 });
-  backend.put("key", revision, EMPTY_BYTES);
-  backend.put("meta", META_SCHEDULED_COMPACT, revision);
 }
 
 function writeLog(

@@ -6,7 +6,7 @@ import { bytesFromLatin1, crc32c, formatBytes, KeySet, latin1FromBytes, unreacha
 import { printable } from "@quorate/flags";
 import { decodeRevision, isTombstone } from "@quorate/mvcc";
 import { decodeKeyValue } from "@quorate/proto";
-import type { BboltImage } from "@quorate/storage";
+import { type BboltImage, checkKeyRow } from "@quorate/storage";
 import { boxTable } from "../box-table.ts";
 
 export type SnapshotStatus = {
@@ -39,6 +39,7 @@ export function statusOf(image: BboltImage): SnapshotStatus {
       hash = crc32c(value, crc32c(key, hash));
       rows++;
       if (!isHistory) continue;
+      checkKeyRow({ key, value });
       revision = decodeRevision(key).main;
       if (keys === undefined) continue;
       const name = latin1FromBytes(decodeKeyValue(value).key);

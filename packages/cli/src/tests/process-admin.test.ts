@@ -1,7 +1,7 @@
 /** The administration commands and `status`, against Quorate and etcd. The tests of a cluster build on each other. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { existsSync, readdirSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
@@ -208,8 +208,11 @@ for (const { title, program, skip } of SERVERS) {
       expect(await at(first, "status"), 1, /1 of 3 voters respond/, /m2 cannot be reached/, /Alarms: none/);
       expect(await at(first, "status"), 1, /The best survivor is m1: /, /^ +--join=http:\S+$/m);
       const file = join(cluster.root, "last.db");
-      expect(await quorate(`snapshot save ${file}`), 0, /latest writes may be missing/);
-      assert.ok(existsSync(file));
+      writeFileSync(file, "newer");
+      expect(await quorate(`snapshot save ${file}`), 3, /latest writes may be missing.*--consistency s/);
+      assert.equal(readFileSync(file, "utf8"), "newer");
+      expect(await quorate(`snapshot save ${file} --consistency s`), 0, /latest writes may be missing/);
+      assert.ok(readFileSync(file).length > 4_096);
       await first.kill();
       expect(await quorate("status"), 1, /No member responds/, /ECONNREFUSED/);
     });

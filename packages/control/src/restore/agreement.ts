@@ -29,7 +29,8 @@ import type { JoinRuntime } from "../join/ports.ts";
 import { retryPause } from "../join/retry.ts";
 import { waitForAll } from "../peers/gather.ts";
 import type { PeerAddress } from "../peers/peer-request.ts";
-import { type BackupPoint, describePoint, isSamePoint, mayFollow, type RestorePlan, startRevisionOf } from "./plan.ts";
+import { startRevisionOf } from "../recovery/start-revision.ts";
+import { type BackupPoint, describePoint, isSamePoint, mayFollow, type RestorePlan } from "./plan.ts";
 import {
   describePeer,
   describeView,
@@ -207,7 +208,7 @@ export class RestoreAgreement {
 
   #planFor(point: BackupPoint): RestorePlan {
     if (this.#lastPlan !== undefined && isSamePoint(this.#lastPlan, point)) return this.#lastPlan;
-    return { ...point, id: this.#drawId(), startRevision: startRevisionOf(point, this.#deps.wallMs()) };
+    return { ...point, id: this.#drawId(), startRevision: startRevisionOf(point.highestRevision, this.#deps.wallMs()) };
   }
 
   #commit(attempt: string, plan: RestorePlan, others: readonly EmptyPeer[]): Step {

@@ -189,7 +189,8 @@ function forceOf({ force }: StartFlags, { isNew, stored }: LogContents): Force {
   if (stored.snapshot === undefined && stored.entries.length === 0) return { kind: "ignored" };
   const { voters, learners } = membershipAfter(stored.snapshot?.metadata.confState, stored.entries);
   // Removing all other members would then leave no voter.
-  if (!voters.has(stored.memberId) && !learners.has(stored.memberId)) return notListed(stored);
+  if (!voters.has(stored.memberId) && !learners.has(stored.memberId))
+    return { kind: "refused", error: notListed(stored.memberId) };
   return force === "ignore-quorum" ? { kind: "unchecked" } : { kind: "checked", log: stored };
 }
 
@@ -223,9 +224,9 @@ function unreadable(cause: unknown): Force {
   return { kind: "refused", error: new StartError("BadData", `${messageOf(cause)}; ${advice}`, cause) };
 }
 
-function notListed({ memberId }: OwnLog): Force {
+export function notListed(memberId: bigint): StartError {
   const text =
     `--force-new-cluster is refused: the log of member ${idToHex(memberId)} does not list it, because it was removed ` +
     "or has not finished joining. Use another survivor, or give this directory to `quorate snapshot restore`";
-  return { kind: "refused", error: new StartError("BadCluster", text) };
+  return new StartError("BadCluster", text);
 }

@@ -16,9 +16,11 @@ import {
   EntryType,
   encodeConfChange,
   encodeConfChangeV2,
+  entryTypeName,
   newConfChangeSingle,
   newConfChangeV2,
 } from "@quorate/proto";
+import { UnknownEntryError } from "../unknown-entry.ts";
 import { decodeContext } from "./member.ts";
 
 /**
@@ -48,4 +50,15 @@ export function decodeMembershipEntry({ type, data = EMPTY_BYTES }: Entry): Conf
   if (type !== EntryType.EntryConfChangeV2) return undefined;
   const change = decodeConfChange(decodeConfChangeV2(data).context ?? EMPTY_BYTES);
   return hasReplicaFormat(change) ? change : undefined;
+}
+
+/**
+ * Decodes an entry that is not a normal one, in order to apply it. etcd changes one member at a time, and also crashes
+ * on any other kind of configuration change.
+ * @throws UnknownEntryError, ProtoError
+ */
+export function membershipChangeOf(entry: Entry): ConfChange {
+  const change = decodeMembershipEntry(entry);
+  if (change === undefined) throw new UnknownEntryError(entry.index, `data of type ${entryTypeName(entry.type)}`);
+  return change;
 }

@@ -1,11 +1,5 @@
-/**
- * Runs the `control` package's safety checks for --force-new-cluster. The checks do not change the data.
- *
- * This module also maintains the marker file `member/forced-index`, which exists only if the latest start had the flag.
- * The marker lets the next start notice that an operator forgot to remove the flag.
- */
-import { rm } from "node:fs/promises";
-import { messageOf, type StartError, silentLogger } from "@quorate/base";
+/** Runs the `control` package's safety checks for --force-new-cluster. The checks do not change the data. */
+import { type StartError, silentLogger } from "@quorate/base";
 import {
   checkForcedStart,
   checkRivals,
@@ -15,16 +9,14 @@ import {
   LEARNING,
   membersInLog,
 } from "@quorate/control";
-import { replaceFile, syncPath } from "@quorate/files";
 import { textsOf } from "@quorate/flags";
 import type { DataDir } from "@quorate/storage";
-import type { StructuredLogger } from "@quorate/telemetry";
 import type { Config } from "../config/config.ts";
 import { findEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
 import { type JoiningDeps, servingPeers } from "../join/node-joining.ts";
+import { readForcedIndex } from "./node-forced-marker.ts";
 import { readHistoryRecord } from "./node-history-file.ts";
 import type { Identity } from "./node-identity.ts";
-import { readRecordFile } from "./node-record-file.ts";
 
 /**
  * A temporary listener on the peer port, which tells other members that this member is starting with
@@ -111,32 +103,4 @@ function showClaim(options: Config, { clusterId, memberId: id }: HistoryLabel, d
     const closed = servingPeers(options, deps, { id, serve }, untilReleased);
     closed.catch(reject);
   });
-}
-
-/**
- * Records in `member/forced-index` whether this start had --force-new-cluster.
- * @param forcedIndex the log's last index after forcing, 0 if the flag was ignored, or undefined without the flag.
- */
-export async function recordStart(
-  dir: DataDir,
-  forcedIndex: number | undefined,
-  logger: StructuredLogger,
-): Promise<void> {
-  try {
-    if (forcedIndex === readForcedIndex(dir)) return;
-    if (forcedIndex !== undefined) return await replaceFile(pathOf(dir), `${forcedIndex}\n`, 0o600);
-    await rm(pathOf(dir));
-    await syncPath(`${dir.root}/member`);
-  } catch (error) {
-    logger.warn("cannot record whether --force-new-cluster is set", { error: messageOf(error) });
-  }
-}
-
-function readForcedIndex(dir: DataDir): number | undefined {
-  const index = Number.parseInt(readRecordFile(pathOf(dir)) ?? "", 10);
-  return Number.isNaN(index) ? undefined : index;
-}
-
-function pathOf({ root }: DataDir): string {
-  return `${root}/member/forced-index`;
 }

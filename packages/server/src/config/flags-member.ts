@@ -220,6 +220,12 @@ export const QUORATE = [
     "false",
     "Let --force-new-cluster proceed although the old cluster may have a quorum, as for a copy of a data directory.",
   ],
+  [
+    "force-new-cluster-keep-revisions",
+    "bool",
+    "false",
+    "Do not let --force-new-cluster raise and compact the revision. Revisions of lost writes are then used again.",
+  ],
   ["limits", "string", "", "YAML file of rate limits and prefix quotas. It is reloaded when it changes."],
   [
     "memory-limit-bytes",

@@ -125,6 +125,7 @@ describe("server/config/read-config, accepted settings", () => {
         maxLearners: 1,
         forceNewCluster: false,
         forceNewClusterIgnoreQuorum: false,
+        forceNewClusterKeepRevisions: false,
         limits: undefined,
         memoryMlock: false,
         backendBboltFreelistType: "map",

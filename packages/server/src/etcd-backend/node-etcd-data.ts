@@ -176,6 +176,7 @@ export async function importEtcdBackend(
     dir,
     position: positionOf(metadata),
     quotaBytes,
+    checksKeyRows: true,
     rows: promoted.map((member) => memberRow({ ...member, isLearner: false })),
     onProgress: ({ readBytes, totalBytes }) => progress.report("importing", readBytes, totalBytes),
   });

@@ -3,10 +3,10 @@
  * not be after the WAL's last entry, or before the snapshot at which the WAL starts.
  */
 import { messageOf, REPLACE_MEMBER, StartError } from "@quorate/base";
-import { forcedHistory, forceNewCluster, type HistoryRecord } from "@quorate/control";
+import type { HistoryRecord } from "@quorate/control";
 import { pathExists } from "@quorate/files";
 import type { Machine, MachineOptions } from "@quorate/machine";
-import { confStateOf, type FoundLog, hardStateOf, lastIndexOf, type MemberStart, memberStart } from "@quorate/member";
+import { type FoundLog, lastIndexOf, type MemberStart, memberStart } from "@quorate/member";
 import { decodeWalMetadata, encodeWalMetadata, newWalMetadata } from "@quorate/proto";
 import type { Peer } from "@quorate/raft";
 import {
@@ -29,7 +29,7 @@ import {
   startStorageThread,
 } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
-import { newHistoryId, readHistoryRecord, writeHistoryRecord } from "../bootstrap/node-history-file.ts";
+import { readHistoryRecord } from "../bootstrap/node-history-file.ts";
 import {
   type EtcdBackend,
   etcdBackendPath,
@@ -39,6 +39,7 @@ import {
   readEtcdBackend,
   restoreAdvice,
 } from "../etcd-backend/node-etcd-data.ts";
+import { type ForceOptions, forceMember } from "./node-force-member.ts";
 import { restoreMachine } from "./node-restore-machine.ts";
 
 export type BackendOptions = MachineOptions & {
@@ -85,9 +86,8 @@ export type OpenOptions = BackendOptions & {
   readonly dir: DataDir;
   /** Required if there is no WAL yet. */
   readonly first: FirstStart | undefined;
-  readonly forceNewCluster: boolean;
-  /** With `forceNewCluster`, these replace the member's stored peer URLs. */
-  readonly peerUrls?: readonly string[] | undefined;
+  /** Set with --force-new-cluster. */
+  readonly force?: ForceOptions | undefined;
   readonly keepSegments: number;
   readonly keepSnapshots: number;
   readonly logObserver: LogObserver;
@@ -108,6 +108,22 @@ export type OpenedMember = {
 
 /** @throws StorageError, StartError `BadData`, `BadCluster`, with nothing left open. */
 export async function openMember(options: OpenOptions): Promise<OpenedMember> {
+  if (options.force !== undefined) await forceFiles(options, options.force);
+  const opened = await openFiles(options);
+  opened.storage.dropRestoredEntries?.();
+  return opened;
+}
+
+async function forceFiles(options: OpenOptions, force: ForceOptions): Promise<void> {
+  const opened = await openFiles(options);
+  try {
+    await forceMember(opened, force, options);
+  } finally {
+    await Promise.all([opened.state.backend.close(), opened.storage.close()]);
+  }
+}
+
+async function openFiles(options: OpenOptions): Promise<OpenedMember> {
   const { first, dir, logger, keepSegments, keepSnapshots, logObserver: observer, isDisposable } = options;
   const { id, clusterId } = first ?? { id: 0n, clusterId: 0n };
   const metadata = encodeWalMetadata(newWalMetadata({ nodeId: id, clusterId }));
@@ -189,8 +205,7 @@ async function openWithLog(
     removeOtherBackends(options.dir, file);
     await maybeDefragment(state.backend, options);
     await removeImagesAtStart(options.dir, state.backend.committed.index);
-    const { start, isBootstrap } = await startOf(storage, state, options);
-    storage.dropRestoredEntries?.();
+    const { start, isBootstrap } = startOf(storage, state, options);
     const history = await readHistoryRecord(options.dir, options.logger);
     return { id: owner.nodeId, clusterId: owner.clusterId, storage, state, start, isNew: isBootstrap, history };
   } catch (error) {
@@ -239,13 +254,13 @@ async function makeBackend(options: OpenOptions, restored: Restored): Promise<st
   );
 }
 
-async function startOf(
+function startOf(
   storage: DurableStorage,
   { backend, machine }: OpenedState,
   options: OpenOptions,
-): Promise<{ readonly start: MemberStart; readonly isBootstrap: boolean }> {
+): { readonly start: MemberStart; readonly isBootstrap: boolean } {
   const { restored } = storage;
-  let log: FoundLog = { ...restored, snapshot: restored.snapshot?.metadata };
+  const log: FoundLog = { ...restored, snapshot: restored.snapshot?.metadata };
   const state = { backend, machine };
   const applied = backend.committed.index;
   const lastIndex = lastIndexOf(log);
@@ -255,23 +270,6 @@ async function startOf(
       `${options.dir.root} is damaged: the backend holds entry ${applied}, the log ends at ${lastIndex}; ` +
         `${REPLACE_MEMBER}; ${restoreAdvice(etcdBackendPath(options.dir))}`,
     );
-  }
-  if (options.forceNewCluster) {
-    const lone = forceNewCluster({
-      id: ownerOf(storage).id,
-      entries: log.entries,
-      hardState: hardStateOf(log, state),
-      confState: confStateOf(log, state),
-      appliedIndex: applied,
-      snapshotIndex: log.snapshot?.index ?? 0,
-      peerUrls: options.peerUrls,
-    });
-    // A forced cluster gets a new history ID, which sets it apart from the old cluster. Write that ID first, so that a
-    // crash cannot leave the changed log with the old ID.
-    await writeHistoryRecord(options.dir, forcedHistory(newHistoryId(), new Date().toISOString()));
-    await storage.save(lone.hardState, lone.added, true);
-    log = { ...log, entries: lone.entries, hardState: lone.hardState };
-    options.logger.warn(`forcing a new cluster of this member alone at index ${lone.hardState.commit}`);
   }
   const start = memberStart(log, state, bootstrapOf(storage, options.first));
   return { start, isBootstrap: start.bootstrap !== undefined };

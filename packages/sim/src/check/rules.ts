@@ -84,7 +84,8 @@ export const RULES: Readonly<Record<`C${number}`, Rule>> = {
   },
   C23: {
     name: "quorum recovery",
-    guarantee: "After --force-new-cluster, the survivor leads with its whole log, and others can join.",
+    guarantee:
+      "After --force-new-cluster, the survivor leads with its whole log, reuses no revision, and others can join.",
   },
   C24: {
     name: "safe join",
@@ -100,7 +101,8 @@ export const RULES: Readonly<Record<`C${number}`, Rule>> = {
   },
   C27: {
     name: "clients after a restore",
-    guarantee: "After a restore, watches fail, and views, registrations and locks follow the restored data.",
+    guarantee:
+      "After a restore, no revision is reused, watches fail, and views, registrations and locks follow the restored data.",
   },
   C30: {
     name: "availability under lasting faults",

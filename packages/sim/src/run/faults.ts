@@ -264,9 +264,9 @@ const FAULTS: { readonly [K in FaultKind]: Rules<K> } = {
   },
   restore: {
     needs: ANY,
-    fields: { bump: whole },
-    draw: ({ prng }) => ({ bump: prng.pick([0, 0, 1_000]) }),
-    describe: (f) => `a cluster is restored under running clients${f.bump === 0 ? "" : `, ${f.bump} revisions ahead`}`,
+    fields: { keepsRevisions: flag },
+    draw: ({ prng }) => ({ keepsRevisions: prng.pick([true, true, false]) }),
+    describe: (f) => `a cluster is restored under running clients${f.keepsRevisions ? ", with --keep-revisions" : ""}`,
   },
   restoreFrom: {
     needs: ANY,

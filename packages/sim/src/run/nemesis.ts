@@ -176,7 +176,7 @@ export class Nemesis {
       case "restore":
         // It does not depend on the state of the run, so a second one would add little.
         if (this.hits.restore !== undefined) return false;
-        tryRestore(cluster, fault.bump);
+        tryRestore(cluster, fault.keepsRevisions);
         return true;
       case "move":
         return this.#move(fault);

@@ -121,10 +121,8 @@ export type Fault = { readonly atMs: number } & (
   | { readonly kind: "forceNewCluster"; readonly target: Target }
   /** All members start empty, then copies of their disks return. `hasIds` false: disks from before history IDs. */
   | { readonly kind: "emptyStart"; readonly hasIds: boolean }
-  /**
-   * Another cluster with these options is restored under running clients, once in a run. `bump` raises its revision.
-   */
-  | { readonly kind: "restore"; readonly bump: number }
+  /** Another cluster with these options is restored under running clients, once in a run. */
+  | { readonly kind: "restore"; readonly keepsRevisions: boolean }
   /** Another cluster of this size, with --restore-from, loses all its volumes `disasters` times. Once in a run. */
   | { readonly kind: "restoreFrom"; readonly disasters: number }
   /** The member restarts at a new address. Its old one is cached for `ms`, and may go to `reusedBy`. */

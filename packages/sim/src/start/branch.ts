@@ -10,6 +10,12 @@ import { EventQueue } from "../world/event-queue.ts";
 
 /** The time limit for each step of a recovery. */
 export const MAX_WAIT_MS = 60_000;
+/** The wall clock at the start of a run: 2027-01-01. */
+const WALL_MS = 1_798_761_600_000;
+
+export function wallMsOf({ queue }: Pick<Cluster, "queue">): number {
+  return WALL_MS + queue.nowMs;
+}
 
 /** Returns a fault-free cluster with the initial members of `cluster`, or only `survivor`. None has started. */
 export function branchOf(

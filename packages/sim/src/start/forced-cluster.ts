@@ -1,41 +1,44 @@
 /**
  * The fault `forceNewCluster`: a copy of one member's disk is started with control's --force-new-cluster, in a cluster
- * and on a timeline of its own, so the run continues undisturbed. Checks that the survivor leads alone, has the effects
- * of its whole log, and can be joined by a new member that ends with the same data. The survivor is the one that
- * `quorate status` would choose of the target and the next member, and must have all that the other has applied. The
- * copy ignores the quorum; without that, it must be refused if a quorum responds, and must not be refused if no peer
- * does.
+ * and on a timeline of its own, so the run continues undisturbed. The forced start may be interrupted. Checks that the
+ * survivor leads alone, has the effects of its whole log, uses no revision again, and can be joined by a new member that
+ * ends with the same data. The survivor is the one that `quorate status` would choose of the target and the next member,
+ * and must have all that the other has applied. The copy ignores the quorum; without that, it must be refused if a
+ * quorum responds, and must not be refused if no peer does.
  */
-import { messageOf, StartError, silentLogger } from "@quorate/base";
+import { latin1FromBytes, messageOf, StartError } from "@quorate/base";
 import {
   checkForcedStart,
   decideStart,
   type Force,
   forcedHistory,
-  forceNewCluster,
   membershipAfter,
   type OwnLog,
   UNMARKED,
 } from "@quorate/control";
 import { rankSurvivors, type Survivor } from "@quorate/diagnosis";
-import { encodeContext, newMember } from "@quorate/machine";
-import { confStateOf, type FoundLog, hardStateOf, lastIndexOf } from "@quorate/member";
-import { ConfChangeType, newConfChange } from "@quorate/proto";
-import { encodeBatch, MemberStorage, type Restored } from "@quorate/storage";
-import { checkConvergence, type MemberDump } from "../check/convergence-check.ts";
+import { encodeContext, type Machine, newMember } from "@quorate/machine";
+import { confStateOf, type FoundLog, lastIndexOf } from "@quorate/member";
+import { ConfChangeType, newConfChange, newRangeRequest } from "@quorate/proto";
+import type { Restored } from "@quorate/storage";
+import { checkConvergence } from "../check/convergence-check.ts";
 import { RuleBroken } from "../check/raft-rule-broken.ts";
 import { openState } from "../member/open-state.ts";
 import { peerGetOf } from "../member/peer-request.ts";
 import type { DiskCopy, SimMember } from "../member/sim-member.ts";
 import { PLAIN_FLAGS } from "../member/start-flags.ts";
 import type { Cluster } from "../run/cluster.ts";
-import { liveDump, rebuiltDump } from "../run/rebuild.ts";
-import { branchOf, isSettled, MAX_WAIT_MS, runUntil } from "./branch.ts";
+import { liveDump, openLog, rebuild } from "../run/rebuild.ts";
+import { branchOf, isSettled, MAX_WAIT_MS, runUntil, wallMsOf } from "./branch.ts";
 import { processReached, replyOf, responder } from "./checks.ts";
+import { copyOf, forcedDisk } from "./forced-disk.ts";
 
 const FORCED_ID = 0xf04cedn;
 const NEW_URL = "http://survivor:2380";
 const JOINER = newMember({ id: 0x10a1n, peerUrls: ["http://joiner:2380"] });
+const ALL_KEYS = newRangeRequest({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
+/** A forced start that has no large log makes at most this many writes. */
+const MAX_WRITES = 7;
 
 /**
  * Returns false if the member cannot be the survivor.
@@ -48,9 +51,12 @@ export function tryForcedCluster(cluster: Cluster, target: SimMember | undefined
   const isTargetBest = rankSurvivors([target, next].map(survivorOf))[0]!.id === target.id;
   const [member, other] = isTargetBest ? [target, next] : [next, target];
   const copy = member.copyOfDisk();
-  const lastIndex = forceOnDisk(cluster, member, copy);
+  const lastIndex = checkStart(cluster, member, copyOf(copy));
   if (lastIndex === undefined) return false;
   cluster.trace(member, "member", `a copy of its directory, with entries up to ${lastIndex}, forces a new cluster`);
+  const whole = rebuild(member, copyOf(copy), lastIndex).machine;
+  checkChoice(member, other, whole);
+  const disk = force(cluster, member, copy, whole);
   const forced = branchOf(
     cluster,
     "forced cluster",
@@ -58,10 +64,9 @@ export function tryForcedCluster(cluster: Cluster, target: SimMember | undefined
     member,
   );
   const survivor = forced.current[0]!;
-  survivor.replaceDisk({ ...copy, history: forcedHistory(FORCED_ID, "0") });
+  survivor.replaceDisk({ ...disk, history: forcedHistory(FORCED_ID, "0") });
   forced.start(survivor);
-  checkAlone(forced, survivor, rebuiltDump(member, lastIndex));
-  checkChoice(member, other, survivor);
+  checkAlone(forced, survivor);
   checkJoin(forced, survivor);
   return true;
 }
@@ -71,52 +76,68 @@ function survivorOf({ id, running }: SimMember): Survivor {
   return { id, isLearner: confState.learners.includes(id), commitIndex, lastEntry, data: "sound", connected: [] };
 }
 
-function checkChoice(best: SimMember, other: SimMember, forced: SimMember): void {
+function checkChoice(best: SimMember, other: SimMember, whole: Machine): void {
   const [ours, theirs] = [best.running!.host.member, other.running!.host.member];
   const { term } = ours.lastStoredEntryId;
   // A still later leader may have committed the other's older entries, and no survivor can tell.
   if (theirs.lastStoredEntryId.term < term && term < theirs.term) return;
-  const [kept, applied] = [forced, other].map(({ running }) => running!.host.machine.parts.store.currentRev);
-  if (kept! < applied!)
+  const [kept, applied] = [whole.parts.store.currentRev, revisionOf(other)];
+  if (kept < applied)
     throwViolation(`the best survivor is at revision ${kept}, and ${other.lane} had applied ${applied}`);
 }
 
-/** Rewrites the log as a server does. Returns the last index before that, or undefined if the copy is unusable. */
-function forceOnDisk(cluster: Cluster, member: SimMember, { disk, backend }: DiskCopy): number | undefined {
-  const { id, options } = member;
-  const storage = new MemberStorage(disk.files, {
-    dir: disk.dir,
-    metadata: new Uint8Array(0),
-    logger: silentLogger,
-    segmentSizeBytes: options.disk.segmentBytes,
-  });
-  const log: FoundLog = { ...storage.restored, snapshot: storage.restored.snapshot?.metadata };
+function revisionOf({ running }: SimMember): number {
+  return running?.host.machine.parts.store.currentRev ?? 0;
+}
+
+/** Checks the decision to start. Returns the log's last index, or undefined if the copy is unusable. */
+function checkStart(cluster: Cluster, member: SimMember, copy: DiskCopy): number | undefined {
+  const { backend } = copy;
+  const { restored } = openLog(member, copy);
+  const log: FoundLog = { ...restored, snapshot: restored.snapshot?.metadata };
   const appliedIndex = backend.committed.index;
-  const snapshotIndex = log.snapshot?.index ?? 0;
   // A copy does not include the image of a snapshot that is being installed.
-  if (appliedIndex < snapshotIndex) return undefined;
-  const state = { backend, machine: openState(backend, options.settings) };
-  const confState = confStateOf(log, state);
-  const { entries } = log;
-  const force = decideForce(member, storage.restored);
+  if (appliedIndex < (log.snapshot?.index ?? 0)) return undefined;
+  const state = { backend, machine: openState(backend, member.options.settings) };
+  const force = decideForce(member, restored);
   // The checks after the start also need a backend that lists the member.
-  if (force.kind !== "checked" || !state.machine.parts.cluster.members.has(id)) return undefined;
-  const unapplied = entries.filter(({ index }) => index > appliedIndex);
-  checkGuard(cluster, member, force.log, membershipAfter(confState, unapplied).voters);
-  const hardState = hardStateOf(log, state);
-  const forced = forceNewCluster({
-    id,
-    entries,
-    hardState,
-    confState,
-    appliedIndex,
-    snapshotIndex,
-    peerUrls: [NEW_URL],
-  });
-  storage.append(encodeBatch(forced.hardState, forced.added, true));
-  storage.sync();
-  storage.close();
+  if (force.kind !== "checked" || !state.machine.parts.cluster.members.has(member.id)) return undefined;
+  const unapplied = log.entries.filter(({ index }) => index > appliedIndex);
+  checkGuard(cluster, member, force.log, membershipAfter(confStateOf(log, state), unapplied).voters);
   return lastIndexOf(log);
+}
+
+/**
+ * Forces the copy, after any number of interrupted attempts. After each of those, the operator might start the member
+ * without the flag.
+ * @param whole the state after the member's whole log.
+ */
+function force(cluster: Cluster, member: SimMember, copy: DiskCopy, whole: Machine): DiskCopy {
+  const random = cluster.randomOf(`forced at ${cluster.queue.nowMs}`);
+  const keepsRevisions = random.chance(0.2);
+  const served = keepsRevisions ? 0 : Math.max(...cluster.current.map(revisionOf));
+  const options = { peerUrls: [NEW_URL], keepsRevisions, wallMs: wallMsOf(cluster) };
+  for (let disk = copy; ;) {
+    const isInterrupted = random.chance(0.6);
+    disk = forcedDisk(member, disk, options, isInterrupted ? random.below(MAX_WRITES) : undefined);
+    const restarted = rebuild(member, copyOf(disk)).machine;
+    const { cluster: members, store } = restarted.parts;
+    // Whoever is alone leads, and then applies its whole log.
+    const revision = Math.max(store.currentRev, whole.parts.store.currentRev);
+    if (members.members.size === 1 && revision < served)
+      throwViolation(`the survivor is alone at revision ${revision}, although ${served} has been served`);
+    const seemsDone = members.members.get(member.id)?.peerUrls[0] === NEW_URL;
+    if (isInterrupted && !(seemsDone && random.chance(0.5))) continue;
+    if (keysOf(restarted) !== keysOf(whole)) throwViolation("the survivor's keys are not those of its log");
+    return disk;
+  }
+}
+
+function keysOf({ parts }: Machine): string {
+  return parts.store
+    .range(ALL_KEYS)
+    .rows.map((row) => latin1FromBytes(row))
+    .join();
 }
 
 function decideForce({ id: memberId, options, disk }: SimMember, { snapshot, entries }: Restored): Force {
@@ -155,19 +176,11 @@ function checkGuard(cluster: Cluster, member: SimMember, log: OwnLog, knownVoter
   });
 }
 
-function checkAlone(forced: Cluster, survivor: SimMember, expected: MemberDump): void {
+function checkAlone(forced: Cluster, survivor: SimMember): void {
   expect(forced, "the survivor does not lead", () => forced.leader === survivor && isSettled(survivor));
-  const { cluster, store } = survivor.running!.host.machine.parts;
+  const { cluster } = survivor.running!.host.machine.parts;
   const urls = cluster.list().flatMap(({ peerUrls }) => peerUrls);
   if (urls.join() !== NEW_URL) throwViolation(`the members of the new cluster are at ${urls.join(", ")}`);
-  const { revision, compactRevision, hash } = expected.hashKv;
-  if (store.currentRev < revision)
-    throwViolation(`the survivor is at revision ${store.currentRev}, and its log had ${revision}`);
-  // As the leader it may have compacted since, which changes the hash.
-  const isComparable = store.hashKv(0).finish().compactRevision === compactRevision && revision > compactRevision;
-  if (isComparable && store.hashKv(revision).finish().hash !== hash) {
-    throwViolation(`the survivor's keys at revision ${revision} are not those of its log`);
-  }
 }
 
 function checkJoin(forced: Cluster, survivor: SimMember): void {

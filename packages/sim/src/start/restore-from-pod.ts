@@ -3,6 +3,7 @@ import type { Prng, Timers } from "@quorate/base";
 import type { RestorePlan, RestoreVerdict, Staged } from "@quorate/control";
 import type { Cluster } from "../run/cluster.ts";
 import { Roster } from "../run/roster.ts";
+import { wallMsOf } from "./branch.ts";
 import type { OpenedBackup } from "./launch.ts";
 import type { Pod, PodCluster } from "./pod.ts";
 import type { BackupLocation } from "./restore-from-backup.ts";
@@ -18,8 +19,6 @@ export type RestoreSite = {
   readonly install: (pod: Pod, plan: RestorePlan) => PodCluster;
 };
 
-/** 2027-01-01. */
-const WALL_MS = 1_798_761_600_000;
 const MAX_SKEW_MS = 1_000;
 const MAX_LISTING_MS = 1_000;
 const MAX_RESTORE_MS = 6_000;
@@ -50,7 +49,7 @@ export class PodRestore {
       void timers.after(random.below(maxMs), () => isOpen && run());
     return {
       random,
-      wallMs: () => WALL_MS + home.queue.nowMs + this.#skewMs,
+      wallMs: () => wallMsOf(home) + this.#skewMs,
       staged: this.#staged?.ids,
       findLatest: (done) =>
         later(MAX_LISTING_MS, () => {

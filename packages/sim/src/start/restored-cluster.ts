@@ -4,6 +4,7 @@
  */
 import { equalBytes, messageOf, type Prng } from "@quorate/base";
 import { type ClientCore, ClientError, type Hold, operationOf, persistentCall, type RpcMethod } from "@quorate/client";
+import { startRevisionOf } from "@quorate/control";
 import {
   decodeKeyValue,
   encodeUtf8,
@@ -23,7 +24,7 @@ import { run } from "../client/script.ts";
 import type { ClientSide } from "../run/client-side.ts";
 import type { Cluster } from "../run/cluster.ts";
 import { CURRENT_VERSION } from "../run/plan.ts";
-import { branchOf, clientSideOf, MAX_WAIT_MS, runUntil, siblingOf } from "./branch.ts";
+import { branchOf, clientSideOf, MAX_WAIT_MS, runUntil, siblingOf, wallMsOf } from "./branch.ts";
 import { type Backup, restoredDisk, withoutMembers } from "./restored-disk.ts";
 
 const MAX_STEPS = 5;
@@ -40,15 +41,12 @@ const QUEUE = newRangeRequest({
 });
 const RELEASED = new ClientError("Closed", "the lock was released");
 
-/**
- * @param bump as `--bump-revision`.
- * @throws RuleBroken
- */
-export function tryRestore(cluster: Cluster, bump: number): void {
+/** @throws RuleBroken */
+export function tryRestore(cluster: Cluster, keepsRevisions: boolean): void {
   cluster.trace(cluster.current[0]!, "member", "a cluster like this one is restored under running clients");
   new Restore(
     branchOf(cluster, "restore", ({ lane }, error) => throwViolation(`${lane} fails: ${messageOf(error)}`)),
-  ).run(bump);
+  ).run(keepsRevisions);
 }
 
 class Restore {
@@ -70,7 +68,7 @@ class Restore {
     this.#operator = this.#clients.connect();
   }
 
-  run(bump: number): void {
+  run(keepsRevisions: boolean): void {
     const clients = this.#clients;
     for (let i = 0; i < 2; i++) this.#contend();
     this.#takeSteps();
@@ -80,7 +78,9 @@ class Restore {
     this.#takeSteps();
     const lostRevision = this.#put(LOST_PUTS);
     this.#expect("a watch stalls or fails before any restore", () => clients.watchRevision >= lostRevision);
+    const bump = keepsRevisions ? 0 : startRevisionOf(backup.revision, wallMsOf(this.#cluster)) - backup.revision;
     this.#restore(backup, bump);
+    if (!keepsRevisions && this.#save().revision < lostRevision) throwViolation("the restore uses revisions again");
     // Then only the ID or the compaction shows the restore.
     if ((this.#hasIds || bump > 0) && this.#random.chance(0.7)) this.#put(lostRevision - backup.revision);
     clients.world = this.#side;

@@ -3,7 +3,7 @@ import { BUCKETS, EMPTY_BYTES, silentLogger } from "@quorate/base";
 import { UNMARKED } from "@quorate/control";
 import { Cluster } from "@quorate/machine";
 import { v2Document } from "@quorate/member";
-import { encodeRevision, META_SCHEDULED_COMPACT } from "@quorate/mvcc";
+import { raiseRevision } from "@quorate/mvcc";
 import {
   ConfChangeType,
   encodeWalMetadata,
@@ -33,10 +33,7 @@ export function restoredDisk(member: SimMember, backup: Backup, bump: number): D
   const cluster = new Cluster(backend, 0);
   for (const { id: nodeId, context } of founders)
     cluster.applyConfChange(newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId, context }));
-  if (bump > 0) {
-    backend.put("key", encodeRevision({ main: revision, sub: 0 }), EMPTY_BYTES);
-    backend.put("meta", META_SCHEDULED_COMPACT, encodeRevision({ main: revision, sub: 0 }));
-  }
+  if (bump > 0) raiseRevision(backend, revision);
   const voters = founders.map(({ id }) => id);
   const confState = newConfState({ voters });
   cluster.saveConfState(confState);

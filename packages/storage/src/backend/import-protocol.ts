@@ -20,6 +20,8 @@ export type ImportOptions = {
   readonly rows?: readonly ImportRow[];
   /** Buckets that are not imported. Their rows are still validated. */
   readonly without?: readonly BucketName[];
+  /** Refuses malformed rows of bucket `key`. A snapshot from the leader is not refused, as no other would come. */
+  readonly checksKeyRows?: boolean | undefined;
   /** The import and its syncs block the calling thread. This is for commands that have nothing else to do. */
   readonly isInline?: boolean | undefined;
 };

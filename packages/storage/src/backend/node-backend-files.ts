@@ -124,7 +124,7 @@ export async function moveFile(from: string, to: string): Promise<void> {
   });
 }
 
-export type BackendOrigin = Pick<ImportOptions, "without" | "rows" | "isInline"> & {
+export type BackendOrigin = Pick<ImportOptions, "without" | "rows" | "checksKeyRows" | "isInline"> & {
   readonly dir: DataDir;
   readonly position: ImagePosition;
   readonly quotaBytes: number;
@@ -137,7 +137,7 @@ export type BackendOrigin = Pick<ImportOptions, "without" | "rows" | "isInline">
  */
 export async function makeBackendOf(
   image: string,
-  { dir, position, quotaBytes, without = [], rows: others = [], isInline, onProgress }: BackendOrigin,
+  { dir, position, quotaBytes, without = [], rows: others = [], checksKeyRows, isInline, onProgress }: BackendOrigin,
 ): Promise<Imported & { readonly file: string }> {
   const file = newBackendFile(dir, position.index);
   const row = (key: string, value: Uint8Array) => ({ bucket: "meta", key: encodeUtf8(key), value }) as const;
@@ -148,7 +148,7 @@ export async function makeBackendOf(
     row("term", bigEndian(position.term)),
   ];
   try {
-    const options = { image, file, mapSizeBytes: mapBytes(quotaBytes), rows, without, isInline };
+    const options = { image, file, mapSizeBytes: mapBytes(quotaBytes), rows, without, checksKeyRows, isInline };
     const imported = await importImage(options, onProgress);
     return { ...imported, file };
   } catch (error) {

@@ -3,6 +3,7 @@ import { dirname } from "node:path";
 import type { MessagePort } from "node:worker_threads";
 import { BUCKETS, type BucketName, latin1FromBytes } from "@quorate/base";
 import { BboltError } from "../bbolt/errors.ts";
+import { checkKeyRow } from "../bbolt/key-rows.ts";
 import { openFileSource } from "../bbolt/node-file-source.ts";
 import { BboltImage } from "../bbolt/reader.ts";
 import type { ImageSource } from "../bbolt/source.ts";
@@ -76,7 +77,7 @@ type CopyDeps = { readonly options: ImportOptions; readonly tell: (progress: Imp
 async function copyRows(
   image: BboltImage,
   filler: BackendFiller,
-  { options: { image: path, without = [] }, tell }: CopyDeps,
+  { options: { image: path, without = [], checksKeyRows = false }, tell }: CopyDeps,
 ): Promise<Pick<Imported, "applied" | "lastKey">> {
   const meta = new Map<string, Uint8Array>();
   let lastKey: Uint8Array | undefined;
@@ -86,8 +87,10 @@ async function copyRows(
     if (name === TEST_BUCKET) continue;
     if (!isBucket(name)) throw unfit(path, `it has a bucket "${name}", which this version does not know`);
     const isLeftOut = without.includes(name);
-    for (const { key, value } of bucket.pairs()) {
+    for (const pair of bucket.pairs()) {
+      if (checksKeyRows && name === "key") checkKeyRow(pair);
       if (isLeftOut) continue;
+      const { key, value } = pair;
       if (key.length === 0 || key.length > MAX_KEY_BYTES)
         throw unfit(path, `a key of bucket "${name}" has ${key.length} bytes; 1 to ${MAX_KEY_BYTES} are possible`);
       filler.put(name, key, value);

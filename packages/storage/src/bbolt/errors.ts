@@ -28,6 +28,8 @@ export type BboltErrorCode =
   | "TooDeep"
   /** The image has a structure that etcd never writes: a nested bucket, or a key outside any bucket. */
   | "Unsupported"
+  /** A row of bucket `key` has no valid revision, or is no KeyValue. */
+  | "BadRow"
   /** The SHA-256 after the image does not match. */
   | "BadDigest"
   /** There is no SHA-256 after the image. */

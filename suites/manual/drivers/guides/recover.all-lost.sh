@@ -24,11 +24,13 @@ test "$(quorate get config/mode)" = wrong
 serves
 
 lose
-bump=$(( ($(date +%s) - 1767225600) * 1000000 - GOOD ))
+restore() {
+  quorate backup restore "$BACKUP" --identity key.txt --name "$1" --data-dir "data/$1" --initial-cluster "$CLUSTER" \
+    --initial-advertise-peer-urls "http://127.0.0.1:${PEER[$1]}" "${@:2}"
+}
+if restore m1 --revision "$GOOD" 2> refusal.log; then false; fi
 for name in m1 m2 m3; do
-  quorate backup restore "$BACKUP" --identity key.txt --revision "$GOOD" --bump-revision "$bump" --mark-compacted \
-    --name "$name" --data-dir "data/$name" --initial-cluster "$CLUSTER" \
-    --initial-advertise-peer-urls "http://127.0.0.1:${PEER[$name]}"
+  restore "$name" $(grep '^  --revision' refusal.log)
   start "$name"
 done
 await quorate status

@@ -4,6 +4,7 @@ source "$ROOT/suites/manual/drivers/guides/outages.bash"
 
 boot
 quorate get greeting --endpoints 127.0.0.1:12379
+last=$(revision_of last write)
 crash m1 m3
 rm -r data/m1/*
 symptom shows "The cluster has no leader"
@@ -15,4 +16,5 @@ await quorate status
 on m2 "$OUTAGE" 2
 for name in m1 m3; do on "$name" "$OUTAGE" 3; done
 await has_three_voters
+test "$(revision_of probe 1)" -gt $((last + 1000000))
 serves

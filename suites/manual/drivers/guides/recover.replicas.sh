@@ -11,11 +11,9 @@ crash m1 m2 m3 m4
 rm -r data/m1 data/m2/* data/m3/*
 
 cp -a data/m4 replica
-block "$OUTAGE" 1
-substitute REVISION=4711 "REVISION=$(quorate snapshot status replica/member/snap/db -w json | grep -oP '"revision":\K\d+')"
 substitute https://10.0.0.1 http://127.0.0.1
 add_join_settings m1
-on m1 "$OUTAGE" 2
+on m1 "$OUTAGE" 1
 await quorate member list
 test "$(quorate get last)" = write
 test "$(revision_of probe 1)" -gt $((last + 1000000))

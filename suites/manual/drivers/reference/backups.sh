@@ -14,7 +14,9 @@ quorate backup list backups
 quorate backup restore backups --revision "$good" --prefix config/ --yes
 test "$(quorate get config/mode)" = slow
 
-substitute REVISION=4711 "REVISION=$good"
+background backup "The running backup"
+await is_saved "$(revision_of config/mode slow)"
+stop backup
 section "Raising the revision"
 section "Single snapshots"
 crash m1

@@ -25,6 +25,8 @@ export type MemberReport = {
   readonly options: MemberOptions;
 };
 
+type Selection = Pick<MemberReport, "plan" | "timeMs" | "seriesFlag"> & { readonly nextSnapshot: Snapshot | undefined };
+
 export function notesOf(
   report: MemberReport,
   made: { readonly sizeBytes: number; readonly members: number },
@@ -40,7 +42,9 @@ export function notesOf(
     "Leases start their TTL again. Those without keys are as of that snapshot, also if they have ended since.",
     ...history(report),
     describeSize(made.sizeBytes, savedBytes(report)),
-    ...(made.members > 1 ? [`Restore every other member with ${sameFlags(report)}.`] : []),
+    made.members > 1
+      ? `Restore every other member with ${sameFlags(report)}.`
+      : `To restore this state for a cluster of several members, give each of them ${sameFlags(report)}.`,
   ];
 }
 
@@ -84,8 +88,15 @@ function savedBytes({ plan: { snapshot }, sizes, isCompacted }: MemberReport): n
  * Usually --revision is enough: it selects the last snapshot at or before the revision. But --time can select an
  * earlier snapshot. If that may have happened, the other members need the same --time.
  */
-function sameFlags({ plan, timeMs, seriesFlag, next, options }: MemberReport): string {
-  const needsTime = timeMs !== undefined && (next === undefined || next.snapshot.revision <= plan.revision);
-  const target = needsTime ? `--time ${formatTime(timeMs)}` : `--revision ${plan.revision}`;
-  return `${target}${seriesFlag}${options.keepHistory ? " --keep-history" : ""}`;
+export function sameDataFlags({ plan, timeMs, seriesFlag, nextSnapshot }: Selection): string {
+  const needsTime = timeMs !== undefined && (nextSnapshot === undefined || nextSnapshot.revision <= plan.revision);
+  return `${needsTime ? `--time ${formatTime(timeMs)}` : `--revision ${plan.revision}`}${seriesFlag}`;
+}
+
+function sameFlags(report: MemberReport): string {
+  const { keepHistory, bumpRevision } = report.options;
+  const keep = keepHistory ? " --keep-history" : "";
+  const revisions =
+    bumpRevision > 0 ? ` --bump-revision ${bumpRevision} --mark-compacted${keep}` : keep || " --keep-revisions";
+  return `${sameDataFlags({ ...report, nextSnapshot: report.next?.snapshot })}${revisions}`;
 }

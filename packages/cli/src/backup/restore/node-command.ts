@@ -6,10 +6,11 @@ import { formatTime } from "@quorate/backup";
 import { type Command, type Context, command } from "../../ctl/command.ts";
 import { usageError } from "../../ctl/failure.ts";
 import { type Flag, flagName, option, seconds, text, toggle, whole } from "../../ctl/values.ts";
-import { checkBump } from "../../snapshot/bump.ts";
+import { chooseBump } from "../../snapshot/bump.ts";
 import { RESTORE_FLAGS, type RestoreRequest, readSnapshotCommand } from "../../snapshot/command.ts";
 import { highestRevisionIn } from "../../snapshot/node-highest-revision.ts";
 import { READ_FLAGS, type ReadFlags } from "../flags.ts";
+import { sameDataFlags } from "./member-report.ts";
 import { UNKNOWN_TTL_SECONDS } from "./node-lease-ttls.ts";
 import { restoreMember } from "./node-member.ts";
 import { restorePrefix } from "./node-prefix.ts";
@@ -34,7 +35,7 @@ const PREFIX_FLAGS = {
 };
 
 const HISTORY_FLAGS = {
-  keepHistory: toggle("keep the older revisions too, even if the database may then exceed its old quota"),
+  keepHistory: toggle("--keep-revisions, and keep the older ones even if they exceed the old quota"),
 };
 
 type Own = { readonly keepHistory: boolean; readonly unknownTtl: number };
@@ -44,8 +45,9 @@ export const restore: Command = command({
   name: "restore",
   summary: "restore a member, or the keys of a prefix",
   about:
-    "Creates the data directory of a new cluster's member, with the keys and revisions as they were at --revision or " +
-    "--time; by default the newest. Run it for every member with the same revision and --initial-cluster.\n\n" +
+    "Creates the data directory of a new cluster's member, with the keys as they were at --revision or --time; by " +
+    "default the newest. The cluster's revision is raised above any that clients have seen, and compacted. For " +
+    "several members, the command prints the flags that each of them needs besides --initial-cluster.\n\n" +
     "With --prefix, puts only those keys back into the running cluster at --endpoints, after a preview. A key that " +
     "changes after the preview is skipped.",
   args: "<location>",
@@ -92,10 +94,19 @@ async function runForMember(
     );
   const { keepHistory, unknownTtl } = flags;
   const source = await Source.open(dir, flags, "all", out);
-  const revisions = { base: source.plan.revision, highestRevision: await highestRevisionIn(dir) };
-  const warnings = checkBump({ bump: request.bumpRevision, ...revisions, nowMs: Date.now() });
-  await restoreMember(source, { ...request, keepHistory, unknownTtl }, out);
-  for (const warning of warnings) out.note(warning);
+  const { revision } = source.plan;
+  const { bump, warning } = chooseBump(
+    { ...request, keepsRevisions: request.keepsRevisions === true || keepHistory },
+    {
+      saved: revision,
+      base: revision,
+      highest: await highestRevisionIn(dir),
+      nowMs: Date.now(),
+      sameData: sameDataFlags(source),
+    },
+  );
+  await restoreMember(source, { ...request, bumpRevision: bump, keepHistory, unknownTtl }, out);
+  if (warning !== undefined) out.note(warning);
 }
 
 function requestOf(values: Values): RestoreRequest {

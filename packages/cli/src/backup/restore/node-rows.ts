@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { type BucketName, bytesFromLatin1 } from "@quorate/base";
 import { decodeRevision, isTombstone, type Revision } from "@quorate/mvcc";
 import { decodeKeyValue, type KeyValue, newKeyValue } from "@quorate/proto";
-import { BboltError, BboltImage, openFileSource, type Pair } from "@quorate/storage";
+import { BboltError, BboltImage, checkKeyRow, openFileSource, type Pair } from "@quorate/storage";
 import { Failure } from "../../ctl/failure.ts";
 import type { Source } from "./node-source.ts";
 
@@ -27,7 +27,10 @@ export type RowVisitor = { readonly visit: (row: Row) => void; readonly pace?: (
 export function* bucketRows(file: string, bucket: BucketName): Generator<Pair, void> {
   const source = openFileSource(file);
   try {
-    yield* new BboltImage(source).bucket(bytesFromLatin1(bucket))?.pairs() ?? [];
+    for (const pair of new BboltImage(source).bucket(bytesFromLatin1(bucket))?.pairs() ?? []) {
+      if (bucket === "key") checkKeyRow(pair);
+      yield pair;
+    }
   } catch (error) {
     throw error instanceof BboltError ? new Failure(`${file} is damaged: ${error.message}`) : error;
   } finally {

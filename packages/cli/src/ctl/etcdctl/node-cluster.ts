@@ -154,8 +154,12 @@ const disarm: Runner = async ({ connect, out }) => {
   print({ header: undefined, alarms });
 };
 
-const saveSnapshot: Runner = async (context, [file = ""]) => {
-  await saveTo(context, file).catch(exitWith(ETCDCTL_EXIT.interrupted));
+const saveSnapshot: Runner<{ consistency: Flag<string | undefined> }> = async (
+  context,
+  [file = ""],
+  { consistency },
+) => {
+  await saveTo(context, file, consistency).catch(exitWith(ETCDCTL_EXIT.interrupted));
   context.out.line(`Snapshot saved at ${file}`);
 };
 

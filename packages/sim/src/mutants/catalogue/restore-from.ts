@@ -23,7 +23,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
     name: "restore-with-fixed-bump",
     bug: "Revisions were raised by a constant, so a second restore of the same backup used them again.",
     expects: "C32 revision repeats",
-    module: "control/dist/restore/plan.js",
+    module: "control/dist/recovery/start-revision.js",
     find: "byClock > highestRevision &&",
     replace: "false &&",
     hint,
