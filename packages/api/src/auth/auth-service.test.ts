@@ -84,6 +84,15 @@ describe("api/auth-service", () => {
     assert.equal(await lab.failure(Methods.userChangePassword, change), TOO_LONG);
   });
 
+  it("refuses a password for a user who was added without one", async (t) => {
+    const { lab, addUser } = start(t);
+    await addUser({ name: "a", options: newUserAddOptions({ noPassword: true }) });
+    for (const given of [{ password: "new" }, { hashedPassword: "aGFzaA==" }]) {
+      const change = newAuthUserChangePasswordRequest({ name: "a", ...given });
+      assert.match(await lab.failure(Methods.userChangePassword, change), /was added without a password/);
+    }
+  });
+
   it("finds no user by an invalid name", async (t) => {
     const { lab, addUser } = start(t);
     const long = "x".repeat(100_000);

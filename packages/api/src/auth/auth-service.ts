@@ -155,9 +155,13 @@ export class AuthService {
         kind: "authUserChangePassword",
         value: newAuthUserChangePasswordRequest({ name, hashedPassword: hash }),
       });
-    // A client may send a hash instead of a password.
-    if (password === "") change(hashedPassword);
-    else this.#hash(password, call, change);
+    this.#upToDate(call, () => {
+      // Divergence: etcd reports success, and leaves such a user without a password.
+      if (this.#auth.user(name)?.options?.noPassword === true) failCall(call, "UserWithoutPassword");
+      // A client may send a hash instead of a password.
+      else if (password === "") change(hashedPassword);
+      else this.#hash(password, call, change);
+    });
   }
 
   /** Calls `go` with the hash in padded base64, as the log stores it. */

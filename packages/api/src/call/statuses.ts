@@ -30,6 +30,8 @@ const SERVICE_ERROR_TEXTS = {
   VerifyOnly: "auth: token signing attempted with verify-only key",
   // The remaining errors exist only in Quorate. etcd needs no limit on names, because its backend takes longer keys.
   NameTooLong: "quorate: the name of a user or role has at most 1978 bytes",
+  UserWithoutPassword:
+    "quorate: the user was added without a password, and cannot get one: delete the user, and add it with a password",
   GrantUnfinished: "quorate: the permission may have been replaced only in part: grant it again",
   NoMemory:
     "quorate: a member is near its memory limit: delete keys and compact, revoke leases, or give it more memory",
@@ -128,6 +130,7 @@ const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   InvalidAuthToken: StatusCode.Unauthenticated,
   VerifyOnly: Unknown,
   NameTooLong: InvalidArgument,
+  UserWithoutPassword: FailedPrecondition,
   GrantUnfinished: Unavailable,
   NoMemory: ResourceExhausted,
   TooManyLeases: ResourceExhausted,

@@ -67,6 +67,7 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
   #admit(request: Req): void {
     const account = this.#gates.openAccount(request, this.inner);
     const pending: PendingRequest = new PendingRequest(this.inner, account, (status) => {
+      if (status === OK && account !== undefined) this.#admitted(account);
       this.#leaveGates(account, status);
       if (this.isFinished) return;
       if (status === OK) this.#deliver(request, pending);
@@ -81,11 +82,17 @@ export class GatedStream<Req, Res> extends ForwardingCall<Req, Res> implements S
     this.inner.pause();
   }
 
-  #deliver(request: Req, { client, account }: PendingRequest): void {
+  /**
+   * Some requests, such as a watch's cancellation, need no permission, so the gates do not identify their user. They
+   * belong to the user of the stream's earlier requests.
+   */
+  #admitted(account: Account): void {
+    if (account.user === "" && this.account?.user) account.user = this.account.user;
+    else this.account = account;
+  }
+
+  #deliver(request: Req, { client }: PendingRequest): void {
     this.inner.client = client;
-    // Responses are charged to the user in `this.account`. Some requests, such as a watch's cancellation, have no user.
-    // Such a request must not replace a record that has a user.
-    if (account !== undefined && (account.user !== "" || !this.account?.user)) this.account = account;
     this.onMessage?.(request);
   }
 

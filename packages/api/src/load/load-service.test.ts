@@ -187,6 +187,19 @@ describe("api/load", () => {
     assert.deepEqual([slow[0], slow.length, slow.at(-1)?.durationMs], [{ ...first, ageMs: 0, error: "" }, 20, 110]);
   });
 
+  it("counts every request of a watch stream for its user", async (t) => {
+    const lab = new UsersLab(t);
+    await lab.enable();
+    const root = { credentials: await lab.logIn("root") };
+    const before = column((await loadOf(lab, root)).users, "calls");
+    const stream = lab.stream(proto.WatchService.watch, root);
+    stream.write(watchOf("a/"));
+    stream.write({ requestUnion: { kind: "progressRequest", value: {} } });
+    stream.write({ requestUnion: { kind: "cancelRequest", value: { watchId: 0 } } });
+    await stream.until(3);
+    assert.equal(column((await loadOf(lab, root)).users, "calls")[""], before[""]);
+  });
+
   it("counts events by their watch, and finds the watcher that lags among many, in slices", async (t) => {
     const lab = new UsersLab(t);
     const [idle, stuck] = [lab.stream(proto.WatchService.watch), lab.stream(proto.WatchService.watch, from("::2"))];

@@ -8,6 +8,7 @@ import type { GatewayMethods } from "@quorate/fronts";
 import {
   DashboardService,
   kindOf,
+  LoadService,
   type Method,
   traitsOf,
   WarningsService,
@@ -44,7 +45,7 @@ const READ_ONLY = "quorate ui runs with --read-only";
 const NOT_SENT = "there is no connection available";
 
 export function relayedMethods(deps: RelayDeps): GatewayMethods {
-  const methods = [...ALL_SERVICES, DashboardService, WarningsService].flatMap(
+  const methods = [...ALL_SERVICES, DashboardService, LoadService, WarningsService].flatMap(
     (service) => Object.values(service) as AnyMethod[],
   );
   const find = (path: string): Served | undefined => {

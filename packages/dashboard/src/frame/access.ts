@@ -10,7 +10,8 @@ import { readStored, writeStored } from "./storage.ts";
 export type Settings = {
   readonly isReadOnly: boolean;
   readonly hasGateway: boolean;
-  readonly isAuthEnabled: boolean;
+  /** Undefined while the member does not know, because its data is not current. */
+  readonly isAuthEnabled?: boolean;
   readonly hasLeader: boolean;
   /** Set by `quorate ui` if the request lacked the right access code. All other fields are then missing. */
   readonly needsCode?: true;
@@ -38,10 +39,14 @@ const EVERY_KEY: readonly Permission[] = [{ access: "readwrite", keys: { prefix:
 
 export const access = signal<Access>({ kind: "loading" });
 
+/** Whether the member has reported that auth is disabled. */
+export const isAuthDisabled = signal(false);
+
 export async function loadSettings(signal?: AbortSignal): Promise<Settings> {
   const settings = await jsonOf<Settings>(
     fetch("settings.json", { signal: signal ?? null, headers: withAccessCode() }),
   );
+  isAuthDisabled.value = settings.isAuthEnabled === false;
   // If `quorate ui` serves the page, it may have restarted with a new access code, or switched to another member.
   if (settings.needsCode) change({ kind: "code" });
   else if (JSON.stringify(settings.relay) !== JSON.stringify(relay.peek())) relay.value = settings.relay;
@@ -57,7 +62,8 @@ export async function resume(): Promise<void> {
     if (!settings.hasGateway)
       throw new Error("The dashboard needs the JSON gateway, but this member runs with --enable-grpc-gateway=false.");
     const stored = readStored("sessionStorage", STORED_LOGIN);
-    if (!settings.isAuthEnabled) await open(settings, undefined);
+    // A member that does not know yet refuses nothing that it can serve, so it needs no new login.
+    if (!(settings.isAuthEnabled ?? stored !== undefined)) await open(settings, undefined);
     // `quorate ui` has logged in on behalf of the page. If the member has no leader, the user's roles cannot be looked
     // up, so assume that the user is root.
     else if (settings.relay?.user)

@@ -21,10 +21,10 @@ async function refresh(signal: AbortSignal): Promise<void> {
   const { connection, session } = current;
   const { user, isRoot } = session;
   amend(connection, { isReadOnly });
-  if (user !== undefined && !isAuthEnabled) amend(connection, { user: undefined, isRoot: true });
+  if (user !== undefined && isAuthEnabled === false) amend(connection, { user: undefined, isRoot: true });
   // Reload the user's permissions, which is possible only with a leader. Root already has every permission, so root's
   // roles are reloaded only after a request has been denied.
-  else if (user !== undefined && hasLeader && (!isRoot || wasDenied.peek())) {
+  else if (user !== undefined && isAuthEnabled && hasLeader && (!isRoot || wasDenied.peek())) {
     const rights = await rightsOfUser(user.name, connection);
     // If this refresh was cancelled, it must not overwrite the result of a newer refresh.
     signal.throwIfAborted();

@@ -15,8 +15,12 @@ import { usePoll } from "./hooks.ts";
 
 const SETTINGS_INTERVAL_MS = 3_000;
 
+/** The credentials of a login that has failed because the member has no leader. The login page takes them over. */
+let handedOver: Credentials | undefined;
+
 export function LoginPage() {
-  const [leaderless, setLeaderless] = useState<Credentials>();
+  const [leaderless, setLeaderless] = useState(handedOver);
+  handedOver = undefined;
   const [refusal, setRefusal] = useState<unknown>();
   const { value: settings } = usePoll(loadSettings, SETTINGS_INTERVAL_MS, []);
   useEffect(() => {
@@ -61,8 +65,12 @@ export function LoginDialog({ name }: { readonly name: string | undefined }) {
     try {
       await logIn(credentials);
     } catch (error) {
+      if (isNoLeader(error)) {
+        handedOver = credentials;
+        return logOut();
+      }
       // Auth may have been disabled meanwhile.
-      if ((await loadSettings()).isAuthEnabled) throw error;
+      if ((await loadSettings()).isAuthEnabled !== false) throw error;
       await resume();
     }
   };

@@ -32,6 +32,29 @@ describeInBrowser("dashboard/frame/process-ui", { flags: [STEADY_LEADER] }, (lab
     await trace.waitFor();
   });
 
+  it("opens every view", async (t) => {
+    await lab.db.put("folder/key", "value");
+    const page = await openUi(t, lab, "", [`--endpoints=${urlsOf()[0]}`]);
+    const open = async (area) => {
+      const links = await page.getByRole("navigation", { name: area }).getByRole("link").all();
+      assert.ok(links.length >= 6);
+      for (const link of links) {
+        await link.click();
+        await link.and(page.locator("[aria-current]")).waitFor();
+        await page.getByRole("heading", { level: 1 }).waitFor();
+        await page.getByText("Loading").first().waitFor({ state: "detached" });
+        assert.deepEqual(await page.getByRole("alert").allInnerTexts(), [], page.url());
+      }
+    };
+    await open("Views");
+    await page.getByRole("link", { name: "Load", exact: true }).click();
+    await page.getByRole("heading", { name: "Busiest" }).or(page.getByRole("alert")).waitFor();
+    await page.getByRole("link", { name: "Keys", exact: true }).click();
+    await page.getByRole("navigation", { name: "Sections" }).waitFor();
+    await open("Sections");
+    await page.close();
+  });
+
   it("shows the keys and leases of etcd, and says which views need Quorate", { skip: skipWithoutEtcd() }, async (t) => {
     const etcd = await startEtcd(["--enable-grpc-gateway=false"]);
     const db = await connect({ endpoints: urlOf(etcd.clientPort) });

@@ -6,6 +6,7 @@ import { Icon } from "../ui/icon.tsx";
 import { Badge } from "../ui/layout.tsx";
 import { Name } from "../ui/text.tsx";
 import { Toasts } from "../ui/toast.tsx";
+import { isAuthDisabled } from "./access.ts";
 import { relay } from "./connection.ts";
 import { LogOut } from "./login.tsx";
 import { href } from "./router.ts";
@@ -58,11 +59,12 @@ function Account({ session }: { readonly session: Session | undefined }) {
   // because the command holds the credentials.
   const endpoint = relay.value?.endpoint.replace(/^https?:\/\//, "");
   const name = [user?.name, endpoint].filter(Boolean).join(" at ");
+  const isKnown = session !== undefined && (name !== "" || isAuthDisabled.value);
   return (
     <div class="account">
       <span class="account-user" title={name}>
-        {session !== undefined && <Icon name="user" />}
-        {session !== undefined && (name === "" ? "Auth is disabled" : <Name value={name} />)}
+        {isKnown && <Icon name="user" />}
+        {isKnown && (name === "" ? "Auth is disabled" : <Name value={name} />)}
       </span>
       {user !== undefined && endpoint === undefined && (
         <LogOut>{(start) => <IconButton icon="logout" label="Log out" onClick={start} />}</LogOut>

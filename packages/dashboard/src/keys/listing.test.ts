@@ -128,6 +128,18 @@ describe("dashboard/keys/listing", () => {
       ]);
     }
   });
+
+  it("estimates a folder from keys across it, although larger first keys elsewhere use up the budget", async () => {
+    const numbered = (folder, from, count) =>
+      Array.from({ length: count }, (_, i) => `${folder}/a-long-common-part/${String(from + i).padStart(8, "0")}`);
+    await putAll(numbered("late", 0, 200), "x");
+    await putAll(numbered("late", 200, 1_000), "x".repeat(30_000));
+    await putAll(numbered("even", 0, 600), "x".repeat(30_000));
+    let shares = await sharesOf(reader(), "");
+    for await (const next of measure(reader(), shares)) shares = next;
+    const [even, late] = shares.map((share) => bytesOf(share) / 1e6);
+    assert.ok(Math.abs(even - 18) < 1 && Math.abs(late - 30) < 5, `${even} and ${late} MB`);
+  });
 });
 
 function expected(keys: readonly Key[], prefix: Key, start: Key, size: number): Listing {

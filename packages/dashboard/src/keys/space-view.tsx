@@ -78,7 +78,7 @@ export function Space({ prefix }: { readonly prefix: Key }) {
           </Card>
           <p class="muted small">
             Sizes are those of the keys and their current values; a member's file also holds old revisions and free
-            pages. An estimate assumes that a folder's other keys are as large as its first ones, and can be far off.
+            pages. An estimate comes from samples across a folder, and can miss a few large keys.
           </p>
         </>
       )}

@@ -34,9 +34,9 @@ export function TraceDiagram({ trace: { members }, steps, chosen }: DiagramProps
   const layerOf = (step: Step): number => (step.kind === "disk" ? 0 : "toLane" in step ? 1 : 2);
   return (
     <div class="raft-diagram">
-      <div style={{ paddingTop: AXIS_HEIGHT }}>
+      <div style={{ paddingTop: `${AXIS_HEIGHT}px` }}>
         {members.map(({ ID, uncertaintyUs }, lane) => (
-          <div key={ID} class="raft-lane-name" style={{ height: LANE_HEIGHT }}>
+          <div key={ID} class="raft-lane-name" style={{ height: `${LANE_HEIGHT}px` }}>
             <strong>
               <MemberName id={ID} members={members} /> {lane === leaderLane && <Icon name="crown" />}
             </strong>
@@ -76,7 +76,7 @@ export function TraceDiagram({ trace: { members }, steps, chosen }: DiagramProps
         {members.map(
           ({ ID, error }, lane) =>
             error && (
-              <span key={ID} class="raft-lane-note muted small" style={{ top: yOf(lane) + 6 }}>
+              <span key={ID} class="raft-lane-note muted small" style={{ top: `${yOf(lane) + 6}px` }}>
                 Not measured: {escapeText(error)}
               </span>
             ),

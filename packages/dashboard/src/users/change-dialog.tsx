@@ -138,10 +138,5 @@ export function useNewPassword(hint?: string) {
       </Field>
     </>
   );
-  return {
-    password,
-    isEmpty: password + again === "",
-    isValid: password !== "" && password === again && !isLong,
-    fields,
-  };
+  return { password, isValid: password !== "" && password === again && !isLong, fields };
 }

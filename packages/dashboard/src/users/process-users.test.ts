@@ -25,6 +25,26 @@ async function grantRole(page: Page, user: string, role: string): Promise<void> 
 }
 
 describeInBrowser("dashboard/users", { size: 1 }, (lab) => {
+  it("gives no password to a user without one, and does not enable auth for such a root", async (t) => {
+    await lab.db.auth.users.add("root", null);
+    const page = await lab.open(t, "#/users", { expectFailedRequests: true });
+    const dialog = page.getByRole("dialog");
+    await button(rowOf(page, "root"), "Password").click();
+    await typePassword(page, PASSWORD);
+    await button(dialog, "Change password").click();
+    await page.getByText(/Changed the password|cannot get one/).first().waitFor();
+    assert.match(await dialog.innerText({ timeout: 1_000 }), /cannot get one/);
+    await page.keyboard.press("Escape");
+    await button(page, "Enable auth").click();
+    await page.getByLabel("I understand").check();
+    assert.ok(await button(dialog, "Enable auth").isDisabled(), "an unknown password proves no login");
+    await typePassword(page, PASSWORD);
+    await button(dialog, "Enable auth").click();
+    await dialog.getByText("cannot get one").waitFor();
+    assert.equal((await lab.db.auth.status()).enabled, false);
+    await lab.db.auth.users.delete("root");
+  });
+
   it("sets up roles, permissions and users, and enables auth", async (t) => {
     const page = await lab.open(t, "#/users/roles", { expectFailedRequests: true });
     const dialog = page.getByRole("dialog");

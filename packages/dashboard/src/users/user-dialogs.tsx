@@ -53,7 +53,7 @@ export function ChangePassword({ user, ...props }: UserProps) {
     >
       <p>
         Every client that logs in as <Name value={user.name} /> then needs the new password
-        {self === "yes" && ", and so do you"}. A user who was added without a password stays without one.
+        {self === "yes" && ", and so do you"}.
       </p>
       {fields}
     </ChangeDialog>
@@ -141,23 +141,21 @@ function useLoss({ accounts }: DialogProps, user: Account, effect: string) {
   return self === "no" ? {} : { lockOut: `If your certificate names this user, you lose your rights. ${ANOTHER_ROOT}` };
 }
 
-/** Enables auth. That requires a root user with the root role, so the dialog first sets up that user. */
+/**
+ * Enables auth. That requires a root user with the root role, so the dialog first sets up that user. No password can be
+ * verified while auth is disabled, so the dialog always sets root's, which fails if root cannot have one.
+ */
 export function EnableAuth(props: DialogProps) {
   const root = props.accounts.users.find(({ name }) => name === ROOT);
-  const { password, isEmpty, isValid, fields } = useNewPassword(
-    root && "Leave it empty to keep the one that root has.",
-  );
+  const { password, isValid, fields } = useNewPassword(root && "To keep the one that root has, enter it again.");
   const change = async (auth: Auth): Promise<void> => {
     if (root === undefined) await auth.users.add(ROOT, password);
-    else if (!isEmpty) await auth.users.changePassword(ROOT, password);
+    else await auth.users.changePassword(ROOT, password);
     await auth.users.grantRole(ROOT, ROOT);
     await auth.enable();
   };
   const lockOut =
-    "Every client without a user is refused at once, and so is this page until you log in. " +
-    (root === undefined
-      ? "Keep root's password safe."
-      : "If root was added without a password, it needs a client certificate, and cannot log in here.");
+    "Every client without a user is refused at once, and so is this page until you log in. Keep root's password safe.";
   return (
     <ChangeDialog
       {...props}
@@ -165,7 +163,7 @@ export function EnableAuth(props: DialogProps) {
       title="Enable auth?"
       action="Enable auth"
       done="Enabled auth"
-      isValid={isValid || (isEmpty && root !== undefined)}
+      isValid={isValid}
       lockOut={lockOut}
       change={change}
       afterwards={resume}
@@ -173,7 +171,7 @@ export function EnableAuth(props: DialogProps) {
       <p>
         {root === undefined
           ? "This adds the user root, with the root role and this password."
-          : "The user root has or gets the root role."}
+          : "The user root gets the root role and this password."}
       </p>
       {fields}
     </ChangeDialog>

@@ -19,7 +19,8 @@ import {
 export type DashboardDeps = {
   readonly isReadOnly: boolean;
   readonly hasGateway: boolean;
-  readonly isAuthEnabled: () => boolean;
+  /** Returns undefined if the member does not know. */
+  readonly isAuthEnabled: () => boolean | undefined;
   readonly hasLeader: () => boolean;
   /** Loads the dashboard's files, keyed by name. It is called on each request for a file, so loading can be lazy. */
   readonly files: () => Promise<ReadonlyMap<string, Uint8Array>>;

@@ -8,6 +8,7 @@ import { originOf } from "../calls/origin.ts";
 import type { ResponseBudget } from "../calls/response-budget.ts";
 import { jsonClientOf } from "../json/json-client.ts";
 import { BufferedBody } from "./buffered-body.ts";
+import { watchFailure } from "./event-source.ts";
 import { callOf } from "./rest-calls.ts";
 import { ExpiringPut } from "./rest-expiring-put.ts";
 import type { RestOperation } from "./rest-operation.ts";
@@ -81,9 +82,14 @@ export class RestExchange implements StreamListener {
     if (user === undefined) return this.#dispatch(client, value);
     this.#cancelLogin = logins.logIn({ ...user, origin: client.origin }, (outcome) => {
       if (this.#isClosed) return;
-      if (outcome.kind === "failed") respondTo(this.#parsed.stream, restFailure(outcome.code, outcome.message));
+      if (outcome.kind === "failed") this.#fail(outcome.code, outcome.message);
       else this.#dispatch({ ...client, credentials: { token: outcome.token, commonName: undefined } }, value);
     });
+  }
+
+  #fail(code: StatusCode, message: string): void {
+    const { operation, head, stream } = this.#parsed;
+    respondTo(stream, operation.kind === "watch" ? watchFailure(head, code, message) : restFailure(code, message));
   }
 
   #dispatch(client: Client, value: Uint8Array): void {
@@ -97,7 +103,7 @@ export class RestExchange implements StreamListener {
     const { operation, head, stream } = this.#parsed;
     const { methods, timers, budget } = this.#deps;
     const context = { client, stream, methods, timers, budget };
-    if (operation.kind === "watch") return new RestWatch({ ...context, isHeadOnly: head.method === "HEAD" }, operation);
+    if (operation.kind === "watch") return new RestWatch({ ...context, head }, operation);
     if (operation.kind === "put" && operation.ttl > 0) return new ExpiringPut(context, operation, value);
     return new CallTask(context, callOf(operation, value, context));
   }

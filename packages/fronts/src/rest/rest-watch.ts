@@ -4,6 +4,7 @@
  */
 import type { Cancel } from "@quorate/base";
 import { StatusCode } from "@quorate/grpc";
+import type { RequestHead } from "@quorate/http";
 import {
   decodeRangeStreamResponse,
   decodeWatchResponse,
@@ -32,10 +33,7 @@ const PROGRESS: Uint8Array = encodeWatchRequest(
 /** A rejected watch carries its status only as text, in Go's format. */
 const REFUSAL = /^rpc error: code = (\w+) desc = (.*)$/;
 
-export type WatchContext = TaskContext & {
-  /** True for a HEAD request, whose response ends after the headers. */
-  readonly isHeadOnly: boolean;
-};
+export type WatchContext = TaskContext & { readonly head: RequestHead };
 
 export class RestWatch implements RestTask {
   readonly #context: WatchContext;
@@ -50,12 +48,12 @@ export class RestWatch implements RestTask {
   constructor(context: WatchContext, watch: Watch) {
     this.#context = context;
     this.#watch = watch;
-    this.#events = new SseStream(context.stream, context.timers);
+    this.#events = new SseStream(context.head, context.stream, context.timers);
   }
 
   start(): void {
     const { request, initial } = this.#watch;
-    if (initial === undefined || this.#context.isHeadOnly) this.#follow(request.startRevision);
+    if (initial === undefined || this.#isHeadOnly) this.#follow(request.startRevision);
     else this.#list(initial);
   }
 
@@ -75,6 +73,11 @@ export class RestWatch implements RestTask {
     this.#stopQuorum?.();
     this.#task?.over();
     this.#events.drop();
+  }
+
+  /** The response to a HEAD request ends after the headers. */
+  get #isHeadOnly(): boolean {
+    return this.#context.head.method === "HEAD";
   }
 
   #createRequest(startRevision: number): Uint8Array {
@@ -103,8 +106,7 @@ export class RestWatch implements RestTask {
         });
       },
     });
-    // Without a quorum, the read is about to fail, and a browser's EventSource never reconnects after an error status.
-    // So report a lost quorum right away. Sending that event starts the HTTP response with status 200.
+    // Without a quorum, the read is about to fail, so report a lost quorum right away.
     this.#reportQuorum();
   }
 
@@ -141,7 +143,7 @@ export class RestWatch implements RestTask {
    */
   #created(revision: number): void {
     this.#events.open();
-    if (this.#context.isHeadOnly) return this.#endSoon(StatusCode.OK, "");
+    if (this.#isHeadOnly) return this.#endSoon(StatusCode.OK, "");
     this.#events.write(resumeId(revision));
     this.#reportQuorum();
   }

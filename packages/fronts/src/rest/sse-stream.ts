@@ -1,17 +1,10 @@
 /** The HTTP response of a watch: a queue of server-sent events, which are encoded and written as the client reads. */
 import { type Cancel, concatBytes, type Timers } from "@quorate/base";
 import type { StatusCode } from "@quorate/grpc";
-import { type Header, type ResponseStream, respondTo } from "@quorate/http";
+import { type RequestHead, type ResponseStream, respondTo } from "@quorate/http";
 import { MAX_QUEUED_BYTES } from "../calls/http-call.ts";
+import { EVENT_STREAM_HEADERS, watchFailure } from "./event-source.ts";
 import { quorumEvent } from "./rest-events.ts";
-import { restFailure } from "./rest-status.ts";
-
-const HEADERS: readonly Header[] = [
-  ["Content-Type", "text/event-stream"],
-  ["Cache-Control", "no-store"],
-  // Keeps nginx from buffering events.
-  ["X-Accel-Buffering", "no"],
-];
 
 /** About this many bytes are written in one turn of the event loop. An event is never split. */
 const TURN_BYTES = 64 * 1024;
@@ -22,6 +15,7 @@ type Pending = { readonly pieces: Iterator<Uint8Array, void>; readonly byteLengt
 export class SseStream {
   /** Called when more events may be queued. */
   onDrain: () => void = () => {};
+  readonly #request: RequestHead;
   readonly #stream: ResponseStream;
   readonly #timers: Timers;
   #pending: Pending[] = [];
@@ -33,7 +27,8 @@ export class SseStream {
   #hasHead = false;
   #isClosed = false;
 
-  constructor(stream: ResponseStream, timers: Timers) {
+  constructor(request: RequestHead, stream: ResponseStream, timers: Timers) {
+    this.#request = request;
     this.#stream = stream;
     this.#timers = timers;
   }
@@ -46,7 +41,7 @@ export class SseStream {
   open(): void {
     if (this.#hasHead || this.#isClosed) return;
     this.#hasHead = true;
-    this.#stream.head(200, HEADERS);
+    this.#stream.head(200, EVENT_STREAM_HEADERS);
   }
 
   write(bytes: Uint8Array): void {
@@ -87,7 +82,7 @@ export class SseStream {
     this.drop();
     // Once the headers are sent, the error cannot be reported. The client reconnects, and gets the error then.
     if (this.#hasHead) this.#stream.end();
-    else respondTo(this.#stream, restFailure(code, message));
+    else respondTo(this.#stream, watchFailure(this.#request, code, message));
   }
 
   /** Discards the queued events, and stops all further writes. */
