@@ -48,8 +48,6 @@ export type Traces = {
   /** The folders of misplaced data, or with `isRemnant` the files that are left of lost data. */
   readonly paths: readonly string[];
   readonly isRemnant?: boolean;
-  /** Whether the data may be a backup or another member's. It then causes only a warning. */
-  readonly mayBeHonest?: boolean;
   /** What to move away to start empty here. It is empty if the directory is itself a part of a member's data. */
   readonly movable: readonly string[];
   /** The --data-dir with which the member would find the data, if there is one. */
@@ -160,7 +158,6 @@ function startWithoutData(flags: StartFlags): Start {
 /** A member that joins or restores gets data, so only a bootstrap would serve an empty store. */
 function startBesideTraces(flags: StartFlags, root: string, traces: Traces): Start | StartError {
   const start = { ...startWithoutData(flags), unusedData: describeTraces(root, traces) };
-  if (traces.mayBeHonest) return start;
   const ifBootstrap = emptyByMistake(root, traces);
   if (start.kind === "bootstrap") return ifBootstrap;
   // The peers would bootstrap as soon as this member had told them that it is empty.
@@ -198,13 +195,13 @@ function logIsMissing({ root, wal }: Directory, what: string): StartError {
   return new StartError("BadData", `${root} holds a ${what}, but there is no log in ${wal}; ${advice}`);
 }
 
-function describeTraces(root: string, { paths, isRemnant, mayBeHonest, meant }: Traces): string {
+function describeTraces(root: string, { paths, isRemnant, meant }: Traces): string {
   const found = paths.join(" and ");
   if (isRemnant)
     return `a member has had data here, as ${found} shows; check --data-dir and its volume, restore a backup, or ${REPLACE_MEMBER}`;
   const remedy =
     meant === undefined ? `move it with its other files into ${root}/member` : `you probably meant --data-dir=${meant}`;
-  return `a member's data is in ${found}; ${mayBeHonest ? "if it is this member's, " : ""}${remedy}`;
+  return `a member's data is in ${found}; if it is this member's, ${remedy}`;
 }
 
 function emptyByMistake(root: string, traces: Traces): StartError {

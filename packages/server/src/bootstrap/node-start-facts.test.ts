@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { describe, it } from "node:test";
-import { formatHistoryFile } from "@quorate/control";
+import { decideStart, formatHistoryFile } from "@quorate/control";
 import { dataDir } from "@quorate/storage";
 import { tempFolder } from "@quorate/testkit";
 import { createConfigHost } from "../config/node-config-host.ts";
@@ -17,8 +17,10 @@ function inspect(root: string, file: string, content = ""): string {
   const top = tempFolder();
   mkdirSync(dirname(join(top, file)), { recursive: true });
   writeFileSync(join(top, file), content);
-  const { holds, traces } = inspectDataDir(dataDir(join(top, root)), "m1", { force: "off" }, false).directory;
-  if (traces?.mayBeHonest) return "may be honest";
+  const { directory } = inspectDataDir(dataDir(join(top, root)), "m1", { force: "off" }, false);
+  const { holds, traces } = directory;
+  const start = decideStart({ clusterState: "new", force: "off" }, directory);
+  assert.equal(start instanceof Error, holds !== "nothing", `only ${file} decides whether the start is refused`);
   return traces?.meant === undefined ? holds : `meant ${relative(top, traces.meant)}`;
 }
 
@@ -38,17 +40,32 @@ describe("server/bootstrap/node-start-facts", () => {
     );
   });
 
-  it("only notes data that may be a backup or another member's, or that an operator has moved aside", () => {
-    const whole = ["default.etcd", "backup", "m2", "m2.etcd"].map((name) => `${name}/member`);
-    for (const folder of [...whole, "member/member.bak", "data.old-1799"])
-      assert.equal(inspect("data", `data/${folder}/${WAL}`), "may be honest", folder);
+  it("finds data in a child folder of any name, and forbids an empty cluster beside it", () => {
+    for (const child of ["data", "default.etcd", "backup", "m2.etcd", "member/data"])
+      assert.equal(inspect("volume", `volume/${child}/member/${WAL}`), `meant volume/${child}`);
+    for (const folder of ["moved", "member/moved", "volume.old-1799"])
+      assert.equal(inspect("volume", `volume/${folder}/${WAL}`), "traces", folder);
   });
 
   it("finds no trace in siblings, data that was moved aside, or a first start that was killed", () => {
     const aside = ["member.removed", "member.before-restore-1", "member.old", "restore-from.tmp/staged-1-2-3"];
-    for (const folder of [...aside, "../m2/member", "../data.old-1799/member", "../data.old-1799"])
+    for (const folder of [
+      ...aside,
+      "member/member.bak",
+
+      "../m2/member",
+      "../data.old-1799/member",
+      "../data.old-1799",
+    ])
       assert.equal(inspect("data", `data/${folder}/${WAL}`), "nothing", folder);
-    for (const file of ["wal/other.wal", "snap/notes", "backend/main.ts", "member/wal/0.tmp", "snapshot.db"])
+    for (const file of [
+      "wal/other.wal",
+      "snap/notes",
+      "backend/main.ts",
+      "member/wal/0.tmp",
+      "member/damaged-1799/db.lmdb",
+      "snapshot.db",
+    ])
       assert.equal(inspect("data", `data/${file}`), "nothing", file);
     for (const text of ["", formatHistoryFile({ kind: "learning" }), formatHistoryFile({ kind: "new", ...BEGUN })])
       assert.equal(inspect("data", "data/member/history.json", text), "nothing", text);

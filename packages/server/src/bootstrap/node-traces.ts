@@ -1,6 +1,6 @@
 /**
- * Looks for traces of a member's data in a directory that would start empty. They are clear only where a wrong
- * --data-dir or a usual slip of `mv` or `cp` puts them. A folder of any other name may be a backup or another member's.
+ * Looks for traces of a member's data in a directory that would start empty. A wrong --data-dir or a slip of `mv` or
+ * `cp` puts the data one level too high or too deep, under any name.
  */
 import { readdirSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
@@ -18,22 +18,13 @@ const SET_ASIDE = /^member\.|\.tmp$/;
 export function findTraces(dir: DataDir, name: string): Traces | undefined {
   const root = resolve(dir.root);
   const member = join(root, "member");
-  // The guides move data to DIR.old-TIME, beside the directory. It gets inside when that is undone while DIR exists.
-  const isMovedBack = (folder: string): boolean => basename(folder).startsWith(`${basename(root)}.old-`);
-  const [inRoot, inMember] = [childrenOf(root), childrenOf(member)];
-  // `member` or the whole directory was moved into an existing one of the same name, or --data-dir names the parent.
-  const usual = ["member", basename(root), name, `${name}.etcd`].map((child) => join(root, child));
-  const clear =
-    aroundRoot(root) ??
-    firstData([root]) ??
-    firstData([...usual, ...inRoot.filter(isMovedBack)].map((folder) => join(folder, "member"))) ??
-    firstData(inMember.filter(isMovedBack).flatMap(withMember));
-  if (clear !== undefined) return clear;
+  // If several members keep their data here, the advice must name this member's own folder.
+  const own = ["member", basename(root), name, `${name}.etcd`].map((child) => join(root, child));
+  const others = [root, member].flatMap(childrenOf).filter((folder) => !SET_ASIDE.test(basename(folder)));
+  const data = aroundRoot(root) ?? firstData([root, ...[...own, ...others].flatMap(withMember)]);
+  if (data !== undefined) return data;
   const paths = filesOfKnownHistory(dir);
-  if (paths.length > 0) return { paths, isRemnant: true, movable: paths };
-  const others = inRoot.filter((folder) => !SET_ASIDE.test(basename(folder)));
-  const unclear = firstData([...others, ...inMember].flatMap(withMember));
-  return unclear && { ...unclear, mayBeHonest: true };
+  return paths.length === 0 ? undefined : { paths, isRemnant: true, movable: paths };
 }
 
 /** Finds the data if --data-dir names the folder `member`, or its `wal` or `snap`. */
@@ -73,7 +64,7 @@ function namesIn(folder: string): string[] {
   try {
     return readdirSync(folder);
   } catch {
-    // The folder is missing or another user's, so it is no clear trace.
+    // The folder is missing or another user's, so it is no trace.
     return [];
   }
 }

@@ -233,11 +233,9 @@ describe("server/process-refusals", () => {
     });
   }
 
-  it("starts empty beside data that may be another member's, and warns with its path", async (t) => {
-    const other = copyOfUsed("shared/default.etcd");
-    const member = new LabMember({ name: "m1", ...ports, dataDir: join(root, "shared") }, "spawned");
-    await member.serveFor(t);
-    assert.match(member.log, new RegExp(`"warn".*does not use.*${other}/member/wal`));
+  it("refuses to start empty beside data in a child folder of another name", async () => {
+    copyOfUsed("nested/data");
+    await refusesUnchanged(join(root, "nested"), /meant --data-dir=[^ ]*nested\/data;.*move away [^ ]*data\/member"/);
   });
 
   it("refuses a backend that is cut short", async () => {
