@@ -50,6 +50,7 @@ export const SCHEMAS: Readonly<Record<string, object>> = {
 const REVISIONS = { ETag: "The key's modification revision, in quotes.", "Kv-Revision": "The store's revision." };
 const NO_KEY = { ...FAILURE, description: "There is no such key." };
 const PREFIX = query("prefix", BOOLEAN, "All keys that start with `key`.");
+const YES = query("yes", BOOLEAN, "With `prefix`, allows an empty `key`, which deletes all keys.");
 
 function onKey(
   operationId: string,
@@ -117,7 +118,7 @@ const KEYS: PathItem = {
   },
   get: onKey("getKey", "Reads, lists or watches keys", READ, FOUND),
   head: onKey("headKey", "The headers of GET", READ, FOUND),
-  delete: onKey("deleteKey", "Deletes a key, or all with a prefix", [PREFIX], {
+  delete: onKey("deleteKey", "Deletes a key, or all with a prefix", [PREFIX, YES], {
     200: { description: "With `prefix`, the number of deleted keys.", content: json(ref("DeleteRangeResponse")) },
     204: { description: "Deleted." },
     404: NO_KEY,

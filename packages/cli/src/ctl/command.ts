@@ -27,6 +27,8 @@ export type Context = {
   interruption(): AbortSignal;
   /** Whether standard input is a terminal. */
   readonly isInteractive: boolean;
+  /** True under the name `etcdctl`, where scripts rely on etcd's behaviour, whatever the format of the output. */
+  readonly isNamedEtcdctl: boolean;
   input(): AsyncIterable<Uint8Array>;
   /** Asks a yes-or-no question if `isInteractive`, and ends the command unless the answer is yes. */
   confirm(question: string): Promise<void>;

@@ -81,6 +81,7 @@ async function run(line: Invocation, words: readonly string[], host: Process): P
     get isInteractive() {
       return process.stdin.isTTY === true;
     },
+    isNamedEtcdctl: name === "etcdctl",
     input: () => process.stdin,
     async confirm(question) {
       if (!context.isInteractive) return;

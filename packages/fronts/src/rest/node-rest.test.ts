@@ -169,6 +169,11 @@ describe("fronts/node-rest", () => {
       (await list("/kv/?prefix")).kvs.map(({ key }) => key),
       ["q"],
     );
+    const refused = await ask("DELETE", "/kv/?prefix");
+    assert.deepEqual([refused.status, /add yes/.test(refused.text)], [400, true], refused.text);
+    assert.equal((await ask("DELETE", "/kv/?prefix&yes=false")).status, 400);
+    assert.equal((await ask("DELETE", "/kv/none?prefix&yes")).status, 200);
+    assert.equal(JSON.parse((await ask("DELETE", "/kv/?prefix&yes")).text).deleted, "1");
   });
 
   it("rejects invalid requests with a message that says what is expected", async (t) => {

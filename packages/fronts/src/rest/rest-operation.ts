@@ -80,6 +80,8 @@ const parseDelete: Parser = (key, query, header) => {
   const compare = comparesOf(conditionsOf(header), key);
   if (!query.flag("prefix")) return { kind: "delete", key, compare };
   if (compare.length > 0) throw new RestError("If-Match and If-None-Match apply to one key, not a prefix");
+  // An unset variable in a script makes the prefix empty.
+  if (!query.flag("yes") && key.length === 0) throw new RestError("the prefix is empty: add yes to delete all keys");
   return { kind: "deleteAll", request: newDeleteRangeRequest(prefixRange(key)) };
 };
 

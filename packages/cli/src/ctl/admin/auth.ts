@@ -3,7 +3,7 @@ import { concatBytes } from "@quorate/base";
 import type { Access, Auth, KeyRange, Permission } from "@quorate/client";
 import { quote } from "@quorate/flags";
 import { type Command, type Context, command } from "../command.ts";
-import { RANGE_FLAGS, rangeOf } from "../data/range.ts";
+import { checkRangeStart, RANGE_FLAGS, rangeOf } from "../data/range.ts";
 import { usageError } from "../failure.ts";
 import type { Cell } from "../output.ts";
 import { utf8Of } from "../text.ts";
@@ -144,16 +144,23 @@ const getRole = command({
   },
 });
 
+export const GRANT_FLAGS: typeof RANGE_FLAGS & { readonly yes: Flag<boolean> } = {
+  ...RANGE_FLAGS,
+  yes: toggle("allow an empty prefix or start", { short: "y" }),
+};
+
 const grantPermission = command({
   name: "grant-permission",
   summary: "let a role read or write keys",
   about: "Lets a role access a key or a range. The access is read, write or readwrite.",
   args: "<role> <access> <key> [end]",
-  flags: RANGE_FLAGS,
+  flags: GRANT_FLAGS,
   examples: ["quorate role grant-permission shop readwrite shop/ --prefix"],
-  async run({ connect, out }, [name = "", given = "", ...keys], flags) {
+  async run(context, [name = "", given = "", ...keys], flags) {
+    const { connect, out } = context;
     const access = accessOf(given);
     const range = rangeOf(keys, flags);
+    checkRangeStart(context, range, flags);
     await (await connect()).auth.roles.grant(name, access, range);
     out.result({}, `Role ${name} updated`);
   },

@@ -10,7 +10,16 @@ import { entryJson } from "./entries.ts";
 import { goUnquote } from "./go-string.ts";
 import { rangeOf } from "./range.ts";
 import { entryPrinter, GET_FLAGS, readOptionsOf } from "./read.ts";
-import { DELETE_FLAGS, deleteJson, PUT_FLAGS, printDelete, printPut, putJson, putOptionsOf } from "./write.ts";
+import {
+  checkDeletion,
+  DELETE_FLAGS,
+  deleteJson,
+  PUT_FLAGS,
+  printDelete,
+  printPut,
+  putJson,
+  putOptionsOf,
+} from "./write.ts";
 
 type Result = { readonly json: object; readonly print: (out: Output) => void };
 type Parts = { readonly compare: Comparison[]; readonly success: Op<Result>[]; readonly failure: Op<Result>[] };
@@ -53,10 +62,8 @@ export const txn: Command = command({
  * Reads the three parts of a transaction. In interactive use, reading stops at the third empty line. Otherwise it
  * continues to the end of the input.
  */
-export async function readParts(
-  { input, isInteractive, out }: Context,
-  ownPrompt?: (part: number) => void,
-): Promise<Parts> {
+export async function readParts(context: Context, ownPrompt?: (part: number) => void): Promise<Parts> {
+  const { input, isInteractive, out } = context;
   const prompt = ownPrompt ?? (isInteractive ? (part: number): void => out.note(PROMPTS[part]!) : undefined);
   const parts: Parts = { compare: [], success: [], failure: [] };
   let part = 0;
@@ -65,7 +72,7 @@ export async function readParts(
   for await (const line of inputLines(input())) {
     characters += line.text.length;
     if (characters > MAX_CHARACTERS) throw usageError("the transaction is longer than 64 MiB");
-    if (line.text !== "") atLine(line, (text) => addLine(parts, part, text));
+    if (line.text !== "") atLine(line, (text) => addLine(context, parts, part, text));
     else if (++part === PROMPTS.length && prompt !== undefined) break;
     else prompt?.(part);
   }
@@ -95,9 +102,9 @@ function atLine<T>({ number, text }: Line, read: (text: string) => T): T {
   }
 }
 
-function addLine(parts: Parts, part: number, text: string): void {
+function addLine(context: Context, parts: Parts, part: number, text: string): void {
   if (part === 0) parts.compare.push(comparisonOf(text));
-  else if (part < PROMPTS.length) parts[part === 1 ? "success" : "failure"].push(requestOf(text));
+  else if (part < PROMPTS.length) parts[part === 1 ? "success" : "failure"].push(requestOf(context, text));
   else throw usageError("the transaction has ended already: exactly one empty line separates its three parts");
 }
 
@@ -118,7 +125,7 @@ function comparisonOf(text: string): Comparison {
   throw usageError(`the target must be value, version, create, mod or lease, not ${quote(target)}`);
 }
 
-function requestOf(text: string): Op<Result> {
+function requestOf(context: Context, text: string): Op<Result> {
   const [name, ...words] = wordsOf(text);
   if (name === "get") {
     const { args, flags } = readWords(words, GET_FLAGS);
@@ -141,7 +148,9 @@ function requestOf(text: string): Op<Result> {
   if (name !== "del")
     throw usageError("expected get, put or del; comparisons come first, without an empty line before");
   const { args, flags } = readWords(words, DELETE_FLAGS);
-  const request = op.delete(rangeOf(args, flags), { previous: flags.prevKv });
+  const range = rangeOf(args, flags);
+  checkDeletion(context, range, flags);
+  const request = op.delete(range, { previous: flags.prevKv });
   return withResult(request, (result) => ({ json: deleteJson(result), print: (out) => printDelete(out, result) }));
 }
 

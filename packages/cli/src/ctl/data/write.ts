@@ -8,7 +8,7 @@ import type { Output } from "../output.ts";
 import { counted } from "../text.ts";
 import { type Flag, leaseId, option, seconds, toggle, type ValuesOf } from "../values.ts";
 import { entryJson, printKeys, printPair } from "./entries.ts";
-import { RANGE_FLAGS, rangeOf } from "./range.ts";
+import { checkRangeStart, RANGE_FLAGS, rangeOf } from "./range.ts";
 
 /**
  * The largest value that is read from standard input. Without a limit, `put KEY < /dev/zero` would exhaust the memory.
@@ -27,10 +27,11 @@ export const PUT_FLAGS: PutFlags = {
   ignoreLease: toggle("keep the current lease"),
 };
 
-export const DELETE_FLAGS: typeof RANGE_FLAGS & Record<"range" | "prevKv", Flag<boolean>> = {
+export const DELETE_FLAGS: typeof RANGE_FLAGS & Record<"range" | "prevKv" | "yes", Flag<boolean>> = {
   ...RANGE_FLAGS,
-  range: toggle("accepted for compatibility with etcdctl", { isHidden: true }),
+  range: toggle("all keys from the key up to the end, which is not included"),
   prevKv: toggle("also print the deleted keys and values"),
+  yes: toggle("do not ask, and allow an empty prefix or start", { short: "y" }),
 };
 
 export const put: Command = command({
@@ -58,17 +59,19 @@ export const del: Command = command({
   name: "del",
   aliases: ["delete", "rm"],
   summary: "delete keys",
-  about: "Deletes a key or a range, and prints the number of deleted keys. For a range it asks first on a terminal.",
+  about:
+    "Deletes a key or a range, and prints the number of deleted keys. For a range it asks first on a terminal. In a " +
+    "script, the whole keyspace needs --yes, and two arguments need --range or --yes.",
   args: "<key> [end]",
   flags: {
     ...DELETE_FLAGS,
     dryRun: toggle("only list the keys that would be deleted"),
-    yes: toggle("do not ask", { short: "y" }),
   },
   examples: ["quorate del config/mode", "quorate del --prefix jobs/ --dry-run"],
   async run(context, args, flags) {
     const { out } = context;
     const range = rangeOf(args, flags);
+    if (!flags.dryRun && !context.isInteractive) checkDeletion(context, range, flags);
     const db = await context.connect();
     if (flags.dryRun) {
       const count = await printKeys(out, db.list({ ...range, keysOnly: true }));
@@ -87,6 +90,13 @@ export const del: Command = command({
     else printDelete(out, result);
   },
 });
+
+/** Refuses a deletion that is probably wider than was meant. It is for when nobody can be asked. */
+export function checkDeletion(context: Context, range: KeyRange, flags: ValuesOf<typeof DELETE_FLAGS>): void {
+  checkRangeStart(context, range, flags);
+  if (range.to === undefined || flags.range || flags.yes || context.isNamedEtcdctl) return;
+  throw usageError("two arguments delete every key from the first up to the second; if you mean that, add --range");
+}
 
 export function putOptionsOf({ lease, prevKv, ignoreValue, ignoreLease }: ValuesOf<PutFlags>): PutOptions {
   return { lease: lease || undefined, previous: prevKv, keepValue: ignoreValue, keepLease: ignoreLease };

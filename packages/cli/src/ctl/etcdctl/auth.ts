@@ -2,14 +2,14 @@
 import { compareBytes, prefixEnd } from "@quorate/base";
 import type { RpcMethod } from "@quorate/client";
 import { type AuthRoleGetResponse, AuthService, type Permission, PermissionType } from "@quorate/proto";
-import { accessOf, type NEW_USER_FLAGS, newUserOf, readPassword } from "../admin/auth.ts";
+import { accessOf, type GRANT_FLAGS, type NEW_USER_FLAGS, newUserOf, readPassword } from "../admin/auth.ts";
 import type { ENABLE_FLAGS } from "../admin/node-auth-switch.ts";
 import type { Context } from "../command.ts";
-import type { RANGE_FLAGS } from "../data/range.ts";
+import { checkRangeStart, type RANGE_FLAGS } from "../data/range.ts";
 import { hasCode, usageError } from "../failure.ts";
 import type { Flag } from "../values.ts";
 import { percentQ } from "./go-format.ts";
-import { intervalOf } from "./keys.ts";
+import { intervalOf, keysOf } from "./keys.ts";
 import {
   confirmation,
   type Forms,
@@ -83,7 +83,8 @@ function getRole(context: Context, role: string): Promise<void> {
   );
 }
 
-const grantPermission: Runner<typeof RANGE_FLAGS> = (context, [name = "", access = "", ...keys], flags) => {
+const grantPermission: Runner<typeof GRANT_FLAGS> = (context, [name = "", access = "", ...keys], flags) => {
+  checkRangeStart(context, keysOf(keys, flags), flags);
   const { key, rangeEnd = NO_END } = intervalOf(keys, flags);
   const perm = { permType: ACCESS[accessOf(access)], key, rangeEnd };
   return send(context, AuthService.roleGrantPermission, { name, perm }, confirmation(`Role ${name} updated`));

@@ -16,7 +16,7 @@ import { compactTo } from "../admin/maintenance.ts";
 import { type RANGE_FLAGS, rangeOf } from "../data/range.ts";
 import { type DECODE_FLAGS, type GET_FLAGS, readOptionsOf } from "../data/read.ts";
 import { readParts } from "../data/txn.ts";
-import { type DELETE_FLAGS, type PUT_FLAGS, putOptionsOf, readValue } from "../data/write.ts";
+import { checkDeletion, type DELETE_FLAGS, type PUT_FLAGS, putOptionsOf, readValue } from "../data/write.ts";
 import { usageError } from "../failure.ts";
 import { type Flag, type ValuesOf, whole } from "../values.ts";
 import { ETCDCTL_EXIT, exitWith } from "./exit.ts";
@@ -85,8 +85,10 @@ const put: Runner<typeof PUT_FLAGS & { ttl: Flag<number | undefined> }> = async 
   return print(await (await context.connect()).call(KVService.put, request));
 };
 
-const del: Runner<typeof DELETE_FLAGS & { dryRun: Flag<boolean> }> = async ({ connect, out }, args, flags, runOwn) => {
+const del: Runner<typeof DELETE_FLAGS & { dryRun: Flag<boolean> }> = async (context, args, flags, runOwn) => {
+  const { connect, out } = context;
   if (flags.dryRun) return runOwn();
+  checkDeletion(context, keysOf(args, flags), flags);
   const request = { ...intervalOf(args, flags), prevKv: flags.prevKv };
   const print = printerOf(out, DELETE);
   return print(await (await connect()).call(KVService.deleteRange, request));
