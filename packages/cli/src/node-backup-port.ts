@@ -1,10 +1,13 @@
 /**
- * Lets a member read the backups of --restore-from. Each call runs in a child process. The member thus never loads the
- * backup code, keeps none of the memory that a restore uses, and stays responsive to its peers.
+ * Lets a member read the backups of --restore-from. Each call that reads files runs in a child process.
+ * The member thus never loads the backup code, keeps none of the memory that a restore uses, and stays
+ * responsive to its peers.
  */
 import { fork } from "node:child_process";
 import { join } from "node:path";
+import { isBackupProcess } from "@quorate/control";
 import type { BackupAccess, BackupCall, BackupPort, MemberRestore } from "@quorate/server";
+import { confirmNoBackup } from "./restore-from/node-has-data.ts";
 
 /** This argument makes backup-main.ts serve a member's request instead of a command line. */
 export const FOR_MEMBER = "--for-member";
@@ -19,7 +22,10 @@ export type ChildMessage =
   | { readonly kind: "failed"; readonly error: string };
 
 export const backupPort: BackupPort = {
-  findLatest: (request, call) => runChild({ kind: "findLatest", request }, call),
+  findLatest: (request, call) =>
+    isBackupProcess(request.location)
+      ? confirmNoBackup(request.location, call.signal)
+      : runChild({ kind: "findLatest", request }, call),
   restore: (request, call) => runChild({ kind: "restore", request }, call),
 };
 

@@ -98,6 +98,7 @@ export {
 } from "./repair/record.ts";
 export { peerUrlsInLog } from "./repair/stored-log.ts";
 export { RestoreAgreement, type RestoreDeps, type RestoreVerdict } from "./restore/agreement.ts";
+export { formatHasData, HAS_DATA_PATH, isBackupProcess, whyNotEmpty } from "./restore/has-data.ts";
 export { type BackupPoint, type RestorePlan, type Staged, startRevisionOf } from "./restore/plan.ts";
 export type { Founders } from "./restore/report.ts";
 export { requireBackup } from "./restore/require-backup.ts";

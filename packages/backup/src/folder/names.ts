@@ -25,6 +25,8 @@ export type Identity = {
   /** The public keys to which the files are encrypted, sorted. The list is empty if the keys are not known. */
   readonly recipients?: readonly string[] | undefined;
   readonly lineage?: Lineage | undefined;
+  /** The retention of the last run that wrote this series. Releases up to 0.7.0 neither write nor keep this field. */
+  readonly retentionMs?: number | undefined;
   /** Set if `backup.json` is lost, and this identity was reconstructed from the file names. */
   readonly isAnonymous?: boolean | undefined;
 };
@@ -127,10 +129,12 @@ export function parseName(name: string, bytes: number): NamedFile | undefined {
   }
 }
 
-export function encodeIdentity({ history, clusterId, historyId, peerUrls, recipients, lineage }: Identity): string {
+export function encodeIdentity(identity: Identity): string {
+  const { history, clusterId, historyId, peerUrls, recipients, retentionMs } = identity;
+  const lineage = identity.lineage && lineageToJson(identity.lineage);
   const ids = { clusterId: idToHex(clusterId), historyId: historyId === undefined ? undefined : idToHex(historyId) };
   const format = recipients === undefined ? CLEAR_FORMAT : FORMAT;
-  return `${JSON.stringify({ format, history, ...ids, peerUrls, recipients, lineage: lineage && lineageToJson(lineage) })}\n`;
+  return `${JSON.stringify({ format, history, ...ids, peerUrls, recipients, lineage, retentionMs })}\n`;
 }
 
 /**
@@ -138,7 +142,7 @@ export function encodeIdentity({ history, clusterId, historyId, peerUrls, recipi
  * @throws BackupError with `path` in its message.
  */
 export function decodeIdentity(text: string, path: string): Identity {
-  const { format, history, clusterId: hex, historyId, ...lists } = objectOf(text);
+  const { format, history, clusterId: hex, historyId, retentionMs: retention, ...lists } = objectOf(text);
   if (typeof format === "number" && format > FORMAT)
     throw new BackupError(
       "NotABackup",
@@ -151,7 +155,8 @@ export function decodeIdentity(text: string, path: string): Identity {
     throw new BackupError("Damaged", `${path} is damaged: it must have a format, a history and a clusterId`);
   const id = typeof historyId === "string" ? idFromHex(historyId) : undefined;
   const lineage = lists["lineage"] === undefined ? undefined : lineageFromJson(lists["lineage"]);
-  return { history, clusterId, historyId: id, peerUrls, recipients, lineage };
+  const retentionMs = typeof retention === "number" && retention > 0 ? retention : undefined;
+  return { history, clusterId, historyId: id, peerUrls, recipients, lineage, retentionMs };
 }
 
 function textsOf(json: unknown): string[] | undefined {

@@ -9,7 +9,14 @@ import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode, InvariantViolation, messageOf } from "@quorate/base";
 import type { Client } from "@quorate/client";
-import { beginAfter, type ObservedCluster, standingOf, WriterAdmission, type WriterVerdict } from "@quorate/control";
+import {
+  beginAfter,
+  formatHasData,
+  type ObservedCluster,
+  standingOf,
+  WriterAdmission,
+  type WriterVerdict,
+} from "@quorate/control";
 import { type Encryption, encryptionFor } from "../age/node-keys.ts";
 import { BackupError } from "../errors.ts";
 import type { Catalog } from "../folder/catalog.ts";
@@ -34,6 +41,7 @@ import { removeHistory } from "./node-remove.ts";
 import { RestoreTest, type VerifyOptions } from "./node-restore-test.ts";
 import { type WriterLock, writerLock } from "./node-writer-lock.ts";
 import { now } from "./now.ts";
+import { lastRetentionOf } from "./retention.ts";
 
 export type BackupOptions = {
   /** The client needs the root role if auth is enabled. The caller closes it. */
@@ -54,6 +62,7 @@ export type BackupOptions = {
   readonly segmentIntervalMs?: number | undefined;
   /** How long changes are gathered for one write. */
   readonly flushIntervalMs?: number | undefined;
+  /** The default is the retention of the last run at this location, or 7 days. */
   readonly retentionMs?: number | undefined;
   /** A watch or snapshot that delivers nothing for this long is restarted, with twice the timeout. */
   readonly stallTimeoutMs?: number | undefined;
@@ -73,13 +82,14 @@ export type RunningBackup = {
   status(): BackupStatus;
   /** Resolves once the backup can restore this revision or a later revision. */
   saved(revision: number): Promise<void>;
+  /** Reads the location, and resolves to the response for members that would otherwise start an empty cluster. */
+  describeData(): Promise<string>;
 };
 
 const MINUTE_MS = 60_000;
 const DEFAULTS = {
   snapshotIntervalMs: 6 * 60 * MINUTE_MS,
   segmentIntervalMs: 5 * MINUTE_MS,
-  retentionMs: 7 * 24 * 60 * MINUTE_MS,
   stallTimeoutMs: 30_000,
 };
 /**
@@ -138,11 +148,12 @@ class Backup implements RunningBackup {
   readonly done: Promise<void>;
   /** Resolves once the backup has started saving, or has found that it must wait. */
   readonly opened: Promise<unknown>;
-  readonly #options: Omit<HistoryOptions, "mayDelete"> & { readonly segmentIntervalMs: number };
+  readonly #options: Omit<HistoryOptions, "mayDelete" | "retentionMs"> & { readonly segmentIntervalMs: number };
   readonly #root: OpenStore;
   readonly #encryption: Encryption | undefined;
   readonly #admission: WriterAdmission;
   readonly #takeOver: string | undefined;
+  readonly #retentionMs: number | undefined;
   readonly #waitsIfRefused: boolean;
   readonly #test: RestoreTest | undefined;
   readonly #stop = new AbortController();
@@ -160,6 +171,8 @@ class Backup implements RunningBackup {
   #ending: string | undefined;
   /** The last warning about a lasting condition, so that it is not logged repeatedly. */
   #warning: string | undefined;
+  /** The call of `describeData` that is in progress. */
+  #describing: Promise<string> | undefined;
 
   constructor(options: BackupOptions, root: OpenStore, encryption: Encryption | undefined) {
     const { client, verify, progress, report = () => {} } = options;
@@ -171,13 +184,13 @@ class Backup implements RunningBackup {
       snapshotIntervalMs: options.snapshotIntervalMs ?? DEFAULTS.snapshotIntervalMs,
       segmentIntervalMs: options.segmentIntervalMs ?? DEFAULTS.segmentIntervalMs,
       flushIntervalMs: options.flushIntervalMs ?? FLUSH_INTERVAL_MS[kind],
-      retentionMs: options.retentionMs ?? DEFAULTS.retentionMs,
       stallTimeoutMs: options.stallTimeoutMs ?? DEFAULTS.stallTimeoutMs,
       onChange: () => this.#events.emit("change"),
     };
     this.#root = root;
     this.#encryption = encryption;
     this.#takeOver = options.takeOver;
+    this.#retentionMs = options.retentionMs;
     this.#waitsIfRefused = options.waitsIfRefused === true;
     this.#admission = new WriterAdmission({
       writeIntervalMs: this.#options.flushIntervalMs,
@@ -215,6 +228,21 @@ class Backup implements RunningBackup {
     if (this.status().revision >= revision) return;
     await this.done;
     if (this.status().revision < revision) throw new Error(`the backup stopped before revision ${revision}`);
+  }
+
+  describeData(): Promise<string> {
+    // The requests need no login, so they share one listing.
+    this.#describing ??= this.#scan()
+      .then((found) =>
+        formatHasData(
+          found.map(({ catalog }) => catalog),
+          this.#takeOver,
+        ),
+      )
+      .finally(() => {
+        this.#describing = undefined;
+      });
+    return this.#describing;
   }
 
   get #current(): HistoryBackup | undefined {
@@ -337,8 +365,10 @@ class Backup implements RunningBackup {
       const confirmed = await this.#decide();
       if (!isSame(confirmed)) return;
       this.#warning = undefined;
-      const writer = await this.#openWriter(step.folder, own);
-      await (confirmed.kind === "begin" ? this.#begin(confirmed, writer) : this.#saveHistory(step.folder, writer));
+      const retentionMs = this.#retentionMs ?? (await this.#lastRetention(step.folder));
+      const writer = await this.#openWriter(step.folder, own, retentionMs);
+      if (confirmed.kind === "begin") await this.#begin(confirmed, writer);
+      else await this.#saveHistory(step.folder, writer, retentionMs);
     } finally {
       for (const lock of locks.reverse())
         await lock.release().catch((error: unknown) => this.#options.report(`Warning: ${messageOf(error)}`));
@@ -354,9 +384,15 @@ class Backup implements RunningBackup {
     return writerLock(isShared ? this.#root : store, this.#options, store);
   }
 
-  #openWriter({ store }: HistoryFolder, lock: WriterLock): Promise<FolderWriter> {
-    const tempDirs = [tmpdir(), "."];
-    const options = { ...this.#options, encryption: this.#encryption, tempDirs, checkLock: () => lock.check() };
+  async #lastRetention({ number }: HistoryFolder): Promise<number> {
+    const found = await this.#retry(() => this.#scan());
+    const histories = found.map(({ catalog }) => catalog);
+    return lastRetentionOf(found.find((one) => one.number === number)?.catalog, histories);
+  }
+
+  #openWriter({ store }: HistoryFolder, lock: WriterLock, retentionMs: number): Promise<FolderWriter> {
+    const [tempDirs, encryption] = [[tmpdir(), "."], this.#encryption];
+    const options = { ...this.#options, retentionMs, encryption, tempDirs, checkLock: () => lock.check() };
     return this.#retry(() => FolderWriter.open(store, options));
   }
 
@@ -376,9 +412,9 @@ class Backup implements RunningBackup {
    * Saves the cluster into the writer's folder. Returns when the backup stops, when the cluster no longer matches the
    * saved files, or when a later history replaces them.
    */
-  async #saveHistory({ number }: HistoryFolder, writer: FolderWriter): Promise<void> {
+  async #saveHistory({ number }: HistoryFolder, writer: FolderWriter, retentionMs: number): Promise<void> {
     const removeEarlier = number === 1 ? undefined : () => this.#removeHistoriesBefore(number);
-    const options = { ...this.#options, removeEarlier, mayDelete: () => this.#review(writer) };
+    const options = { ...this.#options, retentionMs, removeEarlier, mayDelete: () => this.#review(writer) };
     const backup = await this.#retry(() => HistoryBackup.start(options, writer, this.#stop.signal));
     this.#enter({ kind: "saving", history: backup, isInDoubt: false });
     this.#milestone = "openedHistory";

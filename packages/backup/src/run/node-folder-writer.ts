@@ -37,6 +37,8 @@ import type { TakenSnapshot } from "./snapshot-schedule.ts";
 
 export type WriterOptions = {
   readonly segmentIntervalMs: number;
+  /** The retention to record in `backup.json`, for later runs. */
+  readonly retentionMs?: number | undefined;
   readonly report: (message: string) => void;
   /** The encryption for new files. Any files that the folder already has must be encrypted to the same keys. */
   readonly encryption?: Encryption | undefined;
@@ -128,6 +130,7 @@ export class FolderWriter {
         ...cluster,
         history,
         recipients: this.#options.encryption?.recipients,
+        retentionMs: this.#options.retentionMs,
       };
       await this.#writeText(IDENTITY_NAME, encodeIdentity(identity));
       await this.#list(identity);
@@ -135,8 +138,9 @@ export class FolderWriter {
     });
   }
 
-  /** Updates the cluster's history ID or peer URLs in `backup.json`. */
-  describeCluster(known: Pick<Identity, "historyId" | "peerUrls">): Promise<void> {
+  /** Updates the cluster's history ID or peer URLs in `backup.json`, and records this run's retention there. */
+  describeCluster(cluster: Pick<Identity, "historyId" | "peerUrls">): Promise<void> {
+    const known = { ...cluster, retentionMs: this.#options.retentionMs };
     return this.#enqueue(async () => {
       const text = encodeIdentity({ ...this.#files, ...known });
       if (text === encodeIdentity(this.#files)) return;

@@ -69,7 +69,7 @@ export async function follow(deps: FollowerDeps, signal: AbortSignal): Promise<s
   // Record a gap even if the compaction is only one revision past the saved revision. A watch could still start at the
   // compacted revision, but etcd before 3.5.16 would omit that revision's deletions.
   else if (await isCompacted(client, saved, signal)) return skipGap(deps, COMPACTED, signal);
-  if (peerUrls !== undefined) await folder.describeCluster({ peerUrls });
+  await folder.describeCluster(peerUrls === undefined ? {} : { peerUrls });
   const { cause, isGap } = await new Follower(deps, first).run(signal);
   return isGap ? skipGap(deps, cause, signal) : cause;
 }

@@ -16,6 +16,18 @@ import type { Segment, Snapshot } from "../folder/names.ts";
 
 export type RetentionPolicy = { readonly retentionMs: number; readonly snapshotIntervalMs: number };
 
+const DEFAULT_RETENTION_MS = 7 * 24 * 60 * 60_000;
+
+/**
+ * Returns the retention for a run without --retention. A series that has recorded none takes the longest of the others,
+ * and not the newest, because the newest series may be that of a drill.
+ * @param own The series that the run continues, if any.
+ */
+export function lastRetentionOf(own: Catalog | undefined, histories: readonly Catalog[]): number {
+  const recorded = histories.flatMap(({ retentionMs }) => retentionMs ?? []);
+  return own?.retentionMs ?? (recorded.length === 0 ? DEFAULT_RETENTION_MS : Math.max(...recorded));
+}
+
 /** The files in `names` can be removed if `base`, the oldest snapshot to keep, is intact. */
 export type Expiry = { readonly base: Snapshot; readonly names: readonly string[] };
 

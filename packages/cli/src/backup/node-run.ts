@@ -11,6 +11,7 @@ import {
 } from "@quorate/backup";
 import { messageOf } from "@quorate/base";
 import { createClient, type TlsOptions } from "@quorate/client";
+import { HAS_DATA_PATH } from "@quorate/control";
 import { quote } from "@quorate/flags";
 import { tuneMemory } from "@quorate/server";
 import { EXPOSITION_CONTENT_TYPE } from "@quorate/telemetry";
@@ -22,6 +23,7 @@ import { identityFileOf, READ_FLAGS, variable } from "./flags.ts";
 import { testRestoreInChild } from "./node-test-restore.ts";
 
 type Address = { readonly host: string; readonly port: number };
+type Response = [status: number, body: string];
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const MAX_WRITE_INTERVAL_MS = 5 * 60 * 1000;
@@ -41,7 +43,7 @@ export const run: Command = command({
     to: option("LOCATION", "a folder, which is created, or s3://BUCKET/PREFIX; default $QUORATE_BACKUP_TO", text),
     encryptTo: option("RECIPIENTS", "age public keys; default $QUORATE_BACKUP_ENCRYPT_TO", list),
     identity: { ...READ_FLAGS.identity, about: "the age identity, to test restores; default $QUORATE_BACKUP_IDENTITY" },
-    retention: option("DURATION", "how far back a restore can go; default 7d", longDuration),
+    retention: option("DURATION", "how far back a restore can go; default that of the last run, or 7d", longDuration),
     snapshotInterval: option("DURATION", "time between snapshots; default 6h", longDuration),
     segmentInterval: option("DURATION", "finish a file of changes after this long; default 5m", longDuration),
     writeInterval: option(
@@ -56,7 +58,11 @@ export const run: Command = command({
       text,
     ),
     waitIfRefused: toggle("wait instead of exiting if the cluster has lost its data, or is another one"),
-    listenMetrics: option("HOST:PORT", "serve /metrics and /livez there", address),
+    listenMetrics: option(
+      "HOST:PORT",
+      "serve /metrics and /livez there, and tell empty members whether there is data",
+      address,
+    ),
   },
   async run({ out, connectOptions, readTls, interruption }, _, flags) {
     const dir = flags.to ?? variable("TO");
@@ -139,9 +145,9 @@ function renewing(first: TlsOptions, read: () => TlsOptions | undefined): () => 
 
 async function serveMetrics({ host, port }: Address, started: () => RunningBackup | undefined): Promise<Server> {
   const server = createServer(({ url = "" }, response) => {
-    const [status, body] = responseTo(url.split("?")[0], started());
-    response.writeHead(status, { "content-type": EXPOSITION_CONTENT_TYPE });
-    response.end(body);
+    void responseTo(url.split("?")[0], started())
+      .catch((error: unknown): Response => [503, `${messageOf(error)}\n`])
+      .then(([status, body]) => response.writeHead(status, { "content-type": EXPOSITION_CONTENT_TYPE }).end(body));
   });
   try {
     await once(server.listen(port, await bindAddress(host)), "listening");
@@ -151,10 +157,11 @@ async function serveMetrics({ host, port }: Address, started: () => RunningBacku
   return server;
 }
 
-function responseTo(path: string | undefined, backup: RunningBackup | undefined): [status: number, body: string] {
+async function responseTo(path: string | undefined, backup: RunningBackup | undefined): Promise<Response> {
   if (path === "/livez") return [200, "ok\n"];
-  if (path !== "/metrics") return [404, "404 page not found\n"];
-  return backup === undefined ? [503, "the backup is starting\n"] : [200, renderBackupMetrics(backup.status())];
+  if (path !== "/metrics" && path !== HAS_DATA_PATH) return [404, "404 page not found\n"];
+  if (backup === undefined) return [503, "the backup is starting\n"];
+  return [200, path === HAS_DATA_PATH ? await backup.describeData() : renderBackupMetrics(backup.status())];
 }
 
 /** Parses a Go duration, or a number of days such as `7d`, which Go's syntax lacks. */

@@ -3,9 +3,11 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { get, type LabMember, put } from "@quorate/harness";
+import { openBackups } from "@quorate/backup";
+import { get, type LabMember, put, spawnMember } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { startMember } from "@quorate/server";
+import { freePort } from "@quorate/testkit";
 import { Ctl } from "../testing/node-ctl.ts";
 import { backUp, logs, loseVolumes, placeCluster, read } from "../testing/node-restore-from.ts";
 
@@ -61,6 +63,44 @@ describe("cli/process-restore-from", () => {
     assert.deepEqual(await read(member, "a"), { found: ["a=new"], revision: revision + 1 });
     const { out } = await new Ctl({}).run("status", `--endpoints=${member.clientUrl}`, "--command-timeout=60s");
     assert.match(out, new RegExp(`^Restored at \\S+ to the state of ${savedAt}, which was \\w+ old`, "m"));
+  });
+
+  it("starts empty only while the backup's process at a URL has no data, or is told to give it up", async (t) => {
+    const cluster = await placeCluster(t, 1);
+    const [member] = cluster.members as [LabMember];
+    const [location, address] = [join(cluster.root, "backup"), `127.0.0.1:${await freePort()}`];
+    const flags = [`--restore-from=http://${address}`];
+    const runBackup = (...more: string[]) => {
+      const own = [`--to=${location}`, `--endpoints=${member.clientUrl}`, `--listen-metrics=${address}`];
+      const backup = spawnMember(["backup", "run", "--wait-if-refused", ...own, ...more], `${location}.log`);
+      t.after(() => backup.stop("SIGKILL"));
+      return backup;
+    };
+    await cluster.boot(member, flags);
+    await logs(member, /cannot use the backup: .*ECONNREFUSED/);
+    const first = runBackup();
+    await member.ready();
+    await cluster.wait("a snapshot is saved", () => first.output().includes("Saved a snapshot") || undefined);
+
+    await loseVolumes([member]);
+    await cluster.boot(member, flags);
+    await logs(member, /holds data.*--take-over \w+/);
+    const [, series] = /--take-over (\w+)/.exec(member.process.output())!;
+    await first.stop("SIGTERM");
+    const second = runBackup(`--take-over=${series}`);
+    await member.ready();
+    await cluster.wait("a new series has a snapshot", async () => {
+      const [newest] = await openBackups(location);
+      return (newest.history !== series && newest.snapshots.length > 0) || undefined;
+    });
+
+    // The flag has been used, so it does not give up the new data too.
+    await loseVolumes([member]);
+    await cluster.boot(member, flags);
+    await logs(member, /holds data/);
+    writeFileSync(join(location, "history-0002/backup.json"), "damaged");
+    await logs(member, /backup.json is damaged/);
+    await second.stop("SIGTERM");
   });
 
   it("is refused in an embedded member", async () => {

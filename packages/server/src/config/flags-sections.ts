@@ -26,7 +26,12 @@ export const JOIN: readonly FlagRow[] = [
   ["join-cacert", "string", "", "CA of the endpoints of --join."],
   ["join-cert", "string", "", "Client certificate for --join."],
   ["join-key", "string", "", "Key of --join-cert."],
-  ["restore-from", "string", "", "Backup to restore if all initial members are empty: a folder or s3://BUCKET/PREFIX."],
+  [
+    "restore-from",
+    "string",
+    "",
+    "Backup to restore if all initial members are empty: a folder or s3://BUCKET/PREFIX. With http://HOST:PORT of `backup run`, they wait if it has data.",
+  ],
   ["restore-required", "bool", "false", "If --restore-from has no backup, wait instead of starting an empty cluster."],
   ["restore-history", "string", "", "Series that --restore-from restores if two clusters have written to the backup."],
   ["restore-identity", "string", "", "File with the age identity that decrypts the backup of --restore-from."],

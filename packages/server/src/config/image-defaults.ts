@@ -1,5 +1,5 @@
 /**
- * Applies the defaults that a container image sets in QUORATE_DEFAULT_* variables.
+ * Applies the defaults that a container image or the Helm chart sets in QUORATE_DEFAULT_* variables.
  *
  * The image cannot use ordinary flags or ETCD_* variables for its defaults. It is an error to give a setting both as a
  * flag and as a variable, so either form could conflict with the user's setting. Also, both forms are ignored when
@@ -12,7 +12,7 @@ import type { Notice } from "./notice.ts";
 /** Adds the defaults of the flags that `values` does not have. Returns the first error, if any. */
 export function applyImageDefaults(env: Environment, values: FlagValues, notices: Notice[]): string | undefined {
   const urls = hasOwnClientPort(values) ? [] : ["listen-client-urls", "advertise-client-urls"];
-  for (const name of ["advertise-version", ...urls]) {
+  for (const name of ["advertise-version", "restore-from", ...urls]) {
     const variable = environmentName("QUORATE_DEFAULT", name);
     const text = env[variable] ?? "";
     if (text === "" || values.isGiven(name)) continue;

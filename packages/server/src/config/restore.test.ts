@@ -15,6 +15,15 @@ describe("server/config/restore", () => {
     });
   });
 
+  it("has a default location, which a variable or a flag replaces", () => {
+    const locationWith = (flags: string[], env = {}) =>
+      readConfig(flags, { QUORATE_DEFAULT_RESTORE_FROM: "http://backup:2381", ...env }, host).config.restore?.location;
+    assert.equal(locationWith([], { ETCD_RESTORE_FROM: "" }), "http://backup:2381");
+    assert.equal(locationWith([], { ETCD_RESTORE_FROM: "s3://b/p" }), "s3://b/p");
+    assert.equal(locationWith(["--restore-from=/a"]), "/a");
+    assert.equal(locationWith(["--restore-from="]), undefined);
+  });
+
   for (const [line, message] of [
     ["--restore-required", /needs --restore-from/],
     ["--restore-identity=key", /needs --restore-from/],

@@ -1,4 +1,5 @@
 /** The settings of --restore-from. */
+import { isBackupProcess } from "@quorate/control";
 import type { FlagValues, Parsed } from "@quorate/flags";
 import type { Config } from "./config.ts";
 
@@ -15,7 +16,9 @@ export function restoreOf(
   if (location === "") return identityFile ? { problem: "--restore-identity needs --restore-from" } : { value: {} };
   if (discovery !== undefined)
     return { problem: "--restore-from cannot be combined with discovery: list the members in --initial-cluster" };
-  if (location.includes("://") && !/^(file:|s3:\/\/[^/@]+(\/|$))/i.test(location))
-    return { problem: "--restore-from must be a folder or s3://BUCKET/PREFIX" };
+  if (location.includes("://") && !/^(file:|s3:\/\/[^/@]+(\/|$))/i.test(location) && !isBackupProcess(location))
+    return {
+      problem: "--restore-from must be a folder or s3://BUCKET/PREFIX, or http://HOST:PORT of a backup's process",
+    };
   return { value: { restore: { location, identityFile, isRequired, ...(history === "" ? {} : { history }) } } };
 }
