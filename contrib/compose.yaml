@@ -7,16 +7,17 @@
 # Traffic is not encrypted. With auth enabled, run it with ETCD_JOIN_USER (root), ETCD_JOIN_PASSWORD and
 # ETCDCTL_USER (root:PASSWORD) in the environment.
 #
-# The backup goes to a volume. With these variables it goes to a bucket instead, encrypted, and if all members lose
-# their volumes they restore it by themselves. Put them into contrib/.env, together with AWS_ACCESS_KEY_ID,
-# AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL. `age-keygen` makes the identity, which user 1000 must be
-# able to read. Keep a copy of it on another machine. contrib/.env stays out of git, the package and the image.
+# The backup goes to a volume. If all members lose their volumes, they restore it by themselves. To start afresh, run
+# `docker compose --file contrib/compose.yaml down --volumes`, which deletes the backup too.
+#
+# With these variables the backup goes to a bucket instead, encrypted. Put them into contrib/.env, together with
+# AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL. `age-keygen` makes the identity, which
+# user 1000 must be able to read. Keep a copy of it on another machine. contrib/.env stays out of git, the package and
+# the image.
 #
 #     QUORATE_BACKUP_TO=s3://BUCKET/PREFIX
 #     QUORATE_BACKUP_ENCRYPT_TO=age1...
 #     QUORATE_BACKUP_IDENTITY=/ABSOLUTE/PATH/identity.txt
-#
-# To restore all members from the backup's volume, see "With Compose" in docs/guides/recover.md.
 #
 # To put deleted keys back (with a bucket, give its URL in place of the last `backup`):
 #
@@ -41,16 +42,20 @@ x-aws: &aws
 
 x-identity: &identity "${QUORATE_BACKUP_IDENTITY:-/dev/null}:${QUORATE_BACKUP_IDENTITY:-/run/no-identity}:ro"
 
+x-backup-volume: &backup-volume "backup:/run/backup-volume:ro"
+
 x-member-environment: &member-environment
   <<: *aws
   ETCD_JOIN_USER:
   ETCD_JOIN_PASSWORD:
-  ETCD_RESTORE_FROM: ${QUORATE_BACKUP_TO:-}
+  ETCD_RESTORE_FROM: ${QUORATE_BACKUP_TO:-/run/backup-volume/backup}
   ETCD_RESTORE_IDENTITY: ${QUORATE_BACKUP_IDENTITY:-}
   ETCD_RESTORE_REQUIRED:
 
 x-member: &member
   <<: *container
+  # The backup creates its folder. Empty members wait until they can read that.
+  depends_on: [backup]
   command:
     - --data-dir=/var/lib/quorate/data
     - --listen-client-urls=http://0.0.0.0:2379
@@ -79,7 +84,7 @@ services:
       ETCD_ADVERTISE_CLIENT_URLS: http://m1:2379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://m1:2380
     ports: ["127.0.0.1:2379:2379"]
-    volumes: ["m1:/var/lib/quorate", *identity]
+    volumes: ["m1:/var/lib/quorate", *identity, *backup-volume]
   m2:
     <<: *member
     environment:
@@ -88,7 +93,7 @@ services:
       ETCD_ADVERTISE_CLIENT_URLS: http://m2:2379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://m2:2380
     ports: ["127.0.0.1:12379:2379"]
-    volumes: ["m2:/var/lib/quorate", *identity]
+    volumes: ["m2:/var/lib/quorate", *identity, *backup-volume]
   m3:
     <<: *member
     environment:
@@ -97,7 +102,7 @@ services:
       ETCD_ADVERTISE_CLIENT_URLS: http://m3:2379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://m3:2380
     ports: ["127.0.0.1:22379:2379"]
-    volumes: ["m3:/var/lib/quorate", *identity]
+    volumes: ["m3:/var/lib/quorate", *identity, *backup-volume]
   backup:
     <<: *container
     command:

@@ -58,6 +58,19 @@ spec:
   resources:
     requests: { storage: 80Gi }
 ---
+# Empty members ask here whether the backup holds data.
+apiVersion: v1
+kind: Service
+metadata:
+  name: quorate-backup
+  labels:
+    app.kubernetes.io/instance: quorate
+    app.kubernetes.io/name: quorate-backup
+spec:
+  selector: { app.kubernetes.io/name: quorate-backup }
+  ports:
+    - { name: metrics, port: 2381 }
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -245,6 +258,9 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.uid } }
             - name: ETCD_RESTORE_FROM
               valueFrom: { secretKeyRef: { name: "quorate-bucket", key: QUORATE_BACKUP_TO, optional: true } }
+            # Unless they have a backup to restore, empty members ask the backup's pod, and wait if its volume holds data.
+            - name: QUORATE_DEFAULT_RESTORE_FROM
+              value: http://quorate-backup.$(NAMESPACE).svc:2381
             - name: ETCD_RESTORE_IDENTITY
               valueFrom: { secretKeyRef: { name: "quorate-bucket", key: QUORATE_BACKUP_IDENTITY, optional: true } }
           envFrom:

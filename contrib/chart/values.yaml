@@ -103,15 +103,17 @@ backup:
   encryptTo: []
   # This Secret has their identity under the key `identity.txt`.
   identitySecret: ""
-  # Set this once the first backup exists. Empty members then wait if they find none.
+  # With this, empty members wait even if `url` has no backup. So it cannot be set for a first installation.
   restoreRequired: false
   retention: 7d
-  # This gives a backup to the cluster that it refuses. Use the name after --take-over in its log, in quotes.
+  # This lets empty members start beside a backup on a volume, or gives a backup to the cluster that it refuses.
+  # Use the name after --take-over in the log, in quotes.
   # The data that was saved before is then deleted after the retention.
   takeOver: ""
   # `quorate backup run` gets these flags too.
   extraArgs: []
-  # Without a URL the backup goes to a volume. This size holds a week at the default quota.
+  # Without a URL the backup goes to a volume, and empty members wait while it holds data.
+  # This size holds a week at the default quota.
   storage:
     size: 80Gi
     className: ""

@@ -27,6 +27,7 @@ const ACCEPTED: readonly object[] = [
   env("ETCD_QUOTA_BACKEND_BYTES", "4294967296"),
   env("ETCD_AUTO_COMPACTION_RETENTION", ""),
   env("ETCD_RESTORE_FROM", "/mnt/backup"),
+  args("--restore-from=/mnt/backup"),
   { ...env("ETCD_CLIENT_CERT_AUTH", "False"), ...args("--peer-crl-file=") },
   { backup: { url: "s3://a/b", extraArgs: ["--dial-timeout=5s"] }, readReplicas: 1, ...args("--restore-history=a") },
   { recovery: "restore", replicas: 1 },

@@ -5,7 +5,6 @@ import { findInstalled, notInstalled } from "@quorate/testkit";
 import { CHART } from "./testing/containers.ts";
 import { ControlPlane, pathOf, skipWithoutKubernetes } from "./testing/control-plane.ts";
 
-const RELEASED_CHART = findInstalled("quorate-f6a19aa/contrib/chart");
 const DEPLOY = "helm upgrade --install quorate contrib/chart";
 
 describe("suites/contrib/chart-releases", { skip: skipWithoutKubernetes() }, () => {
@@ -84,12 +83,16 @@ describe("suites/contrib/chart-releases", { skip: skipWithoutKubernetes() }, () 
     await assert.rejects(plane.shell(`${DEPLOY} --set recovery=force-new-cluster`), /uninstall first/);
   });
 
-  const skip = RELEASED_CHART === undefined && notInstalled("release 0.2.1", "releases");
-  it("upgrades the chart of 0.2.1 with --reuse-values, which hides the new defaults", { skip }, async () => {
-    await plane.shell(`helm install quorate '${RELEASED_CHART}'; ${DEPLOY} --reuse-values`);
-    const delay = ".spec.template.spec.containers[0].readinessProbe.initialDelaySeconds";
-    assert.equal(await field("statefulset/quorate", delay), "30");
-  });
+  for (const [release, commit] of Object.entries({ "0.2.1": "f6a19aa", "0.7.0": "bb4a519" })) {
+    const chart = findInstalled(`quorate-${commit}/contrib/chart`);
+    const skip = chart === undefined && notInstalled(`release ${release}`, "releases");
+    it(`upgrades the chart of ${release} with --reuse-values, which hides the new defaults`, { skip }, async () => {
+      await plane.shell(`helm install quorate '${chart}'; ${DEPLOY} --reuse-values`);
+      const container = ".spec.template.spec.containers[0]";
+      assert.equal(await field("statefulset/quorate", `${container}.readinessProbe.initialDelaySeconds`), "30");
+      assert.match(await field("statefulset/quorate", `${container}.env[*].value`), /http:\/\/quorate-backup\./);
+    });
+  }
 
   it("is not misled by a failed rollback or upgrade", async () => {
     const helm = async (...args: string[]): Promise<void> => {

@@ -32,7 +32,6 @@ async function run(lab: ChartLab): Promise<void> {
   const restore = async (size: number): Promise<void> => {
     await plane.shell(SAVE! + RESTORE!);
     await lab.check(`restored with Helm ${plane.helmVersion}`, size);
-    assert.equal(await countAs("alice", "stray"), 0);
     await assert.rejects(countAs("guest", "leased"), { code: "PermissionDenied" });
     assert.match(await lab.exec("quorate-0", "lease", "timetolive", lease, "--keys"), /leased/);
   };
@@ -48,22 +47,24 @@ async function run(lab: ChartLab): Promise<void> {
   await loseVolumes(lab, [0]);
   await restore(1);
 
-  await loseVolumes(lab, [0]);
-  const [, history] = /--take-over (\w+)/.exec(lab.runner.find("quorate-backup")!.starts[0]!.output())!;
+  const history = await loseVolumes(lab, [0]);
   await plane.shell(`HISTORY=${history}\n${START_ANEW}`);
-  await lab.wait("the new cluster is saved", async () => (await lab.backupMetric("revision")) > 0);
+  await lab.wait("the new cluster is saved", async () => (await lab.backupMetric("revision")) === 1);
+  await assert.rejects(countAs("alice", "leased"), { code: "PermissionDenied" });
   const preview = ["backup", "restore", "backup", "--prefix=leased", "--dry-run", `--history=${history}`];
   assert.match(await lab.exec("quorate-backup", ...preview), /leased/);
 }
 
-/** The members come back empty and accept a write, and the backup waits. */
-async function loseVolumes(lab: ChartLab, ordinals: readonly number[]): Promise<void> {
+/** The members come back empty, and wait. Returns the name of the backup's series, which their logs show. */
+async function loseVolumes(lab: ChartLab, ordinals: readonly number[]): Promise<string> {
   await lab.stopWriting();
   await lab.backedUp();
   await lab.deletePods(ordinals, "with volumes");
-  await lab.wait("the backup refuses the empty cluster", async () => {
-    assert.equal(lab.runner.find("quorate-backup")!.starts.length, 1, "the backup has exited");
-    return (await lab.backupMetric("refused")) === 1;
+  const logOf = (n: number): string => lab.runner.find(`quorate-${n}`)?.starts[0]?.output() ?? "";
+  const series = (): string | undefined => /holds data.*--take-over (\w+)/.exec(ordinals.map(logOf).join())?.[1];
+  await lab.wait("the members wait for the backup's data", () => {
+    for (const n of ordinals) assert.doesNotMatch(logOf(n), /ready to serve/, "a member has started empty");
+    return series() !== undefined;
   });
-  await lab.exec("quorate-backup", "put", "stray", "value");
+  return series()!;
 }

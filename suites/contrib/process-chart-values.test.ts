@@ -92,6 +92,20 @@ describe("suites/contrib/chart-values", { skip: HELM === undefined && notInstall
     ]);
   });
 
+  it("has empty voters ask the backup's pod, unless there is none or they can read the backup", async () => {
+    const asks = async (settings: string) => (await render(settings)).match(/(?<=value: )http:\S+/g);
+    assert.deepEqual(await asks("readReplicas=1"), ["http://shop-quorate-backup.$(NAMESPACE).svc:2381"]);
+    for (const settings of ["backup.enabled=false", "backup.url=s3://a/b", "recovery=restore,replicas=1"])
+      assert.equal(await asks(settings), null, settings);
+    const policy = kubernetesObjects(await render("networkPolicy.enabled=true")).find(
+      ({ kind }) => kind === "NetworkPolicy",
+    );
+    assert.deepEqual(policy.spec.ingress.at(-1), {
+      ports: [{ port: 2381 }],
+      from: [{ podSelector: { matchLabels: { "app.kubernetes.io/name": "shop-quorate" } } }],
+    });
+  });
+
   it("leaves the user and the groups to OpenShift, unless they were chosen", async () => {
     const ids = async (settings: string, ...flags: string[]) => [
       ...new Set((await render(settings, "shop", ...flags)).match(/(runAsUser|runAsGroup|fsGroup): \d+/g)),

@@ -57,7 +57,7 @@ describe("suites/install/node-services", () => {
   });
 
   it("publishes the ports of containers only on loopback", () => {
-    const files = ["Dockerfile", "README.md", ...globSync(["docs/**/*.md", "contrib/compose*.yaml"], { cwd: ROOT })];
+    const files = ["Dockerfile", "README.md", ...globSync(["docs/**/*.md", "contrib/compose.yaml"], { cwd: ROOT })];
     const published = /(?:docker run .*(?:--publish|-p)[ =]|ports: \[")([^\s"]+)/g;
     const ports = files.flatMap((file) => [...read(file).matchAll(published)].map(([, port]) => `${file} ${port}`));
     assert.ok(ports.length > 0);

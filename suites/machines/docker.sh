@@ -116,8 +116,9 @@ lost_volume_and_a_stop_during_its_snapshot() {
 restore_from_the_volume_and_a_stop_during_it() {
   quorate put kept still
   await is_backed_up "$(revision)"
-  page guides/recover
-  block_on 1 "With Compose"
+  compose rm --stop --force m1 m2 m3
+  docker volume rm contrib_m1 contrib_m2 contrib_m3
+  compose up --detach
   await has_logged contrib-m1-1 "restoring the state of"
   stop_cleanly contrib-m1-1
   not has_logged contrib-m1-1 "ready to serve"

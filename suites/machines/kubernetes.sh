@@ -132,6 +132,8 @@ restore_from_the_backups_volume() {
   await is_backed_up "$(revision)"
   # From here on, most cases restart every member, so they do not wait as long as the upgrade above.
   cache_names_for 2
+  lose_volume 0 1 2
+  await waits_for_the_backup
   block Recovery
   echo "$SMALL" >> saved-values.yaml
   block "Restore from the backup's volume"
@@ -140,6 +142,7 @@ restore_from_the_backups_volume() {
   quorate put kept again
   await is_backed_up "$(revision)"
 }
+waits_for_the_backup() { kubectl logs quorate-0 > member.log && grep -F "it holds data" member.log > /dev/null; }
 
 memory_limit() {
   # To be quick, the members have half of the memory that the manual asks for, which is too little to delete all keys

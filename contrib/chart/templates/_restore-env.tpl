@@ -9,6 +9,11 @@
 - name: ETCD_RESTORE_FROM
   valueFrom: { secretKeyRef: { name: {{ include "quorate.bucketSecret" . }}, key: QUORATE_BACKUP_TO, optional: true } }
 {{- end }}
+{{- if and (not $from) .Values.backup.enabled }}
+# Unless they have a backup to restore, empty members ask the backup's pod, and wait if its volume holds data.
+- name: QUORATE_DEFAULT_RESTORE_FROM
+  value: http://{{ include "quorate.name" . }}-backup.$(NAMESPACE).svc:2381
+{{- end }}
 {{- if and $from .Values.backup.identitySecret }}
 - { name: ETCD_RESTORE_IDENTITY, value: /run/secrets/quorate/identity.txt }
 {{- else if not (has "ETCD_RESTORE_IDENTITY" $extra) }}

@@ -8,6 +8,19 @@ metadata:
   {{- include "quorate.labels" (list $ $name) | nindent 2 }}
 data:
   QUORATE_BACKUP_TO: /var/lib/quorate/backup
+{{- if not $backup.url }}
+---
+# Empty members ask here whether the backup holds data.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}
+  {{- include "quorate.labels" (list $ $name) | nindent 2 }}
+spec:
+  selector: { app.kubernetes.io/name: {{ $name }} }
+  ports:
+    - { name: metrics, port: 2381 }
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: Deployment

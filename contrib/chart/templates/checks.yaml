@@ -81,7 +81,7 @@
 {{- include "quorate.checkRules" . }}
 
 {{- with include "quorate.installed" . | fromJson }}
-  {{- $anew := printf "To give up their data instead, uninstall, and delete the claims data-%s-N" $name }}
+  {{- $anew := printf "To give up their volumes instead, uninstall, and delete the claims data-%s-N. Empty members then restore the backup, or wait for it" $name }}
   {{- if ne .peerScheme (include "quorate.peerScheme" $) }}
     {{- $advice := eq .peerScheme "http" | ternary "set tls.peers=false" "set tls.enabled and tls.peers" }}
     {{- fail (printf "the existing members know each other by %s URLs, and would lose contact: %s. %s" .peerScheme $advice $anew) }}

@@ -23,8 +23,9 @@ spec:
               - { key: app.kubernetes.io/name, operator: In, values: [{{ include "quorate.sets" . }}, {{ $name }}-backup, {{ $name }}-hook] }
         - podSelector: { matchLabels: { {{ $name }}-client: "true" } }
         {{- with .Values.networkPolicy.clients }}{{ toYaml . | nindent 8 }}{{ end }}
-    {{- with .Values.networkPolicy.monitors }}
     - ports: [{ port: 2381 }]
-      from: {{- toYaml . | nindent 8 }}
-    {{- end }}
+      from:
+        # Empty voters ask the backup whether it holds data.
+        - podSelector: { matchLabels: { app.kubernetes.io/name: {{ $name }} } }
+        {{- with .Values.networkPolicy.monitors }}{{ toYaml . | nindent 8 }}{{ end }}
 {{- end }}

@@ -20,7 +20,7 @@ export type Container = {
   readonly mountPath: string;
   /** This names the volume if it outlives the container. */
   readonly volume?: string;
-  /** These folders are mounted read-only, by their paths under /run. */
+  /** These folders or named volumes are mounted read-only, by their paths under /run. */
   readonly mounts?: Variables;
   /** Where it finds the user's age identity, if there is one. */
   readonly identityPath: string | undefined;
@@ -45,7 +45,7 @@ export type KubernetesObject = {
 type ComposeService = {
   readonly command: readonly string[];
   readonly environment: Readonly<Record<string, string | null>>;
-  readonly volumes: readonly [string, string];
+  readonly volumes: readonly string[];
   readonly healthcheck?: { readonly test: readonly string[] };
 };
 
@@ -61,7 +61,8 @@ function kubernetesDeployment(bucket: Variables = {}): Deployment {
     const pod = `${set.metadata.name}-${i}`;
     return containerOf(set, pod, `${pod}.${set.spec.serviceName}.${NAMESPACE}.svc`, bucket);
   });
-  return { members, backup: containerOf(backup, backup.metadata.name, backup.metadata.name, bucket) };
+  const { name } = backup.metadata;
+  return { members, backup: containerOf(backup, name, `${name}.${NAMESPACE}.svc`, bucket) };
 }
 
 function containerOf({ spec }: KubernetesObject, pod: string, host: string, bucket: Variables): Container {
@@ -96,8 +97,9 @@ function composeDeployment(given: Variables = {}): Deployment {
       if (text !== undefined) env[name] = text;
     }
     const probes = healthcheck === undefined ? [] : [{ command: healthcheck.test.slice(1) }];
-    const [mountPath = "", identityPath] = volumes.map((volume) => interpolate(volume).split(":")[1]);
-    return { host, args: command, env, mountPath, identityPath, probes };
+    const [own, identity, ...shared] = volumes.map((volume) => interpolate(volume).split(":"));
+    const mounts = Object.fromEntries(shared.map(([name, path]) => [path, name]));
+    return { host, args: command, env, mountPath: own![1]!, identityPath: identity?.[1], mounts, probes };
   });
   return { members: all.filter(({ host }) => host !== "backup"), backup: all.find(({ host }) => host === "backup")! };
 }

@@ -28,7 +28,8 @@ export const RELEASED: string | undefined = findInstalled("quorate-44280a5");
 const POLL_MS = 500;
 const RESTART_MS = 2_000;
 
-type Metadata = PodIdentity & { readonly deletionTimestamp?: string };
+type Metadata = PodIdentity & { readonly deletionTimestamp?: string; readonly labels?: Variables };
+type Service = { readonly metadata: Metadata; readonly spec: { clusterIP: string; selector?: Variables } };
 type Stored = { readonly metadata: Metadata; readonly data?: Variables };
 type Pod = { readonly metadata: Metadata; readonly spec: PodSpec; readonly status: { readonly phase: string } };
 
@@ -102,7 +103,7 @@ export class PodRunner {
         this.pending.set(pod.metadata.name, error.message);
       });
     }
-    this.#publishNames();
+    this.#publishNames(await this.#plane.list<Service>("Service"));
   }
 
   async #readData(): Promise<DataSource> {
@@ -214,14 +215,18 @@ export class PodRunner {
     running.state = state;
   }
 
-  /** The clients' service has the address of one ready member. */
-  #publishNames(): void {
+  /** A Service that is not headless has the address of one of its ready pods. */
+  #publishNames(all: readonly Service[]): void {
+    const plain = all.filter(({ spec }) => spec.clusterIP !== "None");
     const suffix = `${NAMESPACE}.svc.${this.#domain}`;
     const [hosts, services] = [new Map<string, string>(), new Map<string, string>()];
     for (const { pod, address, state, isStopping } of this.pods.values()) {
+      const label = pod.metadata.labels?.["app.kubernetes.io/name"] ?? "";
+      const service = plain.find(({ spec }) => spec.selector?.["app.kubernetes.io/name"] === label);
+      if (service !== undefined && state === "Ready" && !isStopping)
+        services.set(`${service.metadata.name}.${suffix}`, address);
       if (pod.spec.subdomain === undefined) continue;
       hosts.set(`${pod.metadata.name}.${pod.spec.subdomain}.${suffix}`, address);
-      if (state === "Ready" && !isStopping) services.set(`${pod.spec.subdomain}-client.${suffix}`, address);
     }
     this.dns.publish(hosts, services);
   }

@@ -4,7 +4,7 @@
  */
 import { execFileSync } from "node:child_process";
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { type Spawned, spawnLogged } from "@quorate/testkit";
 import type { Container } from "./containers.ts";
 
@@ -94,7 +94,8 @@ export class Sandbox {
     const enter = ["nsenter", `--net=/run/netns/${host}`, "unshare", "--mount", "sh", "-ec", ENTER, "sh"];
     const PATH = `${dirname(process.execPath)}:${process.env["PATH"]}`;
     const volume = this.volumeOf(container);
-    const paths = [volume, mountPath, ...Object.entries(mounts).flat(), "--"];
+    const readOnly = Object.entries(mounts).flatMap(([path, source]) => [path, resolve(this.#root, source)]);
+    const paths = [volume, mountPath, ...readOnly, "--"];
     return spawnLogged([...enter, ...paths, ...command], `${volume}.log`, {
       env: { ...env, PATH, NODE_COMPILE_CACHE, XDG_CACHE_HOME },
     });
