@@ -56,11 +56,12 @@ const LAZY_MODULES = [
     modules: "load|raftpb|snappb|walpb|entry-batch",
     importers: /dashboard.src.(?:load|playground)\b|packages.raft(?:kit)?\b/,
   },
+  { name: "base", file: "index.js", modules: "crc32c", importers: /lease-rules|dump.format/ },
   { name: "diagnosis", file: "index.js", modules: "largest-users", importers: /dashboard.src.load\b/ },
   {
     name: "client",
     file: "browser/index.js",
-    modules: "load-summary|history|dump/format",
+    modules: "load-summary|history|dump/format|lease-rules|restored-leases",
     importers: /dashboard.src.(?:load|keys)\b|largest-users/,
   },
 ];

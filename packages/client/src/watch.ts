@@ -46,6 +46,8 @@ const EVENT_BYTES = 200;
 export class Watch implements AsyncIterable<WatchEvent> {
   /** Resolves when the watch is established. The result is the revision after which the watch reports changes. */
   readonly ready: Promise<number>;
+  /** @internal Whether the member of the current stream has agreed to send heartbeats. */
+  hasHeartbeats = false;
   readonly #feed = new Feed<{ readonly events: readonly Event[]; readonly revision: number }>();
   readonly #cleanups: (Cancel | undefined)[] = [];
 
@@ -74,6 +76,9 @@ export class Watch implements AsyncIterable<WatchEvent> {
         onConnected: (revision) => {
           resolve(revision);
           report?.(undefined);
+        },
+        onResponse: ({ created, heartbeatMs }) => {
+          if (created) this.hasHeartbeats = heartbeatMs > 0;
         },
         onInterrupted: report,
         onEvents: (events, revision) => {

@@ -1,8 +1,8 @@
 /** Implements the two calls of the server's `BackupPort` with the code of `quorate backup restore`. */
 import { type Catalog, formatTime, needsIdentity, openAccess, openBackups, scanHistories } from "@quorate/backup";
+import { UNKNOWN_TTL_SECONDS } from "@quorate/client";
 import { sourceOf } from "@quorate/control";
 import type { BackupAccess, ClusterPlan, MemberRestore } from "@quorate/server";
-import { UNKNOWN_TTL_SECONDS } from "../backup/restore/node-lease-ttls.ts";
 import { restoreMember } from "../backup/restore/node-member.ts";
 import { Source } from "../backup/restore/node-source.ts";
 import { Output } from "../ctl/output.ts";

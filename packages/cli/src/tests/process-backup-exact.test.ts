@@ -6,14 +6,13 @@ import { after, before, describe, it } from "node:test";
 import { startBackup } from "@quorate/backup";
 import { readCatalog } from "@quorate/backup/testing";
 import { concatBytes, latin1FromBytes, MemoryBackend } from "@quorate/base";
-import { op, saveSnapshot } from "@quorate/client";
+import { op, RestoredLeases, saveSnapshot } from "@quorate/client";
 import { detachedKeys, ETCD_RELEASES, keysAt, LabCluster, restoreFlags } from "@quorate/harness";
 import { leaseKey } from "@quorate/machine";
 import { encodeRevision, META_SCHEDULED_COMPACT } from "@quorate/mvcc";
 import { AlarmType, encodeAlarmMember, encodeLease } from "@quorate/proto";
 import { BboltImage, bytesSource, exportImage, newSha256, withDigest } from "@quorate/storage";
 import { tempFolder } from "@quorate/testkit";
-import { PrefixLeases } from "../backup/restore/node-prefix-leases.ts";
 import { Ctl } from "../testing/node-ctl.ts";
 
 const FLAGS = [
@@ -284,25 +283,31 @@ describe("cli/process-backup-exact: leases", () => {
     assert.deepEqual(await leasesOf("shared/"), new Array(KEYS).fill(lease));
   });
 
+  it("does not take a new owner's lease for its own replacement", async () => {
+    await lab.db.delete({ prefix: "shared/" });
+    const { lease } = await lab.db.leases.grant(DAY);
+    await lab.db.put("shared/0", "1", { lease });
+    assert.equal((await putBack("shared/")).code, 0);
+    assert.deepEqual((await lab.db.leases.get(lease, { keys: true })).keys, ["shared/0"]);
+  });
+
   it("renews a replacement while it has keys to come, and notices its end", async () => {
     let nowMs = 0;
-    const replacements = new PrefixLeases(
-      lab.db,
-      () => DAY,
-      () => nowMs,
-    );
-    const step = { action: "create", lease: leases.revoked };
-    const target = async () => (await replacements.prepare([step]))(step.lease);
-    replacements.add(step);
-    assert.deepEqual(await replacements.plan(), [step.lease]);
-    const first = await target();
+    const replacements = new RestoredLeases(lab.db, { now: () => nowMs });
+    const saved = { key: Buffer.from("renewed"), value: Buffer.of(), lease: { id: leases.revoked, ttl: DAY } };
+    const choose = () => replacements.attach([saved], async ([{ lease }]) => lease);
+    for (let i = 0; i < 4; i++) replacements.expect(saved.lease);
+    assert.deepEqual(await replacements.plan(), { count: 1, unknownTtls: [] });
+    const first = await choose();
     await lab.db.leases.revoke(first);
-    assert.equal(await target(), first);
+    assert.equal(await choose(), first);
     nowMs = DAY * 500;
-    const second = await target();
+    await replacements.attach([], async () => {});
+    assert.equal(replacements.lost, 1);
+    const second = await choose();
     await lab.db.leases.revoke(second);
-    await replacements.dropEnded([step]);
-    assert.deepEqual([new Set([first, second, await target()]).size, replacements.lost], [3, 2]);
+    await replacements.attach([saved], ([{ lease }]) => lab.db.put(saved.key, "", { lease }));
+    assert.deepEqual([new Set([first, second, ...(await leasesOf("renewed"))]).size, replacements.lost], [3, 2]);
   });
 
   it("works without a temporary directory, and leaves no files", async (t) => {

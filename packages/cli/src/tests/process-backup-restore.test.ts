@@ -1,6 +1,7 @@
 /** `quorate backup restore` as a process, with backups of a member of Quorate and of etcd. */
 import assert from "node:assert/strict";
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { before, describe, it } from "node:test";
 import { planRestore, startBackup } from "@quorate/backup";
@@ -16,7 +17,8 @@ import {
   restoreFlags,
   suiteCluster,
 } from "@quorate/harness";
-import { drawSeed, tempFolder } from "@quorate/testkit";
+import { LeaseService } from "@quorate/proto";
+import { drawSeed, freePort, listenOnLoopback, tempFolder } from "@quorate/testkit";
 import { Ctl, skipWithoutTerminal } from "../testing/node-ctl.ts";
 
 const seed = drawSeed();
@@ -31,6 +33,27 @@ const jsonLines = ({ out }) => out.trimEnd().split("\n").map(JSON.parse);
 async function valuesOf(db, prefix) {
   const { entries } = await db.range({ prefix });
   return Object.fromEntries(entries.map((entry) => [entry.key, entry.text()]));
+}
+
+/** Relays to a member, and holds back the first request that has `text`. `held` gives a function to send it. */
+async function startHoldingRelay(t, target, text) {
+  const { promise: held, resolve: onHeld } = Promise.withResolvers();
+  let hasHeld = false;
+  const server = createServer((near) => {
+    const far = connect(target, "127.0.0.1");
+    for (const socket of [near, far]) socket.on("error", () => {}).on("close", () => [near.destroy(), far.destroy()]);
+    far.pipe(near);
+    near.on("data", (chunk) => {
+      if (hasHeld || !chunk.includes(text)) return void far.write(chunk);
+      hasHeld = true;
+      near.pause();
+      onHeld(() => far.write(chunk, () => near.resume()));
+    });
+  });
+  const port = await freePort();
+  await listenOnLoopback(server, port);
+  t.after(() => server.close());
+  return { url: `http://127.0.0.1:${port}`, held };
 }
 
 for (const source of ["Quorate", "etcd"]) {
@@ -193,12 +216,64 @@ for (const source of ["Quorate", "etcd"]) {
       assert.deepEqual(await valuesOf(db, "app/"), { ...expected, "app/changed": "good" });
     });
 
-    it("asks on a terminal, and skips a key that changed after the preview", {
+    it("changes nothing if one of its keys changes before the first write", {
+      skip: skipWithoutTerminal(),
+    }, async () => {
+      const afterPreview = async (change, ...flags) => {
+        const running = ctl.onTerminal(...prefixWords("app/"), ...flags);
+        await running.shows(/Write \d keys?\?/);
+        const { revision } = await change();
+        const { code, out } = await running.answer(/\[y\/N\]/, "y\r");
+        return { code, out, writes: (await revisionOf(db)) - revision };
+      };
+      await db.delete("app/old");
+      await db.put("app/changed", "bad");
+      for (const [change, ...flags] of [
+        [() => db.put("app/changed", "worse")],
+        [() => db.delete("app/same")],
+        [() => db.put("app/new", "1"), "--delete-new"],
+      ]) {
+        const { code, out, writes } = await afterPreview(change, ...flags);
+        assert.deepEqual([code, writes], [1, 0], out);
+        assert.match(out, /Nothing was changed\. Stop the programs that write.*--skip-changed/s);
+      }
+      // Keys that the restore leaves alone may change.
+      assert.equal((await afterPreview(() => db.put("app/changed", "bad"), "--only-missing")).code, 0);
+      assert.equal((await afterPreview(() => db.put("app/new", "2"))).code, 0);
+    });
+
+    once("stops at a key that changes after the first write", async (t) => {
+      for (const [key, expected] of [
+        ["many/99", /"many\/99" has changed.*Wrote [12]\d\d of 301 keys/s],
+        ["many/0", /"many\/0" has changed.*Wrote 301 of 301 keys/s],
+      ]) {
+        const relay = await startHoldingRelay(t, cluster.members[0].place.clientPort, "many/50");
+        const running = ctl.with({ ETCDCTL_ENDPOINTS: relay.url }).run(...prefixWords("many/"), "--yes");
+        const release = await relay.held;
+        await db.put(key, "newer");
+        release();
+        const { code, err } = await running;
+        await db.delete({ prefix: "many/" });
+        assert.match(err, expected);
+        assert.equal(code, 4);
+      }
+    });
+
+    once("does not join a lease of another history that has the same ID", async (t) => {
+      const target = await LabCluster.startFor(t, { mode: "inside", size: 1 });
+      const other = await target.connect({ connectTimeoutMs: 5_000 });
+      await other.call(LeaseService.leaseGrant, { ID: liveLease, TTL: 2_000 });
+      const ETCDCTL_ENDPOINTS = target.clientUrls.join();
+      assert.equal((await ctl.with({ ETCDCTL_ENDPOINTS }).run(...prefixWords("app/"), "--yes")).code, 0);
+      assert.notEqual((await other.get("app/live")).lease, liveLease);
+    });
+
+    it("asks on a terminal, and on request skips a key that changed after the preview", {
       skip: skipWithoutTerminal(),
     }, async () => {
       assert.equal((await ctl.onTerminal(...prefixWords("ask/")).answer(/\[y\/N\]/, "n\r")).code, 1);
       assert.deepEqual(await valuesOf(db, "ask/"), {});
-      const running = ctl.onTerminal(...prefixWords("ask/"));
+      const running = ctl.onTerminal(...prefixWords("ask/"), "--skip-changed");
       await running.shows(/Write 3 keys\?/);
       await db.put("ask/b", "newer");
       const { code, out } = await running.answer(/\[y\/N\]/, "y\r");

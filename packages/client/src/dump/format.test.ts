@@ -14,8 +14,8 @@ async function read(file: Buffer, chunkBytes = file.length): Promise<unknown[]> 
   }
   const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
   const rows = [];
-  for await (const { line, key, value, ttl } of dumpRowsOf(chunks(), new Uint8Array(0)))
-    rows.push([line, hex(key), hex(value), ttl]);
+  for await (const { line, key, value, lease } of dumpRowsOf(chunks(), new Uint8Array(0)))
+    rows.push([line, hex(key), hex(value), lease?.ttl]);
   return rows;
 }
 
@@ -25,6 +25,20 @@ describe("client/dump/format", () => {
       for (const text of ["", "\ufeff"].flatMap((bom) => ["", ending].map((last) => bom + LINES.join(ending) + last)))
         for (const file of [Buffer.from(text), Buffer.from(text, "utf16le"), Buffer.from(text, "utf16le").swap16()])
           for (const size of [1, 2, 3, 1_000]) assert.deepEqual(await read(file, size), ROWS, file.toString("hex"));
+  });
+
+  it("reads the leases of today's dumps, of earlier ones, of get --json and of etcdctl", async () => {
+    for (const [fields, expected] of [
+      ['"ttl":5,"lease":"f","origin":"1-2-c1d04330"', { id: 15n, ttl: 5, history: { clusterId: 1n, historyId: 2n } }],
+      ['"ttl":5,"lease":"f","origin":"1-2-0"', { id: 15n, ttl: 5, history: undefined }],
+      ['"ttl":5', { id: undefined, ttl: 5 }],
+      ['"modRevision":7,"lease":"ffffffffffffffff"', { id: -1n, ttl: undefined, revision: 7 }],
+      ['"lease":15', { id: 15n, ttl: undefined, revision: undefined }],
+      ['"lease":0,"ttl":null', undefined],
+    ] as const) {
+      const [row] = await Array.fromAsync(dumpRowsOf([Buffer.from(`{"key":"a","value":"",${fields}}`)], Buffer.of()));
+      assert.deepEqual(row.lease, expected);
+    }
   });
 
   it("names the line and the cause of an error, but not its content", async () => {
@@ -39,6 +53,9 @@ describe("client/dump/format", () => {
       ['{"key":"a","value":"\\ud800"}', /surrogate/],
       ['{"key":"a","value":"secret","tll":1}', /unknown field "tll"/],
       ['{"key":"a","value":"secret","ttl":0.5}', /"ttl" must be/],
+      ['{"key":"a","value":"secret","lease":"secret"}', /"lease" must be/],
+      ['{"key":"a","value":"secret","lease":"1","origin":"secret"}', /"origin" is not/],
+      ['{"error":"secret"}', /the dump is incomplete/],
       ['{"key":"a","value":"secr\xe9t"}', /not UTF-8/],
     ] as const) {
       await assert.rejects(read(Buffer.from(`{"key":"a","value":""}\r\n\r\n${line}\r\n`, "latin1")), (error: Error) => {

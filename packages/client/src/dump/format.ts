@@ -1,16 +1,24 @@
 /** The JSON Lines that `quorate dump` and the dashboard write, and that `quorate load` and the dashboard read. */
-import { base64Decode, base64Encode, concatBytes, messageOf } from "@quorate/base";
+import { base64Decode, base64Encode, concatBytes, crc32c, idFromHex, idToHex, messageOf } from "@quorate/base";
 import type { Client } from "../client.ts";
 import { invalidArgument } from "../core/errors.ts";
+import type { Identity } from "../core/identity.ts";
+import type { SavedKey, SavedLease } from "../core/lease-rules.ts";
 import type { Entry } from "../entry.ts";
+import { askHistory } from "../restored-leases.ts";
 import { type Line, linesOf, utf8Of } from "./lines.ts";
 
-type DumpedKey = { readonly key: Uint8Array; readonly value: Uint8Array; readonly ttl: number | undefined };
+export type DumpRow = SavedKey & { readonly line: number };
 
-export type DumpRow = DumpedKey & { readonly line: number };
+type Fields = Readonly<Record<string, unknown>>;
 
-/** The fields that a line may have. The last four come from `get --json`. They cannot be restored, and are ignored. */
-const FIELDS = ["key", "value", "ttl", "createRevision", "modRevision", "version", "lease"];
+/** The last line of a dump that has failed. Earlier releases refuse it too, because they do not know its field. */
+export const FAILED_DUMP: object = { error: "the dump is incomplete" };
+
+/** The fields that a line may have. The last three come from `get --json`, and cannot be restored. */
+const FIELDS = ["key", "value", "ttl", "lease", "origin", "createRevision", "modRevision", "version"];
+/** The cluster ID, the history ID and a checksum of the key. Lines can be filtered, so each line has its own origin. */
+const ORIGIN = /^([\da-f]{1,16})-([\da-f]{1,16})-([\da-f]{1,8})$/;
 const EXAMPLE = '{"key": "a", "value": "b"}';
 /** The longest lease TTL that etcd allows, in seconds. */
 const MAX_TTL = 9_000_000_000;
@@ -19,8 +27,12 @@ const encoder = new TextEncoder();
 /** Converts entries to the objects of a dump, one for each line. The first `stripped` bytes of each key are omitted. */
 export async function dumpRecordsOf(db: Client, page: readonly Entry[], stripped: number): Promise<object[]> {
   const ttls = await ttlsOf(db, page);
+  const history = ttls.size > 0 ? await askHistory(db) : undefined;
   return page.map(({ keyBytes, value, lease }) => {
-    return { key: fieldOf(keyBytes.subarray(stripped)), value: fieldOf(value), ttl: ttls.get(lease) };
+    const record = { key: fieldOf(keyBytes.subarray(stripped)), value: fieldOf(value) };
+    if (lease === undefined) return record;
+    const origin = originOf(history!, keyBytes);
+    return { ...record, ttl: ttls.get(lease), lease: idToHex(BigInt.asUintN(64, lease)), origin };
   });
 }
 
@@ -42,36 +54,75 @@ function fieldOf(bytes: Uint8Array): string | { readonly base64: string } {
   return utf8Of(bytes) ?? { base64: base64Encode(bytes).padEnd(Math.ceil(bytes.length / 3) * 4, "=") };
 }
 
-/** Looks up the remaining TTLs of the entries' leases. A lease that has ended since the entries were read gets 1 s. */
-async function ttlsOf(db: Client, page: readonly Entry[]): Promise<Map<bigint | undefined, number>> {
+/** Looks up the granted TTLs of the entries' leases. The TTL of a lease that has ended is unknown. */
+async function ttlsOf(db: Client, page: readonly Entry[]): Promise<Map<bigint, number | undefined>> {
   const leases = [...new Set(page.flatMap(({ lease }) => lease ?? []))];
   const infos = await Promise.all(leases.map((lease) => db.leases.get(lease)));
-  return new Map(leases.map((lease, i) => [lease, Math.max(1, infos[i]?.ttl ?? 0)]));
+  return new Map(leases.map((lease, i) => [lease, infos[i]?.grantedTtl]));
 }
 
+function originOf({ clusterId, historyId }: Identity, key: Uint8Array): string {
+  return [clusterId, historyId, BigInt(crc32c(key))].map(idToHex).join("-");
+}
+
+/** Parses one line. Error messages never quote the line, because it may contain a secret. */
 function rowOf({ number, text }: Line, prefix: Uint8Array): DumpRow {
   try {
-    const { key, value, ttl } = parseDumpedKey(text);
-    if (key.length + prefix.length === 0) throw invalidArgument("the key is empty");
-    return { key: prefix.length === 0 ? key : concatBytes([prefix, key]), value, ttl, line: number };
+    const record = recordOf(text);
+    const key = prefix.length === 0 ? bytesIn(record, "key") : concatBytes([prefix, bytesIn(record, "key")]);
+    const value = bytesIn(record, "value");
+    if (key.length === 0) throw invalidArgument("the key is empty");
+    return { key, value, lease: leaseIn(record, key), line: number };
   } catch (error) {
     throw invalidArgument(`line ${number}: ${messageOf(error)}`);
   }
 }
 
-/** Parses one line. Error messages never quote the line, because it may contain a secret. */
-function parseDumpedKey(line: string): DumpedKey {
+function recordOf(line: string): Fields {
   if (line.startsWith("["))
     throw invalidArgument("expected one object per line, not an array; jq -c '.[]' converts one");
   const record = parseJson(line);
   if (!isObject(record)) throw invalidArgument(`expected an object such as ${EXAMPLE}`);
+  if ("error" in record)
+    throw invalidArgument(
+      "the dump is incomplete, because the command that wrote it failed; repeat it, or delete this line to load a part",
+    );
   const unknown = Object.keys(record).find((name) => !FIELDS.includes(name));
   if (unknown !== undefined)
     throw invalidArgument(`unknown field ${JSON.stringify(unknown.slice(0, 40))}; the fields are key, value and ttl`);
+  return record;
+}
+
+/** @param key the name under which the key will be written. */
+function leaseIn(record: Fields, key: Uint8Array): SavedLease | undefined {
+  const [id, ttl] = [leaseIdIn(record), ttlIn(record)];
+  if (id === undefined) return ttl === undefined ? undefined : { id, ttl };
+  const { origin, modRevision } = record;
+  if (origin !== undefined) return { id, ttl, history: historyIn(origin, key) };
+  const isRevision = typeof modRevision === "number" && Number.isSafeInteger(modRevision) && modRevision > 0;
+  return { id, ttl, revision: isRevision ? modRevision : undefined };
+}
+
+function ttlIn(record: Fields): number | undefined {
   const ttl = record["ttl"] ?? undefined;
-  if (ttl !== undefined && (typeof ttl !== "number" || !Number.isInteger(ttl) || ttl < 1 || ttl > MAX_TTL))
-    throw invalidArgument(`"ttl" must be a whole number of seconds, from 1 to ${MAX_TTL}`);
-  return { key: bytesIn(record, "key"), value: bytesIn(record, "value"), ttl };
+  if (ttl === undefined || (typeof ttl === "number" && Number.isInteger(ttl) && ttl >= 1 && ttl <= MAX_TTL)) return ttl;
+  throw invalidArgument(`"ttl" must be a whole number of seconds, from 1 to ${MAX_TTL}`);
+}
+
+/** etcdctl prints a lease ID as a number, and 0 for a key without a lease. */
+function leaseIdIn(record: Fields): bigint | undefined {
+  const field = record["lease"] || 0;
+  const id = typeof field === "string" ? idFromHex(field) : Number.isInteger(field) ? BigInt(Number(field)) : undefined;
+  if (id === undefined) throw invalidArgument('"lease" must be the ID of a lease, in hexadecimal');
+  return BigInt.asIntN(64, id) || undefined;
+}
+
+/** Returns the history of an origin, or undefined if the key has another name now. */
+function historyIn(origin: unknown, key: Uint8Array): Identity | undefined {
+  const parts = typeof origin === "string" ? ORIGIN.exec(origin) : null;
+  if (parts === null) throw invalidArgument('"origin" is not as a dump writes it');
+  const [clusterId = 0n, historyId = 0n, checksum] = parts.slice(1).map(idFromHex);
+  return checksum === BigInt(crc32c(key)) ? { clusterId, historyId } : undefined;
 }
 
 function parseJson(line: string): unknown {
@@ -82,7 +133,7 @@ function parseJson(line: string): unknown {
   }
 }
 
-function bytesIn(record: Readonly<Record<string, unknown>>, name: string): Uint8Array {
+function bytesIn(record: Fields, name: string): Uint8Array {
   const field = record[name];
   if (field === undefined) throw invalidArgument(`"${name}" is missing`);
   if (typeof field === "string") {
@@ -98,6 +149,6 @@ function bytesIn(record: Readonly<Record<string, unknown>>, name: string): Uint8
   return bytes;
 }
 
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+function isObject(value: unknown): value is Fields {
   return typeof value === "object" && value !== null;
 }

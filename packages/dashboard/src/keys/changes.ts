@@ -14,15 +14,21 @@ export type Outcome = {
   readonly state: KeyState;
 };
 
-/** Puts `value` if the key is still at the version `seen`. An existing key keeps its lease. */
-export async function saveKey(db: Keyspace, key: Key, seen: Entry | undefined, value: Uint8Array): Promise<Outcome> {
-  const outcome = await swap(db, key, seen, (bytes) => op.put(bytes, value, { keepLease: seen !== undefined }));
+/** Puts `value` if the key is still at the version `seen`. An existing key keeps its lease. A new key gets `lease`. */
+export async function saveKey(
+  db: Keyspace,
+  key: Key,
+  seen: Entry | undefined,
+  value: Uint8Array,
+  lease?: bigint,
+): Promise<Outcome> {
+  const outcome = await swap(db, key, seen, (bytes) => op.put(bytes, value, { keepLease: seen !== undefined, lease }));
   // The save is done if the key has the value, even if the comparison failed. An earlier attempt with an unknown
   // outcome may have been applied, or the browser may have sent the request twice.
   const { entry } = outcome.state;
   const isSame = entry !== undefined && equalBytes(entry.value, value);
   // If the user is creating a permanent key, an equal key with a lease does not count, because it will expire.
-  return { ...outcome, isDone: isSame && (seen !== undefined || entry.lease === undefined) };
+  return { ...outcome, isDone: isSame && (seen !== undefined || entry.lease === lease) };
 }
 
 /** Returns the confirmation message for a successful save. */

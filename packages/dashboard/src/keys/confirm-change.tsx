@@ -2,13 +2,15 @@
 import { EMPTY_BYTES, formatBytes } from "@quorate/base";
 import type { Entry } from "@quorate/client";
 import { useState } from "preact/hooks";
+import { useLoad } from "../frame/hooks.ts";
 import { useSession } from "../frame/session.ts";
 import { Confirm } from "../ui/dialog.tsx";
 import { toast } from "../ui/toast.tsx";
-import { deleteKey, describeSave, type KeyState, saveKey } from "./changes.ts";
+import { deleteKey, describeSave, type KeyState } from "./changes.ts";
 import { DiffView } from "./diff-view.tsx";
 import type { Key } from "./intervals.ts";
 import { KeyText } from "./key-text.tsx";
+import { NEW_LEASE, restoreKey } from "./restore.ts";
 
 /** The props of the components in a key's panel. `onState` receives the key's state after an attempted write. */
 export type KeyProps = { readonly path: Key; readonly state: KeyState; readonly onState: (state: KeyState) => void };
@@ -18,15 +20,20 @@ type ChangeProps = KeyProps & {
   readonly action: string;
   /** Without a value, the key is deleted. */
   readonly value?: Uint8Array;
+  /** The lease that the key had with this value. It matters only if the key is created again. */
+  readonly oldLease?: bigint | undefined;
   readonly onDone?: (entry: Entry | undefined) => void;
   readonly onClose: () => void;
 };
 
-export function ConfirmChange({ path, state, onState, title, action, value, onDone, onClose }: ChangeProps) {
+export function ConfirmChange(props: ChangeProps) {
+  const { path, state, onState, title, action, value, oldLease, onDone, onClose } = props;
   const { client } = useSession();
   const [seen, setSeen] = useState(state.entry);
   const run = async (): Promise<void> => {
-    const outcome = await (value === undefined ? deleteKey(client, path, seen) : saveKey(client, path, seen, value));
+    const outcome = await (value === undefined
+      ? deleteKey(client, path, seen)
+      : restoreKey(client, path, seen, { value, oldLease }));
     onState(outcome.state);
     if (!outcome.isDone) {
       setSeen(outcome.state.entry);
@@ -40,7 +47,8 @@ export function ConfirmChange({ path, state, onState, title, action, value, onDo
     <Confirm title={title} action={action} danger={seen !== undefined} run={run} onClose={onClose}>
       {seen === undefined ? (
         <p>
-          This creates <KeyText path={path} /> again, without a lease.
+          This creates <KeyText path={path} /> again
+          {oldLease === undefined ? ", without a lease." : <LeaseNote lease={oldLease} />}
         </p>
       ) : (
         <p>
@@ -52,4 +60,12 @@ export function ConfirmChange({ path, state, onState, title, action, value, onDo
       <DiffView path={path} label="The change" before={seen?.value ?? EMPTY_BYTES} after={value ?? EMPTY_BYTES} />
     </Confirm>
   );
+}
+
+/** Ends the sentence about a restored key by saying which lease it gets. */
+function LeaseNote({ lease }: { readonly lease: bigint }) {
+  const { client } = useSession();
+  const { value: exists } = useLoad(async (signal) => (await client.leases.get(lease, { signal })) !== undefined, []);
+  if (exists === undefined) return <>, with a lease.</>;
+  return exists ? <>, with its old lease.</> : <>. Its lease has ended, so it gets {NEW_LEASE}.</>;
 }

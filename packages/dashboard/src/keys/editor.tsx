@@ -52,6 +52,7 @@ export function Editor({ draft, onDraft, ...props }: KeyProps & DraftProps) {
           title={`${replace}?`}
           action="Save my version"
           value={value!}
+          oldLease={draft.seen!.lease}
           onDone={(saved) => onDraft((now) => afterSave(now, saved!))}
           onClose={() => ask(undefined)}
         />

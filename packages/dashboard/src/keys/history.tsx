@@ -13,7 +13,15 @@ import { DiffView } from "./diff-view.tsx";
 import { covers, type Key, only } from "./intervals.ts";
 import { useRights } from "./live.ts";
 import { ValueView } from "./value-view.tsx";
-import { type Before, searchVersions, type Version, type Versions, versionOf, versionsBefore } from "./versions.ts";
+import {
+  type Before,
+  searchVersions,
+  UNCONFIRMED,
+  type Version,
+  type Versions,
+  versionOf,
+  versionsBefore,
+} from "./versions.ts";
 
 /** The limit on new versions that are added while the list is open, so that a busy key cannot grow it forever. */
 const MAX_NEWER = 20;
@@ -22,7 +30,7 @@ const ENDS: Readonly<Record<Before, string>> = {
   created: "Search before its creation",
   compacted: "Anything older has been compacted.",
   nothing: "There is nothing older.",
-  unknown: "The search has found nothing older.",
+  unknown: "Older versions may exist.",
 };
 
 export function History(props: KeyProps) {
@@ -41,6 +49,7 @@ function VersionsFrom({ start, onRestart, ...props }: VersionsProps) {
   if (pages === undefined) return <Loading label={start.entry ? "Loading" : "Searching old revisions"} />;
   const versions = [...newer, ...pages.flatMap((page) => page.versions)];
   const { before } = pages.at(-1)!;
+  const isUnconfirmed = pages.some((page) => page.isUnconfirmed);
   const isBehind = state.entry?.modRevision !== versions[0]?.entry?.modRevision;
   const index = Math.max(
     0,
@@ -65,10 +74,15 @@ function VersionsFrom({ start, onRestart, ...props }: VersionsProps) {
         </Notice>
       )}
       {error !== undefined && <Notice tone="danger">{explain(error)}</Notice>}
+      {isUnconfirmed && <Notice tone="warn">{UNCONFIRMED} The command quorate history lists all versions.</Notice>}
       {versions.length === 0 ? (
-        <Empty icon="history" title="No versions found">
-          {before === "compacted" ? "The key was not written after the last compaction." : "The search found no write."}
-        </Empty>
+        !isUnconfirmed && (
+          <Empty icon="history" title="No versions found">
+            {before === "compacted"
+              ? "The key was not written after the last compaction."
+              : "The search found no write."}
+          </Empty>
+        )
       ) : (
         <div class="keys-history">
           <div class="stack keys-tight">
@@ -193,6 +207,7 @@ function VersionView({
           title={`Restore revision ${restored.revision}?`}
           action="Restore"
           value={restored.entry.value}
+          oldLease={restored.entry.lease}
           onClose={() => restore(undefined)}
         />
       )}

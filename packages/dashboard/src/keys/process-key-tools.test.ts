@@ -4,7 +4,7 @@ import { it } from "node:test";
 import { op } from "@quorate/client";
 import type { Page, Route } from "playwright-core";
 import { button, field, go, link, shows } from "../testing/locators.ts";
-import { describeInBrowser, intercept } from "../testing/node-browser-lab.ts";
+import { describeInBrowser, intercept, typeValue } from "../testing/node-browser-lab.ts";
 
 const POD = "/registry/pods/kube-system/coredns-5d78c9869d-x7k2p";
 const MARKUP = "/registry/<img src=x>/CoreDNS";
@@ -147,6 +147,48 @@ describeInBrowser("dashboard/keys, its tools", { size: 1 }, (lab) => {
       (await lab.db.range({ prefix: "gone/" })).entries.map((entry) => entry.text()),
       ["of gone/1", "theirs", "of gone/3"],
     );
+  });
+
+  it("restores a key whose lease has ended only on request, and never without a lease", async (t) => {
+    const { lease } = await lab.db.leases.grant(600);
+    for (const key of ["held/1", "held/2", "held/3"]) await lab.db.put(key, "", { lease });
+    await lab.db.leases.revoke(lease);
+    await putAll(["held/plain"]);
+    await lab.db.delete("held/plain");
+    const page = await lab.open(t, "#/keys/deleted?part=held/");
+    const dialog = page.getByRole("dialog");
+    await shows(page.getByRole("row").filter({ hasText: "held/1" }), "Lease ended");
+    await button(page, "Restore 1 key").click();
+    await button(dialog, "Restore 1 key").click();
+    await button(dialog, "Done").click();
+    assert.deepEqual(await keysOf("held/"), ["held/plain"]);
+
+    await button(page, "Restore marked keys").click();
+    await page.getByLabel("Also restore 3 marked keys").check();
+    await lab.check(page, "keys-deleted-leases");
+    await button(dialog, "Restore 3 keys").click();
+    await button(dialog, "Done").click();
+    await lab.db.leases.revoke((await lab.db.get("held/1"))!.lease!);
+    assert.deepEqual(await keysOf("held/"), ["held/plain"]);
+
+    await page.getByRole("link").filter({ hasText: "held/1" }).click();
+    await button(page, /Version 1/).click();
+    await button(page, "Restore").click();
+    await shows(dialog, "Its lease has ended");
+    await button(dialog, "Restore").click();
+    await page.getByText(/Saved at revision/).waitFor();
+    assert.equal((await lab.db.leases.get((await lab.db.get("held/1"))!.lease!))?.grantedTtl, 60);
+
+    await go(page, "#/keys?key=held/1");
+    await button(page, "Edit").click();
+    await typeValue(page, "edited");
+    await lab.db.leases.revoke((await lab.db.get("held/1"))!.lease!);
+    await button(page, /^Create it again/).click();
+    await button(dialog, "Save my version").click();
+    await dialog.waitFor({ state: "detached" });
+    assert.notEqual((await lab.db.get("held/1"))!.lease, undefined);
+    // The next test counts the deleted keys.
+    await putAll(["held/1", "held/2", "held/3"]);
   });
 
   it("stays within a user's permissions, and has no control that writes when it is read-only", async (t) => {

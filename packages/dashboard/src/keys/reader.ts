@@ -2,8 +2,8 @@
  * Reads keys for one task of the Keys view, within the user's permissions. It also estimates how much work the reads
  * cause on the member.
  *
- * The reads are serializable, so they work without a leader. They always use the current revision, because a member can
- * count the current keys in logarithmic time. At an older revision, the member would have to visit every key.
+ * The reads are serializable, so they work without a leader. Counts always use the current revision, because a member
+ * can count the current keys in logarithmic time. At an older revision, the member would have to visit every key.
  */
 import { hasCode } from "@quorate/base";
 import { type Client, type Op, op, type RangeOptions, type RangeResult } from "@quorate/client";
@@ -50,6 +50,16 @@ export class Reader {
     );
     for (const { entries } of results) this.cost += entries.length;
     return results;
+  }
+
+  /** The lease that each key had at an old revision. */
+  async pastLeases(probes: readonly (Interval & { readonly revision: number })[]): Promise<(bigint | undefined)[]> {
+    // etcd 3.7 omits the lease from a read without values, unless that read is sorted by value.
+    const options = { keysOnly: true, sortBy: "value", serializable: true } as const;
+    const results = await this.#batch(
+      probes.map((one) => op.range({ ...rangeOf(one), revision: one.revision, ...options })),
+    );
+    return results.map(({ entries }) => entries[0]?.lease);
   }
 
   /** The number of readable keys in each interval. */

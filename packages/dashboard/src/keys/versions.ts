@@ -16,25 +16,35 @@ export type Version = { readonly revision: number; readonly entry: Entry | undef
  * - "created": the key's creation. A search may find versions from before an earlier deletion.
  * - "compacted": only compacted revisions.
  * - "nothing": the key was never written before.
- * - "unknown": the search has timed out.
+ * - "unknown": the search has found nothing older, but is unconfirmed.
  */
 export type Before = "more" | "created" | "compacted" | "nothing" | "unknown";
 
-export type Versions = { readonly versions: readonly Version[]; readonly before: Before };
+export type Versions = {
+  readonly versions: readonly Version[];
+  readonly before: Before;
+  /** The search is not known to have reached its last revision, so versions may be missing. */
+  readonly isUnconfirmed?: boolean;
+};
+
+export const UNCONFIRMED =
+  "The search may be incomplete, because the member does not report when it has sent everything.";
 
 const PAGE_VERSIONS = 20;
 const PAGE_BYTES = 4 * 1024 * 1024;
 /**
- * Old versions are found with a watch, which has no end marker. So the search ends when the watch has been silent for
- * this long, plus extra time if there are many revisions.
+ * Old versions are found with a watch, which has no end marker at etcd's JSON gateway. There, the search ends
+ * unconfirmed when the watch has been silent for this long, plus extra time if there are many revisions.
  */
 const SEARCH_MS = 2_000;
 const REVISIONS_PER_MS = 50;
 const MAX_SEARCH_MS = 30_000;
+/** A search fails if its watch cannot be started or resumed within this time. */
+const OUTAGE_MS = 10_000;
 
-/** Returns how long a watch over `revisions` revisions must be silent before it is considered finished. */
-export function silenceMs(revisions: number): number {
-  return Math.min(SEARCH_MS + revisions / REVISIONS_PER_MS, MAX_SEARCH_MS);
+/** Returns the time limits of a watch over `revisions` revisions. */
+export function searchLimits(revisions: number): { readonly timeoutMs: number; readonly silenceMs: number } {
+  return { timeoutMs: OUTAGE_MS, silenceMs: Math.min(SEARCH_MS + revisions / REVISIONS_PER_MS, MAX_SEARCH_MS) };
 }
 
 export function versionOf(entry: Entry): Version {
@@ -72,7 +82,7 @@ export async function searchVersions(db: Keyspace, key: Key, to: number, signal:
     range: { key: bytesFromLatin1(key) },
     from: 1,
     to,
-    timeoutMs: silenceMs(to),
+    ...searchLimits(to),
     signal,
     async onCompacted(_, kept) {
       isCompacted = true;
@@ -84,8 +94,9 @@ export async function searchVersions(db: Keyspace, key: Key, to: number, signal:
   });
   signal.throwIfAborted();
   const oldest = last.at(-1)?.entry;
+  const isUnconfirmed = !isComplete;
   if (oldest === undefined)
-    return { versions: last, before: isCompacted ? "compacted" : isComplete ? "nothing" : "unknown" };
+    return { versions: last, before: isUnconfirmed ? "unknown" : isCompacted ? "compacted" : "nothing", isUnconfirmed };
   const { versions, before } = await versionsBefore(db, oldest, signal);
-  return { versions: [...last, ...versions], before };
+  return { versions: [...last, ...versions], before, isUnconfirmed };
 }

@@ -3,6 +3,7 @@
  * a running cluster instead.
  */
 import { formatTime } from "@quorate/backup";
+import { UNKNOWN_TTL_SECONDS } from "@quorate/client";
 import { type Command, type Context, command } from "../../ctl/command.ts";
 import { usageError } from "../../ctl/failure.ts";
 import { type Flag, flagName, option, seconds, text, toggle, whole } from "../../ctl/values.ts";
@@ -10,7 +11,6 @@ import { checkBump } from "../../snapshot/bump.ts";
 import { RESTORE_FLAGS, type RestoreRequest, readSnapshotCommand } from "../../snapshot/command.ts";
 import { highestRevisionIn } from "../../snapshot/node-highest-revision.ts";
 import { READ_FLAGS, type ReadFlags } from "../flags.ts";
-import { UNKNOWN_TTL_SECONDS } from "./node-lease-ttls.ts";
 import { restoreMember } from "./node-member.ts";
 import { restorePrefix } from "./node-prefix.ts";
 import { Source, type Target } from "./node-source.ts";
@@ -29,6 +29,7 @@ const MEMBER_FLAGS: Readonly<Record<string, Flag>> = Object.fromEntries(
 const PREFIX_FLAGS = {
   deleteNew: toggle("with --prefix: delete the keys that the backup does not have"),
   onlyMissing: toggle("with --prefix: only create keys, and change none"),
+  skipChanged: toggle("with --prefix: continue beside writers, and skip the keys that they change"),
   dryRun: toggle("with --prefix: only list the differences"),
   yes: toggle("with --prefix: do not ask", { short: "y" }),
 };
@@ -46,8 +47,8 @@ export const restore: Command = command({
   about:
     "Creates the data directory of a new cluster's member, with the keys and revisions as they were at --revision or " +
     "--time; by default the newest. Run it for every member with the same revision and --initial-cluster.\n\n" +
-    "With --prefix, puts only those keys back into the running cluster at --endpoints, after a preview. A key that " +
-    "changes after the preview is skipped.",
+    "With --prefix, puts only those keys back into the running cluster at --endpoints, after a preview. It stops if " +
+    "one of its keys changes after the preview, so first stop the programs that write them.",
   args: "<location>",
   flags: {
     revision: option("N", "the revision to restore", whole),

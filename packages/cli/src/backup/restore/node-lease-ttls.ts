@@ -1,21 +1,9 @@
-/**
- * A backup may have saved a put without the TTL of its lease. This file searches the rest of the backup for such TTLs,
- * and reports the leases whose TTL remains unknown.
- */
+/** A backup may have saved a put without the TTL of its lease. This file searches the rest of the backup for it. */
 import { BackupError } from "@quorate/backup";
-import { idToHex } from "@quorate/base";
 import { decodeLease } from "@quorate/proto";
 import { Failure } from "../../ctl/failure.ts";
-import { counted } from "../../ctl/text.ts";
 import { bucketRows } from "./node-rows.ts";
 import type { Source } from "./node-source.ts";
-
-/**
- * The default of --unknown-ttl. It is short because a missing TTL usually means that the lease was short-lived: the
- * lease ended before the backup could look it up.
- */
-export const UNKNOWN_TTL_SECONDS = 60;
-const LISTED_LEASES = 10;
 
 /**
  * Looks for the granted TTLs of `leases`, first in the puts up to the backup's next snapshot, and then in that
@@ -54,13 +42,4 @@ export async function findTtls(source: Source, leases: ReadonlySet<bigint>): Pro
 /** The search reads files that the restore itself does not need, so damage in them must not fail the restore. */
 function ignoreDamage(error: unknown): void {
   if (!(error instanceof BackupError || error instanceof Failure)) throw error;
-}
-
-export function describeUnknownTtls(leases: readonly bigint[], ttl: number): string {
-  const ids = leases.slice(0, LISTED_LEASES).map((id) => idToHex(BigInt.asUintN(64, id)).padStart(16, "0"));
-  return (
-    `Warning: the backup lacks the TTL of ${counted(leases.length, "lease")} with keys: ` +
-    `${ids.join(", ")}${leases.length > ids.length ? ", ..." : ""}. ` +
-    `Unless renewed, their keys expire after ${ttl} s; --unknown-ttl sets that time.`
-  );
 }

@@ -7,6 +7,7 @@ import { formatTime, readSnapshotAuth } from "@quorate/backup";
 import { platformOf } from "@quorate/base";
 import { nearestExisting } from "@quorate/files";
 import { AlarmType } from "@quorate/proto";
+import { describeUnknownTtls } from "../../ctl/data/lease-notes.ts";
 import type { Output } from "../../ctl/output.ts";
 import { tempDirs } from "../../node-temp-file.ts";
 import type { RestoreRequest } from "../../snapshot/command.ts";
@@ -15,7 +16,6 @@ import { checkDirs, describeMember, type Restored, restoreSnapshot } from "../..
 import { shouldCompact } from "./history.ts";
 import { type MemberOptions, type MemberReport, notesOf } from "./member-report.ts";
 import { CurrentRows } from "./node-current-rows.ts";
-import { describeUnknownTtls } from "./node-lease-ttls.ts";
 import { MemberRows } from "./node-member-rows.ts";
 import { bucketRows } from "./node-rows.ts";
 import type { Source } from "./node-source.ts";

@@ -1,6 +1,6 @@
 /** Compares the keys of a backup with those of a cluster. Reads both in key order, and writes to neither. */
-import { concatBytes, equalBytes, latin1FromBytes, prefixEnd } from "@quorate/base";
-import type { Client, Entry, KeyRange } from "@quorate/client";
+import { concatBytes, latin1FromBytes, prefixEnd } from "@quorate/base";
+import { type Client, type Entry, isUnchanged, type KeyRange } from "@quorate/client";
 import { hasCode } from "../../ctl/failure.ts";
 import type { KeyRecord, Spool } from "./node-spool.ts";
 
@@ -50,28 +50,47 @@ function creation(saved: KeyRecord): Step {
   return { ...saved, modRevision: 0, action: "create" };
 }
 
-/**
- * Returns true if a key in the cluster matches the backup. Both sides must agree on whether the key has a lease. The
- * lease IDs may differ, because a restore may have replaced the lease.
- */
+/** Returns true if a key in the cluster matches the backup. */
 export function isRestored(entry: Entry | undefined, { value, lease }: KeyRecord, values: Spool): boolean {
   if (entry === undefined || value === undefined) return entry === undefined && value === undefined;
-  if ((entry.lease === undefined) !== (lease === 0n) || entry.value.length !== value.length) return false;
-  return equalBytes(entry.value, values.read(value));
+  return entry.value.length === value.length && isUnchanged(entry, values.read(value), lease !== 0n);
+}
+
+export function isWrite({ action }: Step): boolean {
+  return action !== "keep" && action !== "unchanged";
 }
 
 /**
- * Lists the cluster's keys with the prefix. After a compaction the listing continues at a newer revision. That is safe,
- * because each later write compares the mod revision of its own key.
+ * Compares the steps of a new comparison with the writes that are `expected`, and returns the first key for which they
+ * differ. Somebody has changed that key. A key with a lease may disappear, because it can expire without any writer.
  */
-export async function* currentKeys(db: Client, prefix: Uint8Array): AsyncGenerator<Entry, void> {
+export async function firstChangedKey(
+  steps: AsyncIterable<Step>,
+  expected: Iterator<KeyRecord, void>,
+): Promise<string | undefined> {
+  let next = expected.next().value;
+  for await (const step of steps) {
+    if (!isWrite(step)) continue;
+    if (next && next.key <= step.key) {
+      if (next.key < step.key || next.modRevision !== step.modRevision) return next.key;
+      next = expected.next().value;
+    } else if (step.action !== "create" || step.lease === 0n) return step.key;
+  }
+  return next?.key;
+}
+
+/**
+ * Lists the cluster's keys with the prefix, by default at the current revision. After a compaction the listing
+ * continues at a newer revision. That is safe, because each later write compares the mod revision of its own key.
+ */
+export async function* currentKeys(db: Client, prefix: Uint8Array, at?: number): AsyncGenerator<Entry, void> {
   const end = prefixEnd(prefix);
   const to = end.length === 1 && end[0] === 0 ? undefined : end;
   let last: Uint8Array | undefined;
-  for (;;) {
+  for (let revision = at; ; revision = undefined) {
     const range: KeyRange = last === undefined ? { prefix } : { from: concatBytes([last, new Uint8Array(1)]), to };
     try {
-      for await (const entry of db.list(range)) {
+      for await (const entry of db.list({ ...range, revision })) {
         last = entry.keyBytes;
         yield entry;
       }

@@ -17,6 +17,7 @@ import {
   withoutFiles,
 } from "@quorate/backup";
 import { assert, formatBytes, hasCode } from "@quorate/base";
+import type { Identity } from "@quorate/client";
 import { type LogObservation, sourceOf } from "@quorate/control";
 import { Failure, usageError } from "../../ctl/failure.ts";
 import type { Output } from "../../ctl/output.ts";
@@ -104,6 +105,11 @@ export class Source {
   static pinned(catalog: Catalog, snapshot: Snapshot, { revision, observation }: Pin, out: Notes): Source {
     const earlier = withoutSnapshots(catalog, catalog.snapshots.slice(catalog.snapshots.indexOf(snapshot) + 1));
     return new Source(earlier, planRestore(earlier, revision), out, { observation, endsAtRevision: true });
+  }
+
+  /** The cluster ID and history ID of the saved keys. The history ID is 0n if the backup does not have it. */
+  get history(): Identity {
+    return { clusterId: this.#catalog.clusterId, historyId: this.#catalog.historyId ?? 0n };
   }
 
   canRestore(revision: number): boolean {

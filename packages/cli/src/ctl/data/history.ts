@@ -35,6 +35,7 @@ export const history: Command = command({
       from,
       to,
       timeoutMs,
+      silenceMs: timeoutMs,
       onEvents: (events) => print(events.map(changeOf)),
       async onCompacted(oldest, kept) {
         out.note(`The versions before revision ${oldest} have been compacted.`);

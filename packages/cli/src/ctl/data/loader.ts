@@ -1,6 +1,6 @@
 /** Checks the lines of a dump, and writes them in transactions that fit the cluster's limits. */
 import { compareBytes, latin1FromBytes } from "@quorate/base";
-import { type Client, op, type DumpRow as Row } from "@quorate/client";
+import { type Client, op, type RestoredLeases, type DumpRow as Row } from "@quorate/client";
 import { Failure, failureOf, hasCode } from "../failure.ts";
 
 export type Survey = {
@@ -16,10 +16,16 @@ export type Survey = {
 const BATCH_ROWS = 128;
 export const BATCH_BYTES: number = 512 * 1024;
 
-export async function survey(rows: AsyncIterable<Row>, onProgress: (count: number) => void): Promise<Survey> {
+/** Checks all rows, and announces their leases. */
+export async function survey(
+  rows: AsyncIterable<Row>,
+  leases: RestoredLeases | undefined,
+  onProgress: (count: number) => void,
+): Promise<Survey> {
   let count = 0;
   let [largest, first, last]: (Row | undefined)[] = [];
   for await (const row of rows) {
+    leases?.expect(row.lease);
     if (largest === undefined || sizeOf(row) > sizeOf(largest)) largest = row;
     if (first === undefined || compareBytes(row.key, first.key) < 0) first = row;
     if (last === undefined || compareBytes(row.key, last.key) > 0) last = row;
@@ -44,12 +50,16 @@ export async function probe(db: Client, { key, value, line }: Row): Promise<void
 /** Writes rows in order, so if a key occurs on several lines, the last line wins. */
 export class Loader {
   readonly #db: Client;
+  readonly #leases: RestoredLeases;
   #maxRows = BATCH_ROWS;
   /** The number of rows written so far, and the line number of the last one. */
   count = 0;
   line = 0;
+  /** The number of rows in `count` that needed no write, because their key has the value and a lease. */
+  unchanged = 0;
 
-  constructor(db: Client) {
+  constructor(db: Client, leases: RestoredLeases) {
+    this.#leases = leases;
     this.#db = db;
   }
 
@@ -75,9 +85,13 @@ export class Loader {
   async #write(rows: readonly Row[]): Promise<void> {
     if (rows.length === 0) return;
     try {
-      const leases = await this.#grantLeases(rows);
-      await this.#db.txn({
-        success: rows.map(({ key, value, ttl }) => op.put(key, value, { lease: leases.get(ttl) })),
+      await this.#leases.attach(rows, async (choices) => {
+        const success = rows.flatMap(({ key, value }, i) => {
+          const { lease, isUnchanged } = choices[i]!;
+          return isUnchanged ? [] : [op.put(key, value, { lease })];
+        });
+        await this.#db.txn({ success });
+        this.unchanged += rows.length - success.length;
       });
       this.count += rows.length;
       this.line = rows.at(-1)!.line;
@@ -89,13 +103,6 @@ export class Loader {
       await this.#write(rows.slice(0, half));
       await this.#write(rows.slice(half));
     }
-  }
-
-  /** Each batch gets new leases, so that none expires during a long load. */
-  async #grantLeases(rows: readonly Row[]): Promise<Map<number | undefined, bigint>> {
-    const ttls = [...new Set(rows.flatMap(({ ttl }) => ttl ?? []))];
-    const granted = await Promise.all(ttls.map((ttl) => this.#db.leases.grant(ttl)));
-    return new Map(granted.map(({ lease }, i) => [ttls[i], lease]));
   }
 }
 

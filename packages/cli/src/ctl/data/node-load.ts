@@ -4,13 +4,14 @@
  */
 import { closeSync, fstatSync, openSync, readSync, writeFileSync } from "node:fs";
 import { messageOf } from "@quorate/base";
-import { dumpRowsOf } from "@quorate/client";
+import { dumpRowsOf, RestoredLeases, UNKNOWN_TTL_SECONDS } from "@quorate/client";
 import { encodeUtf8 } from "@quorate/proto";
 import { openTempFile } from "../../node-temp-file.ts";
 import { type Command, type Context, command } from "../command.ts";
 import { EXIT, Failure, failureOf, usageError } from "../failure.ts";
 import { counted } from "../text.ts";
-import { option, text, toggle } from "../values.ts";
+import { option, seconds, text, toggle } from "../values.ts";
+import { describeLostLeases, describeUnknownTtls } from "./lease-notes.ts";
 import { Loader, probe, survey } from "./loader.ts";
 
 const CHUNK_BYTES = 256 * 1024;
@@ -23,30 +24,34 @@ export const load: Command = command({
   summary: "put keys from JSON Lines",
   about:
     "Puts the keys of a file that `dump` wrote, or of standard input. Every line is checked before anything " +
-    "changes. Existing keys are overwritten, and others are kept. A long file takes several transactions.",
+    "changes. Existing keys are overwritten, and others are kept. A long file takes several transactions. " +
+    "A key returns to its old lease if that still exists, and otherwise gets a new lease with the same TTL.",
   args: "[file]",
   flags: {
     addPrefix: option("PREFIX", "put this in front of every key", text),
+    unknownTtl: option("TTL", `for a lease whose TTL the input lacks; default ${UNKNOWN_TTL_SECONDS}`, seconds),
     dryRun: toggle("only check the file"),
   },
   examples: ["quorate load config.jsonl", "quorate dump old/ --strip-prefix | quorate load --add-prefix new/"],
-  async run(context, [file = "-"], { addPrefix = "", dryRun }) {
+  async run(context, [file = "-"], { addPrefix = "", unknownTtl = UNKNOWN_TTL_SECONDS, dryRun }) {
     const { out } = context;
     const prefix = encodeUtf8(addPrefix);
     const db = dryRun ? undefined : await context.connect({ follow: true });
+    const leases = db && new RestoredLeases(db, { unknownTtl });
     const input = openInput(context, file);
     const onChecked = (done: number): void => out.progress(`checked ${counted(done, "key")}`);
     let total = 0;
     try {
-      const { count, extremes } = await survey(dumpRowsOf(input.first, prefix), onChecked);
-      if (db === undefined) return out.result({ checked: count }, `Would load ${counted(count, "key")}.`);
-      for (const row of extremes) await probe(db, row);
+      const { count, extremes } = await survey(dumpRowsOf(input.first, prefix), leases, onChecked);
+      if (db !== undefined) for (const row of extremes) await probe(db, row);
       total = count;
     } catch (error) {
       const { message, exitCode } = failureOf(error);
       throw new Failure(`${message}\nNothing was changed.`, exitCode);
     }
-    const loader = new Loader(db);
+    if (db === undefined || leases === undefined)
+      return out.result({ checked: total }, `Would load ${counted(total, "key")}.`);
+    const loader = new Loader(db, leases);
     const signal = context.interruption();
     try {
       await loader.load(dumpRowsOf(input.again(), prefix), () => {
@@ -59,7 +64,11 @@ export const load: Command = command({
       const advice = `${state}. Loading the file again completes it.`;
       throw new Failure(`${message || "interrupted"}\n${advice}`, exitCode === EXIT.usage ? EXIT.failed : exitCode);
     }
+    if (loader.unchanged > 0) out.hint(`Keeping the lease of ${counted(loader.unchanged, "unchanged key")}.`);
+    const { unknownTtls } = leases.replacements;
+    if (unknownTtls.length > 0) out.note(describeUnknownTtls(unknownTtls, unknownTtl, "input"));
     out.result({ loaded: loader.count }, `Loaded ${counted(loader.count, "key")}.`);
+    if (leases.lost > 0) throw new Failure(`${describeLostLeases(leases.lost)} Load the file again.`, EXIT.no);
   },
 });
 

@@ -6,6 +6,7 @@ import { EXIT, usageError } from "../failure.ts";
 import type { Output } from "../output.ts";
 import { choice, type Flag, option, toggle, type ValuesOf, whole } from "../values.ts";
 import { printDecoded } from "./decoded.ts";
+import { printRecords } from "./dump-output.ts";
 import { entryJson, inPages, printKeys, printPair } from "./entries.ts";
 import { ALWAYS_PREFIX, RANGE_FLAGS, rangeOf } from "./range.ts";
 
@@ -66,6 +67,8 @@ export const get: Command = command({
     const decode = decodingPrinter(out, flags, range.key === undefined);
     const db = await connect();
     if (flags.countOnly) await printCount(out, db, range, options);
+    else if (range.key === undefined && out.isJson && decode === undefined)
+      await printRecords(out, jsonPages(db.list(options), !flags.keysOnly), { marksEmpty: false });
     else if (range.key === undefined) {
       const print = entryPrinter(out, flags);
       for await (const page of inPages(db.list(options))) {
@@ -129,6 +132,10 @@ export function entryPrinter(out: Output, flags: ValuesOf<GetFlags>): (entries: 
     else if (out.isTable) addRows(entries.map(({ keyBytes, value }) => [keyBytes, value]));
     else for (const entry of entries) printPair(out, entry);
   };
+}
+
+async function* jsonPages(entries: AsyncIterable<Entry>, hasValues: boolean): AsyncGenerator<object[], void> {
+  for await (const page of inPages(entries)) yield page.map((entry) => entryJson(entry, hasValues));
 }
 
 /** Returns a function that decodes and prints entries, or undefined if --decode was not given. */

@@ -26,12 +26,12 @@ const WORDS = {
   copy: {
     action: "Copy",
     verb: "Copied",
-    effect: "are copied to a new prefix. A copy shares the lease of its original, and expires with it.",
+    effect: "are copied to a new prefix.",
   },
   rename: {
     action: "Rename",
     verb: "Renamed",
-    effect: "move to a new prefix, each in one step and with its lease. Their earlier versions stay at the old names.",
+    effect: "move to a new prefix, each in one step. Their earlier versions stay at the old names.",
   },
 } as const;
 
@@ -69,7 +69,7 @@ export function CopyDialog({ kind, from, onClose }: Omit<Copy, "to"> & { readonl
             The keys that start with <KeyText path={from} />
           </>
         )}{" "}
-        {effect}
+        {effect} A key with a lease gets a new lease with the same TTL, which nobody renews.
       </p>
       <KeyField
         label="New prefix"

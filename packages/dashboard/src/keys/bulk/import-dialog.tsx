@@ -1,4 +1,5 @@
 /** Imports a file of an export or of `quorate dump`. It checks every line before it writes anything. */
+import { RestoredLeases, UNKNOWN_TTL_SECONDS } from "@quorate/client";
 import { useState } from "preact/hooks";
 import { plural } from "../../ui/format.ts";
 import { Field } from "../../ui/layout.tsx";
@@ -12,8 +13,15 @@ import type { Reader } from "../reader.ts";
 import { ExistingField, JobDialog, useLoadOnce, useWriteJob } from "./job-dialog.tsx";
 import { importedRows } from "./sources.ts";
 
-/** A summary of the file. `expiring` counts the rows with a TTL, and `denied` those that the user may not write. */
-type Survey = { revision: number; count: number; expiring: number; denied: number; first: Key[] };
+/** A summary of the file. `expiring` counts the rows with a lease, and `denied` those that the user may not write. */
+type Survey = {
+  revision: number;
+  count: number;
+  expiring: number;
+  denied: number;
+  first: Key[];
+  leases: RestoredLeases;
+};
 
 const NAMED_KEYS = 3;
 
@@ -29,8 +37,12 @@ export function ImportDialog({ onClose }: { readonly onClose: () => void }) {
     async (signal) => file && surveyOf(newReader(signal), writable, file, prefix),
     [file, prefix],
   );
-  const start = ({ count, revision }: Survey): void =>
-    job.start(() => importedRows(file!, prefix), { total: count, replaceUpTo: replaces ? revision : undefined });
+  const start = ({ count, revision, leases }: Survey): void =>
+    job.start(() => importedRows(file!, prefix), {
+      total: count,
+      leases,
+      replaceUpTo: replaces ? revision : undefined,
+    });
   return (
     <JobDialog
       title="Import keys"
@@ -59,12 +71,20 @@ export function ImportDialog({ onClose }: { readonly onClose: () => void }) {
 
 async function surveyOf(reader: Reader, writable: readonly Interval[], file: File, prefix: Key): Promise<Survey> {
   const { revision } = await reader.range(only(reader.readable[0]!.from), { keysOnly: true });
-  const survey: Survey = { revision, count: 0, expiring: 0, denied: 0, first: [] };
-  for await (const { key, ttl } of importedRows(file, prefix)) {
+  const survey: Survey = {
+    revision,
+    count: 0,
+    expiring: 0,
+    denied: 0,
+    first: [],
+    leases: new RestoredLeases(reader.db),
+  };
+  for await (const { key, lease } of importedRows(file, prefix)) {
     reader.signal.throwIfAborted();
     if (++survey.count <= NAMED_KEYS) survey.first.push(key);
-    if (ttl !== undefined) survey.expiring++;
+    if (lease !== undefined) survey.expiring++;
     if (!covers(writable, only(key))) survey.denied++;
+    else survey.leases.expect(lease);
   }
   return survey;
 }
@@ -74,7 +94,12 @@ function Findings({ survey: { count, expiring, denied, first } }: { readonly sur
   return (
     <>
       <KeyList keys={[...new Set(first)]} count={count} />
-      {expiring > 0 && <p>{plural(expiring, "key")} with a TTL will expire, through new leases.</p>}
+      {expiring > 0 && (
+        <p>
+          {plural(expiring, "key")} will expire. A key returns to its old lease, or gets a new lease with the same TTL.
+          If that TTL is unknown, it is {UNKNOWN_TTL_SECONDS} s.
+        </p>
+      )}
       {denied > 0 && <Notice tone="warn">You may not write {plural(denied, "key")} of this file.</Notice>}
     </>
   );

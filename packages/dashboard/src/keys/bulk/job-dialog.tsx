@@ -45,6 +45,7 @@ type WriteJob = {
 
 const REASONS: Readonly<Record<SkipReason, string>> = {
   exists: "the key exists already",
+  unchanged: "the key has this value already, and keeps its lease",
   changed: "somebody has changed or deleted the key meanwhile",
   denied: "you may not write the key",
   tooLarge: "the request would exceed --max-request-bytes",
@@ -69,13 +70,14 @@ export function useWriteJob(verb: string): WriteJob {
     },
     [],
   );
-  const start: WriteJob["start"] = (rows, { total, replaceUpTo, onWritten }) => {
+  const start: WriteJob["start"] = (rows, { total, replaceUpTo, leases, onWritten }) => {
     if (own.hasStarted) return;
     own.hasStarted = true;
     const { signal } = own.stopper;
     const writer: Writer = new Writer(client, {
       writable,
       replaceUpTo,
+      leases,
       onWritten(keys) {
         onWritten?.(keys);
         setRun({ status: "running", tally: writer.tally, total });
@@ -178,8 +180,8 @@ export function JobDialog({ title, action, job, onStart, onClose, after, childre
 
 function Report({ verb, run }: { readonly verb: string; readonly run: Run }) {
   const { status, tally, error } = run;
-  const { replaced, repeated, skipped, last, uncertain } = tally;
-  const tone = status === "failed" ? "danger" : status === "stopped" || skipped.size > 0 ? "warn" : "ok";
+  const { replaced, repeated, lostLeases, skipped, last, uncertain } = tally;
+  const tone = status === "failed" ? "danger" : status === "stopped" || skipped.size + lostLeases > 0 ? "warn" : "ok";
   return (
     <>
       <Notice tone={tone} title={summaryOf(verb, run)}>
@@ -187,6 +189,7 @@ function Report({ verb, run }: { readonly verb: string; readonly run: Run }) {
       </Notice>
       {replaced > 0 && <p>Replaced {plural(replaced, "existing key")}.</p>}
       {repeated > 0 && <p>{plural(repeated, "line")} repeated a key, which has the value of its last line.</p>}
+      {lostLeases > 0 && <p>{plural(lostLeases, "lease")} ended meanwhile, so keys may be missing.</p>}
       {status !== "done" && last !== undefined && (
         <p>
           It got up to and including <Place row={last} />.

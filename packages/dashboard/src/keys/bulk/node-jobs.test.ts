@@ -93,7 +93,7 @@ for (const [name, start, skip] of [
       };
     }
 
-    it("renames more keys than a transaction takes, with their bytes and leases", async () => {
+    it("renames more keys than a transaction takes, with their bytes and TTLs", async () => {
       const keys = ["a/\0", ...numbered("a/", 150), "a/\xff\xfe"];
       await putAll([...keys, "a0"]);
       const { lease } = await other.leases.grant(600);
@@ -103,7 +103,8 @@ for (const [name, start, skip] of [
         a0: "a0",
         ...Object.fromEntries(keys.map((key) => [`\xff${key.slice(1)}`, key])),
       });
-      assert.equal((await other.get(bytesFromLatin1("\xff/1000")))?.lease, lease);
+      const renamed = (await other.get(bytesFromLatin1("\xff/1000")))!.lease!;
+      assert.deepEqual([renamed === lease, (await other.leases.get(renamed))?.grantedTtl], [false, 600]);
       await other.leases.revoke(lease);
     });
 
@@ -197,6 +198,45 @@ for (const [name, start, skip] of [
       );
       const { grantedTtl } = (await other.leases.get((await other.get("b/lease"))!.lease!))!;
       assert.ok(grantedTtl > 500 && grantedTtl <= 600);
+    });
+
+    it("neither splits nor merges leases, and joins an old lease only under the old name", async () => {
+      const leases = await Promise.all([600, 600, 600].map(async (ttl) => (await other.leases.grant(ttl)).lease));
+      for (const [i, key] of numbered("a/", 90).entries()) await other.put(key, "", { lease: leases[i % 3] });
+      const leasesOf = async (prefix: string) => (await other.range({ prefix })).entries.map(({ lease }) => lease);
+      const original = await leasesOf("a/");
+      const file = new Blob((await Array.fromAsync(exportedLines(reader(), "a/", true))).flat());
+      await write(importedRows(file, "b/"));
+      await run({ kind: "copy", from: "a/", to: "c/" });
+      for (const prefix of ["b/", "c/"]) {
+        const found = await leasesOf(prefix);
+        assert.equal(new Set([...leases, ...found]).size, 6);
+        assert.deepEqual(
+          found,
+          original.map((_, i) => found[i % 3]),
+        );
+      }
+      await other.delete({ prefix: "a/100" });
+      const tally = await write(importedRows(file, "a/"), { replaceUpTo: await revision() });
+      assert.deepEqual([tally.written, await leasesOf("a/")], [10, original]);
+    });
+
+    it("marks deleted keys that belong to nobody, and never restores one without a lease", async () => {
+      const [live, ended] = [(await other.leases.grant(600)).lease, (await other.leases.grant(600)).lease];
+      const lock = `lease/lock/${live.toString(16)}`;
+      const keys = { "lease/a": ended, "lease/b": ended, "lease/live": live, [lock]: live, "lease/none": undefined };
+      for (const [key, lease] of Object.entries(keys)) await other.put(key, "", { lease });
+      await other.delete({ prefix: "lease/" });
+      await other.leases.revoke(ended);
+      const { matches } = await lastOf(searchDeleted(reader(), { part: "lease/", prefix: "" }));
+      await write(deletedRows(db, matches, NEVER));
+      const [a, b, ...rest] = (await other.range({ prefix: "lease/" })).entries.map(({ lease }) => lease);
+      assert.deepEqual([b, rest], [a, [live, live, undefined]]);
+      assert.equal((await other.leases.get(a!))?.grantedTtl, 60);
+      assert.deepEqual(
+        matches.map(({ mark }) => mark),
+        ["leaseEnded", "leaseEnded", undefined, "released", undefined],
+      );
     });
 
     it("imports the last line of a key, splits large batches, and skips a value that no request takes", async () => {

@@ -1,10 +1,11 @@
 /** Produces the keys and values ("rows") for a copy, a rename, an import or a restore, and the lines of an export. */
 import { bytesFromLatin1, hasCode, latin1FromBytes } from "@quorate/base";
-import { dumpRecordsOf, dumpRowsOf, type Entry, type Keyspace } from "@quorate/client";
+import { type Client, dumpRecordsOf, dumpRowsOf, type Entry } from "@quorate/client";
 import { type Deletion, entryBefore } from "../find/deleted.ts";
 import { clip, type Interval, type Key, keyOf, only, rangeOf, under } from "../intervals.ts";
 import { pagesOf } from "../pages.ts";
 import type { Reader } from "../reader.ts";
+import { savedLeaseOf } from "../restore.ts";
 import type { Row, Skip } from "./writer.ts";
 
 /** Replaces the prefix `from` of keys by `to`. */
@@ -43,7 +44,8 @@ function copiedRow(entry: Entry, copy: Copy): Row | Skip {
   // Skip a key if its new name would still have the source prefix. For example, copying a/b/ to a/ turns a/b/b/x into
   // a/b/x. That write could overwrite a key that has not been copied yet, and the new key could itself be copied.
   if (target.startsWith(copy.from) && !copy.to.startsWith(copy.from)) return { key, reason: "overlaps" };
-  return { key: target, value, source: { key, modRevision, lease, isMoved: copy.kind === "rename" } };
+  const source = { key, modRevision, isMoved: copy.kind === "rename" };
+  return { key: target, value, lease: lease === undefined ? undefined : { id: lease, ttl: undefined }, source };
 }
 
 export async function* importedRows(file: Blob, prefix: Key): AsyncGenerator<Row, void> {
@@ -62,14 +64,14 @@ async function* chunksOf(file: Blob): AsyncGenerator<Uint8Array, void> {
 }
 
 export async function* deletedRows(
-  db: Keyspace,
+  db: Client,
   deletions: readonly Deletion[],
   signal: AbortSignal,
 ): AsyncGenerator<Row | Skip, void> {
   for (const deletion of deletions) {
     const { key } = deletion;
     yield await entryBefore(db, deletion, signal).then(
-      ({ value }): Row => ({ key, value }),
+      ({ value, lease }): Row => ({ key, value, lease: savedLeaseOf(db, lease) }),
       (error: unknown): Skip => {
         if (hasCode(error, "Compacted")) return { key, reason: "compacted" };
         throw error;

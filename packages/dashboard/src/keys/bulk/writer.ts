@@ -4,15 +4,24 @@
  * failing the rest of its batch.
  */
 import { bytesFromLatin1, hasCode } from "@quorate/base";
-import { type Comparison, compare, type Keyspace, op } from "@quorate/client";
+import {
+  type Client,
+  type Comparison,
+  compare,
+  type Entry,
+  type LeaseChoice,
+  op,
+  RestoredLeases,
+  type SavedLease,
+} from "@quorate/client";
 import { covers, type Interval, type Key, only } from "../intervals.ts";
 
 export type Row = {
   readonly key: Key;
   readonly value: Uint8Array;
-  /** If set, the key is attached to a new lease with this TTL, in seconds. */
-  readonly ttl?: number | undefined;
-  /** For a copy or rename, the original key as it was read. The new key gets the original's lease. */
+  /** The lease that the key had. `RestoredLeases` decides which lease it gets. */
+  readonly lease: SavedLease | undefined;
+  /** For a copy or rename, the original key as it was read. */
   readonly source?: Source;
   /** For an import, the row's line number in the file. */
   readonly line?: number;
@@ -21,11 +30,14 @@ export type Row = {
 type Source = {
   readonly key: Key;
   readonly modRevision: number;
-  readonly lease: bigint | undefined;
   readonly isMoved: boolean;
 };
 
-export type SkipReason = "exists" | "changed" | "denied" | "tooLarge" | "overlaps" | "emptyName" | "compacted";
+/** `entries` has the key as it was before the transaction, if it existed. */
+type Result = { readonly row: Row; readonly succeeded: boolean; readonly entries: readonly Entry[] };
+
+export type SkipReason =
+  "exists" | "unchanged" | "changed" | "denied" | "tooLarge" | "overlaps" | "emptyName" | "compacted";
 
 export type Skip = { readonly key: Key; readonly reason: SkipReason };
 
@@ -35,6 +47,8 @@ export type Tally = {
   readonly replaced: number;
   /** The number of input rows that overwrote a key which an earlier row of the same job had written. */
   readonly repeated: number;
+  /** The number of leases that ended while their keys were being written. */
+  readonly lostLeases: number;
   /** For each reason, the number of skipped keys and the first few of those keys. */
   readonly skipped: ReadonlyMap<SkipReason, { readonly count: number; readonly keys: readonly Key[] }>;
   /**
@@ -50,6 +64,8 @@ export type WriterOptions = {
   readonly writable: readonly Interval[];
   /** An existing key is overwritten only if its mod revision is at most this. If unset, no key is overwritten. */
   readonly replaceUpTo?: number | undefined;
+  /** The leases of the rows, if they have been announced. */
+  readonly leases?: RestoredLeases | undefined;
   /** Called after each batch with the keys that were written. */
   readonly onWritten?: ((keys: readonly Key[]) => void) | undefined;
 };
@@ -65,6 +81,7 @@ export const NOTHING_DONE: Tally = {
   written: 0,
   replaced: 0,
   repeated: 0,
+  lostLeases: 0,
   skipped: new Map(),
   last: undefined,
   uncertain: [],
@@ -72,13 +89,15 @@ export const NOTHING_DONE: Tally = {
 
 export class Writer {
   tally: Tally = NOTHING_DONE;
-  readonly #db: Keyspace;
+  readonly #db: Client;
+  readonly #leases: RestoredLeases;
   readonly #options: WriterOptions;
   /** The revisions of this writer's transactions, by which it recognizes keys that it has written itself. */
   readonly #revisions = new Set<number>();
   #maxRows: number = BATCH.rows;
 
-  constructor(db: Keyspace, options: WriterOptions) {
+  constructor(db: Client, options: WriterOptions) {
+    this.#leases = options.leases ?? new RestoredLeases(db);
     this.#db = db;
     this.#options = options;
   }
@@ -129,14 +148,7 @@ export class Writer {
     const written: Key[] = [];
     const repeats = new Map<Row, number>();
     let { replaced } = this.tally;
-    for (const [
-      i,
-      {
-        succeeded,
-        results: [{ entries }],
-      },
-    ] of results.entries()) {
-      const row = rows[i]!;
+    for (const { row, succeeded, entries } of results) {
       const found = entries[0]?.modRevision;
       if (succeeded) {
         written.push(row.key);
@@ -153,23 +165,39 @@ export class Writer {
 
   /** Writes rows whose keys this writer has already written. `repeats` has the revision of each earlier write. */
   async #repeat(repeats: ReadonlyMap<Row, number>): Promise<void> {
-    const rows = [...repeats.keys()];
-    for (const [i, { succeeded }] of (await this.#apply(rows, (row) => repeats.get(row)!)).entries())
+    for (const { row, succeeded } of await this.#apply([...repeats.keys()], (one) => repeats.get(one)!))
       if (succeeded) this.tally = { ...this.tally, repeated: this.tally.repeated + 1 };
-      else this.#skip({ key: rows[i]!.key, reason: "changed" });
+      else this.#skip({ key: row.key, reason: "changed" });
   }
 
-  async #apply(rows: readonly Row[], replaceUpTo: (row: Row) => number) {
+  /** Returns the result of each row, except for unchanged keys with a lease, which it skips. */
+  async #apply(rows: readonly Row[], replaceUpTo: (row: Row) => number): Promise<Result[]> {
+    const saved = rows.map((row) => ({ ...row, key: bytesFromLatin1(row.key) }));
     try {
-      const success = rows.map((row) => guarded(row, replaceUpTo(row)));
-      const { results, revision } = await this.#db.txn({ success });
-      const outcomes = results as ReturnType<(typeof success)[number]["decode"]>[];
-      if (outcomes.some(({ succeeded }) => succeeded)) this.#revisions.add(revision);
-      return outcomes;
+      const results = await this.#leases.attach(saved, (choices) => this.#transact(rows, choices, replaceUpTo));
+      const sent = new Set(results.map(({ row }) => row));
+      for (const row of rows) if (!sent.has(row)) this.#skip({ key: row.key, reason: "unchanged" });
+      return results;
     } catch (error) {
       if (hasCode(error, "OutcomeUnknown")) this.tally = { ...this.tally, uncertain: rows };
       throw error;
+    } finally {
+      this.tally = { ...this.tally, lostLeases: this.#leases.lost };
     }
+  }
+
+  async #transact(
+    rows: readonly Row[],
+    choices: readonly LeaseChoice[],
+    replaceUpTo: (row: Row) => number,
+  ): Promise<Result[]> {
+    // A rename must delete its source, even if the new key is there already.
+    const sent = [...rows.entries()].filter(([i, { source }]) => !choices[i]!.isUnchanged || source?.isMoved);
+    const success = sent.map(([i, row]) => guarded(row, choices[i]!.lease, replaceUpTo(row)));
+    const { results, revision } = await this.#db.txn({ success });
+    const outcomes = results as ReturnType<(typeof success)[number]["decode"]>[];
+    if (outcomes.some(({ succeeded }) => succeeded)) this.#revisions.add(revision);
+    return outcomes.map(({ succeeded, results: [{ entries }] }, i) => ({ row: sent[i]![1], succeeded, entries }));
   }
 
   #skip({ key, reason }: Skip): void {
@@ -189,23 +217,23 @@ export function rowsIn({ written, repeated, skipped }: Tally): number {
  * requires the key's mod revision to be at most `replaceUpTo`. A missing key has mod revision 0, so it always
  * qualifies.
  */
-function guarded({ key, value, ttl, source }: Row, replaceUpTo: number) {
+function guarded(row: Row, lease: bigint | undefined, replaceUpTo: number) {
+  const { key, value, source } = row;
   const target = bytesFromLatin1(key);
   const before = op.range({ key: target, keysOnly: true });
   const removal = source?.isMoved ? [op.delete(bytesFromLatin1(source.key))] : [];
   return op.txn({
-    compare: [compare.modRevision(target, "<", replaceUpTo + 1), ...(source ? guardsOf(source) : [])],
-    success: [before, op.put(target, value, { ttl, lease: source?.lease }), ...removal],
+    compare: [compare.modRevision(target, "<", replaceUpTo + 1), ...(source ? guardsOf(source, row.lease?.id) : [])],
+    success: [before, op.put(target, value, { lease }), ...removal],
     failure: [before],
   });
 }
 
 /**
  * Returns the conditions on the source key. A rename deletes the source, so the source must be unchanged, or a newer
- * value would be lost. A copy gets the source's lease, and a put with an expired lease would fail the whole batch. So a
- * copy checks that the source still has its lease, which proves that the lease exists.
+ * value would be lost. A copy checks that the source still has its lease, so that an expired key is not copied.
  */
-function guardsOf({ key, modRevision, lease, isMoved }: Source): Comparison[] {
+function guardsOf({ key, modRevision, isMoved }: Source, lease: bigint | undefined): Comparison[] {
   if (isMoved) return [compare.modRevision(bytesFromLatin1(key), "=", modRevision)];
   return lease === undefined ? [] : [compare.lease(bytesFromLatin1(key), "=", lease)];
 }

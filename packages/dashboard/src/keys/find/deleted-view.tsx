@@ -1,4 +1,5 @@
 /** The search for deleted keys, and their restoration. */
+import type { Entry } from "@quorate/client";
 import { useState } from "preact/hooks";
 import { useSession } from "../../frame/session.ts";
 import { useAction } from "../../ui/action.ts";
@@ -15,18 +16,21 @@ import { browseHref } from "../links.ts";
 import { noteWrite, useRights } from "../live.ts";
 import { Pager, pageOf } from "../pager.tsx";
 import { KeyList } from "../path.tsx";
-import { type DeletedSearch, type Deletion, entryBefore, searchDeleted } from "./deleted.ts";
+import { NEW_LEASE } from "../restore.ts";
+import { UNCONFIRMED } from "../versions.ts";
+import { type DeletedKey, type DeletedSearch, type Deletion, entryBefore, searchDeleted } from "./deleted.ts";
 import { Match } from "./match.tsx";
 import { Finder, PAGE_ROWS, ScanProgress, useScan } from "./scan.tsx";
 import type { Query } from "./search.ts";
 
 const NAMED_KEYS = 5;
+const MARKS = { leaseEnded: "Lease ended", released: "Released lock" } as const;
 
 export function Deleted() {
   return (
     <Finder section="deleted" results={(query, key) => <Results key={key} query={query} />}>
       <Empty icon="history" title="Find and restore deleted keys">
-        The search reads all changes since the last compaction, newest first. Keys whose lease has ended are included.
+        The search reads all changes since the last compaction, newest first. Keys whose lease has ended are marked.
       </Empty>
     </Finder>
   );
@@ -37,17 +41,27 @@ function Results({ query }: { readonly query: Query }) {
   const scan = useScan<DeletedSearch>((reader, last) => searchDeleted(reader, query, last));
   const [wanted, setPage] = useState(0);
   const [restored, setRestored] = useState<ReadonlySet<Key>>(new Set());
-  const [chosen, choose] = useState<readonly Deletion[]>();
+  const [chosen, choose] = useState<readonly DeletedKey[]>();
   const { matches = [], latest = 1, next } = scan.state ?? {};
   const onRestored = (keys: readonly Key[]): void => setRestored((last) => new Set([...last, ...keys]));
   const mayRestore = ({ key }: Deletion): boolean => !restored.has(key) && covers(writable, only(key));
   const restorable = matches.filter(mayRestore);
   const { items, page, pages } = pageOf(matches, wanted, PAGE_ROWS);
   if (matches.length === 0 && wanted !== 0) setPage(0);
-  const columns: Column<Deletion>[] = [
+  const columns: Column<DeletedKey>[] = [
     {
       title: "Key",
-      cell: ({ key }) => <Match path={key} part={query.part} href={browseHref("key", key, "history")} />,
+      cell: ({ key, mark }) => (
+        <>
+          <Match path={key} part={query.part} href={browseHref("key", key, "history")} />
+          {mark && (
+            <>
+              {" "}
+              <Badge tone="warn">{MARKS[mark]}</Badge>
+            </>
+          )}
+        </>
+      ),
     },
     { title: "Deleted at revision", numeric: true, cell: ({ revision }) => revision },
     {
@@ -62,9 +76,10 @@ function Results({ query }: { readonly query: Query }) {
         ),
     },
   ];
+  const unmarked = restorable.filter(({ mark }) => mark === undefined).length;
   const restoreAll = restorable.length > 1 && (
     <Button small icon="history" onClick={() => choose(restorable)}>
-      Restore {plural(restorable.length, "key")}
+      Restore {unmarked > 0 ? plural(unmarked, "key") : "marked keys"}
     </Button>
   );
   const isDone = scan.state !== undefined && next === undefined;
@@ -75,38 +90,40 @@ function Results({ query }: { readonly query: Query }) {
       </ScanProgress>
       {matches.length > 0 && <Table label="Deleted keys" rows={items} rowKey={({ key }) => key} columns={columns} />}
       <Pager noun="Page" page={page} pages={pages} onChange={setPage} />
-      {chosen && <RestoreMany deletions={chosen} onWritten={onRestored} onClose={() => choose(undefined)} />}
+      {chosen && <RestoreMany found={chosen} onWritten={onRestored} onClose={() => choose(undefined)} />}
     </Card>
   );
 }
 
-function extentOf({ latest, next, compacted }: DeletedSearch): string {
+function extentOf({ latest, next, compacted, isUnconfirmed }: DeletedSearch): string {
   if (next !== undefined) return `Searching back from revision ${latest}, now at ${next.revision}.`;
+  if (isUnconfirmed) return `${UNCONFIRMED} Only a search of all keys is sure to be complete.`;
   if (compacted === undefined) return `Searched all changes, up to revision ${latest}.`;
   return `The search ends at the compaction of revision ${compacted}. Only a backup has keys that were deleted earlier.`;
 }
 
 function RestoreOne({ deletion, onDone }: { readonly deletion: Deletion; readonly onDone: () => void }) {
   const { client } = useSession();
-  const [value, setValue] = useState<Uint8Array>();
+  const [old, setOld] = useState<Entry>();
   const { isRunning, error, run } = useAction();
-  const read = (): void => run(async () => setValue((await entryBefore(client, deletion)).value));
+  const read = (): void => run(async () => setOld(await entryBefore(client, deletion)));
   return (
     <>
       <Button small icon="history" busy={isRunning} onClick={read}>
         Restore
       </Button>
       {error !== undefined && <Notice tone="danger">{explain(error)}</Notice>}
-      {value && (
+      {old && (
         <ConfirmChange
           path={deletion.key}
           state={{ entry: undefined, revision: deletion.revision }}
           onState={noteWrite}
           title="Restore this key?"
           action="Restore"
-          value={value}
+          value={old.value}
+          oldLease={old.lease}
           onDone={onDone}
-          onClose={() => setValue(undefined)}
+          onClose={() => setOld(undefined)}
         />
       )}
     </>
@@ -114,14 +131,17 @@ function RestoreOne({ deletion, onDone }: { readonly deletion: Deletion; readonl
 }
 
 type RestoreManyProps = {
-  readonly deletions: readonly Deletion[];
+  readonly found: readonly DeletedKey[];
   readonly onWritten: (keys: readonly Key[]) => void;
   readonly onClose: () => void;
 };
 
-function RestoreMany({ deletions, onWritten, onClose }: RestoreManyProps) {
+function RestoreMany({ found, onWritten, onClose }: RestoreManyProps) {
   const { client } = useSession();
   const job = useWriteJob("Restored");
+  const [hasMarked, setHasMarked] = useState(false);
+  const marked = found.filter(({ mark }) => mark !== undefined).length;
+  const deletions = found.filter(({ mark }) => hasMarked || mark === undefined);
   const start = (): void =>
     job.start((signal) => deletedRows(client, deletions, signal), { total: deletions.length, onWritten });
   return (
@@ -129,10 +149,28 @@ function RestoreMany({ deletions, onWritten, onClose }: RestoreManyProps) {
       title="Restore these keys?"
       action={`Restore ${plural(deletions.length, "key")}`}
       job={job}
-      onStart={start}
+      onStart={deletions.length > 0 ? start : undefined}
       onClose={onClose}
     >
-      <p>Each is created again with its last value, and without a lease. A key that exists again is not changed.</p>
+      <p>
+        Each is created again with its last value, and with its lease if it had one. A key that exists again is not
+        changed.
+      </p>
+      {marked > 0 && (
+        <>
+          <label class="row">
+            <input
+              type="checkbox"
+              checked={hasMarked}
+              onChange={({ currentTarget }) => setHasMarked(currentTarget.checked)}
+            />
+            Also restore {plural(marked, "marked key")}
+          </label>
+          <p class="muted">
+            A lease that has ended is replaced by {NEW_LEASE}. A restored lock is held until its lease ends.
+          </p>
+        </>
+      )}
       <KeyList keys={deletions.slice(0, NAMED_KEYS).map(({ key }) => key)} count={deletions.length} />
     </JobDialog>
   );

@@ -2,27 +2,35 @@
  * Finds deleted keys, newest first. Only a watch reports deletions, and it reports the oldest first. So the search
  * watches one window of revisions at a time, and each window is older and larger than the previous window.
  *
- * A watch does not signal that it has sent all past events, so the search treats a long silence as the end. That is why
- * the watch also asks for puts. If puts were filtered out, a long run of them would look like silence.
+ * At etcd's JSON gateway, only an event shows how far a watch has come. That is why the watch also asks for puts. If it
+ * falls silent before the end of its window, the search continues with the next window, but is unconfirmed.
  */
-import { bytesFromLatin1 } from "@quorate/base";
+import { bytesFromLatin1, idToHex } from "@quorate/base";
 import { type Entry, type Keyspace, readHistory, type WatchEvent } from "@quorate/client";
 import { clip, compareKeys, type Interval, type Key, keyOf, only, rangeOf, under } from "../intervals.ts";
 import { mapFew, type Reader } from "../reader.ts";
-import { silenceMs } from "../versions.ts";
+import { searchLimits } from "../versions.ts";
 import { indexOfPart, MAX_MATCHES, type Query } from "./search.ts";
 
 export type Deletion = { readonly key: Key; readonly revision: number };
 
+/**
+ * `mark` is set if nobody would own the restored key: its lease has ended, or it has the name of a lock or an election
+ * that its owner has released. Such a key could block a lock, or announce a service that is gone.
+ */
+export type DeletedKey = Deletion & { readonly mark: "leaseEnded" | "released" | undefined };
+
 export type DeletedSearch = {
   /** The latest deletion of each matching key. Keys that exist again are left out. */
-  readonly matches: readonly Deletion[];
+  readonly matches: readonly DeletedKey[];
   /** The store's revision when the search began. */
   readonly latest: number;
   /** The revision and key at which the search continues. Undefined when the search is complete. */
   readonly next: Deletion | undefined;
   /** The revision of the last compaction, once the search has reached it. */
   readonly compacted: number | undefined;
+  /** A watch is not known to have reached the end of its window, so keys may be missing. */
+  readonly isUnconfirmed: boolean;
 };
 
 /** The first revision that can contain a change. Revision 1 is the empty store. */
@@ -44,15 +52,23 @@ export async function* searchDeleted(
     const listed = new Set(matches.map(({ key }) => key));
     const isWanted = (key: Key): boolean => !listed.has(key) && indexOfPart(key, query.part) >= 0;
     const newest = new NewestDeletions(next, MAX_MATCHES - matches.length, isWanted);
-    const compacted = await readWindow(reader, under(query.prefix), { from, to: next.revision, latest }, newest);
+    const window = { from, to: next.revision, latest };
+    const { compacted, isComplete } = await readWindow(reader, under(query.prefix), window, newest);
     const { deletions, omitted } = newest.finish();
     const counts = await reader.counts(deletions.map(({ key }) => only(key)));
     const isOldest = compacted !== undefined || from === FIRST_REVISION;
     search = {
-      matches: [...matches, ...deletions.filter((_, i) => counts[i] === 0)],
+      matches: [
+        ...matches,
+        ...(await marked(
+          reader,
+          deletions.filter((_, i) => counts[i] === 0),
+        )),
+      ],
       latest,
       next: omitted ?? (isOldest ? undefined : { key: "", revision: from - 1 }),
       compacted,
+      isUnconfirmed: search.isUnconfirmed || !isComplete,
     };
     yield search;
   }
@@ -68,47 +84,55 @@ export async function entryBefore(db: Keyspace, { key, revision }: Deletion, sig
   throw new Error(`the key did not exist at revision ${revision - 1}; search again`);
 }
 
-async function firstSearch(reader: Reader): Promise<DeletedSearch> {
-  const revision = await currentRevision(reader);
-  return { matches: [], latest: revision, next: { key: "", revision }, compacted: undefined };
+async function marked(reader: Reader, deletions: readonly Deletion[]): Promise<DeletedKey[]> {
+  const { db, signal } = reader;
+  const leases = await reader.pastLeases(
+    deletions.map(({ key, revision }) => ({ ...only(key), revision: revision - 1 })),
+  );
+  const distinct = [...new Set(leases.flatMap((lease) => lease ?? []))];
+  const live = new Set(await mapFew(distinct, async (lease) => (await db.leases.get(lease, { signal }))?.lease));
+  const markOf = (key: Key, lease: bigint | undefined): DeletedKey["mark"] => {
+    if (lease === undefined) return undefined;
+    if (!live.has(lease)) return "leaseEnded";
+    return key.endsWith(`/${idToHex(BigInt.asUintN(64, lease))}`) ? "released" : undefined;
+  };
+  return deletions.map((one, i) => ({ ...one, mark: markOf(one.key, leases[i]) }));
 }
 
-/**
- * Reads the current revision linearizably. The read fails if the member has no leader. A watch on such a member would
- * just stay silent, and the search would seem complete.
- */
-async function currentRevision({ db, readable, signal }: Reader): Promise<number> {
-  return (await db.range({ ...rangeOf(only(readable[0]!.from)), keysOnly: true, signal })).revision;
+/** Reads the current revision linearizably, so that the search covers every acknowledged deletion. */
+async function firstSearch({ db, readable, signal }: Reader): Promise<DeletedSearch> {
+  const { revision } = await db.range({ ...rangeOf(only(readable[0]!.from)), keysOnly: true, signal });
+  return { matches: [], latest: revision, next: { key: "", revision }, compacted: undefined, isUnconfirmed: false };
 }
 
 /**
  * Watches the revisions in [from, to], and adds their events to `newest`. If some of these revisions have been
- * compacted, returns the revision of the compaction.
+ * compacted, the result has the revision of the compaction.
  */
 async function readWindow(
   reader: Reader,
   keys: Interval,
   { from, to, latest }: { readonly from: number; readonly to: number; readonly latest: number },
   newest: NewestDeletions,
-): Promise<number | undefined> {
+): Promise<{ readonly compacted: number | undefined; readonly isComplete: boolean }> {
   const { db, readable, signal } = reader;
   let compacted: number | undefined;
   const reached = await mapFew(clip(readable, keys), (interval) =>
     readHistory(db, {
-      from,
+      // A deleted key is read at the revision before its deletion, so that revision must not have been compacted.
+      from: from - 1,
       to,
       range: rangeOf(interval),
-      timeoutMs: silenceMs(latest - from),
+      ...searchLimits(latest - from),
       signal,
       async onCompacted(revision) {
         compacted = revision;
       },
-      onEvents: (events) => newest.add(events),
+      onEvents: (events) => newest.add(events.filter(({ modRevision }) => modRevision >= from)),
     }),
   );
   signal.throwIfAborted();
-  if (reached.includes(false)) await currentRevision(reader);
-  return compacted;
+  return { compacted, isComplete: !reached.includes(false) };
 }
 
 /** The order of the list: newest first, and then by key. */
