@@ -5,7 +5,14 @@ import { createRequire } from "node:module";
 import { after, before, describe, it } from "node:test";
 import { gzipSync } from "node:zlib";
 import { ETCD_RELEASES, LabCluster, urlOf } from "@quorate/harness";
-import { examplesRunBy, findChromium, listenOnLoopback, NO_CHROMIUM } from "@quorate/testkit";
+import {
+  examplesRunBy,
+  findChromium,
+  findInstalled,
+  listenOnLoopback,
+  NO_CHROMIUM,
+  notInstalled,
+} from "@quorate/testkit";
 import { buildSync } from "esbuild";
 import { TOURED } from "./client-tour.ts";
 
@@ -15,6 +22,16 @@ type Browser = { newPage(): Promise<Page>; close(): Promise<void> };
 
 const MAX_GZIPPED_BYTES = 70_000;
 const PATIENT = "timeoutMs: 60000, connectTimeoutMs: 60000";
+const RELEASED = findInstalled("quorate-bb4a519/dist/quorate.js");
+const SERVERS = [
+  { name: "Quorate", program: undefined, skip: false },
+  {
+    name: "Quorate 0.7.0",
+    program: [process.execPath, `${RELEASED}`],
+    skip: !RELEASED && notInstalled("0.7.0", "releases"),
+  },
+  ...ETCD_RELEASES.map(({ minor, program, skip }) => ({ name: `etcd ${minor}`, program, skip })),
+];
 
 const contents = `export * from "quorate/client"; export { tour } from "./client-tour.js";`;
 const script = buildSync({
@@ -46,6 +63,8 @@ describe("suites/install/node-browser", () => {
   let port: number;
   /** The header `hasleader` of the latest put through the reverse proxy. */
   let hasLeader: unknown;
+  /** Set to break the browser's connection in place of the next response to a transaction. */
+  let breaksConnection = false;
   // Serves the page, and forwards /v3/ and /etcd/v3/ to the member.
   const site = createServer((incoming, outgoing) => {
     const path = /^(?:\/etcd)?(\/v3\/.*)/.exec(incoming.url ?? "")?.[1];
@@ -54,9 +73,12 @@ describe("suites/install/node-browser", () => {
       return void outgoing.setHeader("Content-Type", "text/html").end('<script src="/client.js"></script>');
     const { method, headers } = incoming;
     if (path === "/v3/kv/put") hasLeader = headers["grpc-metadata-hasleader"];
-    const forwarded = request({ host: "127.0.0.1", port, path, method, headers, agent: false }, (response) =>
-      response.pipe(outgoing.writeHead(response.statusCode ?? 502, response.headers)),
-    );
+    const forwarded = request({ host: "127.0.0.1", port, path, method, headers, agent: false }, (response) => {
+      if (breaksConnection && path === "/v3/kv/txn") {
+        breaksConnection = false;
+        outgoing.destroy();
+      } else response.pipe(outgoing.writeHead(response.statusCode ?? 502, response.headers));
+    });
     incoming.pipe(forwarded.on("error", () => outgoing.destroy()));
     outgoing.on("close", () => forwarded.destroy());
   });
@@ -92,17 +114,25 @@ describe("suites/install/node-browser", () => {
     assert.equal(hasLeader, "true");
   });
 
-  for (const { minor, program, skip } of [{ minor: "", program: undefined, skip: false }, ...ETCD_RELEASES]) {
-    if (minor === "3.6") continue;
-    it(`talks to ${minor === "" ? "Quorate" : `etcd ${minor}`} at another origin`, { skip }, async () => {
-      const endpoint = urlOf(program === undefined ? port : await start([], program));
+  it("applies a write once if the browser repeats it after a broken connection", { timeout: 60_000 }, async () => {
+    breaksConnection = true;
+    const result = await inPage(`const db = await connect({ ${PATIENT}, sync: false });
+      const sums = [await db.increment("count"), await db.increment("count")];
+      await db.close();
+      return sums;`);
+    assert.deepEqual([result, breaksConnection], [[1, 2], false]);
+  });
+
+  for (const { name, program, skip } of SERVERS) {
+    it(`talks to ${name} at another origin`, { skip }, async () => {
+      const endpoint = urlOf(program === undefined ? port : await start(["--cors=*"], program));
       const result = await inPage(`let hasLeader;
         const spy = (url, init) => {
           if (url.endsWith("/put")) hasLeader = "Grpc-Metadata-Hasleader" in init.headers;
           return fetch(url, init);
         };
         return [await tour(await connect({ ${PATIENT}, endpoints: "${endpoint}", fetch: spy })), hasLeader];`);
-      assert.deepEqual(result, [TOURED, program === undefined]);
+      assert.deepEqual(result, [TOURED, name.startsWith("Quorate")]);
     });
   }
 

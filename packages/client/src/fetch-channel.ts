@@ -3,7 +3,7 @@
  * connections, so it is never known whether a failed request was sent.
  */
 import { type Cancel, ChunkQueue, messageOf, StatusCode } from "@quorate/base";
-import { ClusterService } from "@quorate/proto";
+import { ClusterService, kindOf } from "@quorate/proto";
 import { JsonValues } from "@quorate/protojson";
 import { NO_LEADER } from "./core/failures.ts";
 import type {
@@ -223,6 +223,9 @@ export class FetchChannel implements Channel {
   ): Promise<Response> {
     const message = requestOf(method, request);
     const headers: Record<string, string> = token === undefined ? {} : { Authorization: token };
+    // A browser may repeat the request unnoticed. A member recognizes the repeat by this key, which etcd ignores.
+    if (kindOf(method.path, request) === "write")
+      headers["Accept"] = `application/json; idempotency-key=${crypto.getRandomValues(new Uint32Array(4)).join("-")}`;
     if (requiresLeader && (!this.#isCrossOrigin || (await this.#maySendHasLeader()))) headers[HAS_LEADER] = "true";
     if (this.#closing !== undefined) throw new StatusError(StatusCode.Unavailable, this.#closing);
     exchange.signal.throwIfAborted();

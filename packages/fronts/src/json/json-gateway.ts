@@ -24,6 +24,8 @@ import { jsonClientOf, jsonTimeoutOf } from "./json-client.ts";
 import { withJsonRequests } from "./json-request.ts";
 import { GATEWAY_V1, GATEWAY_V2, type GatewayStyle } from "./json-status.ts";
 import { JsonWriter } from "./json-writer.ts";
+import { idempotencyKeyOf, KeyedCall } from "./keyed-call.ts";
+import { WriteMemory } from "./write-memory.ts";
 
 /** The gRPC methods that the gateway calls. A member implements them, and `quorate ui` forwards them to a cluster. */
 export type GatewayMethods = Pick<HttpMethods, "find" | "observerOf"> & {
@@ -76,10 +78,12 @@ export class JsonGateway implements HttpFront {
 
   readonly #queue: CallQueue;
   readonly #style: GatewayStyle;
+  readonly #writes: WriteMemory;
 
   constructor(deps: JsonGatewayDeps) {
     this.#deps = deps;
     this.#queue = new CallQueue(deps.maxCalls);
+    this.#writes = new WriteMemory(deps.timers);
     this.#style = deps.hasV1Errors === true ? GATEWAY_V1 : GATEWAY_V2;
   }
 
@@ -139,7 +143,11 @@ export class JsonGateway implements HttpFront {
     });
     const { header, commonName, remote } = parsed.request;
     const client = jsonClientOf(header, commonName?.(), originOf("json", remote));
-    const call = new HttpCall(route.method, writer, { client, budget, observer });
+    const options = { client, budget, observer };
+    const key = idempotencyKeyOf(header, route.method);
+    const keyed =
+      key === undefined ? undefined : new KeyedCall(route.method, writer, { ...options, key, memory: this.#writes });
+    const call = keyed?.call ?? new HttpCall(route.method, writer, options);
     const cancelExpiry = call.expireAfter(timeoutMs, timers);
     const deps = { stream, timers, maxJsonBytes: maxRequestBytes * JSON_GROWTH + JSON_SLACK_BYTES };
     const reader = isClientStreaming ? new StreamBodyReader(call, deps) : new UnaryBodyReader(call, deps);
@@ -151,7 +159,7 @@ export class JsonGateway implements HttpFront {
       over: () => {
         cancelExpiry();
         reader.over();
-        call.over();
+        (keyed ?? call).over();
         writer.drop();
       },
     };
