@@ -82,10 +82,13 @@ const tableCodec: Plugin = {
         : { path: fileOf("protojson/table-proto/index", "js") },
     );
     bundler.onResolve({ filter: /\/utf8\.js$/ }, () => ({ path: fileOf("protojson/web-utf8/index", "js") }));
+    bundler.onResolve({ filter: /^@quorate\/base$/ }, ({ importer }) =>
+      importer === fileOf("client/core/urls", "js") ? { path: fileOf("client/web-url/index", "js") } : null,
+    );
     bundler.onLoad({ filter: /[\\/]own-paths\.js$/ }, () => ({ contents: "export const OWN_PATHS = [];" }));
     // Without those paths, the client cannot call these services. The line breaks stay, for the source map.
     bundler.onLoad({ filter: /[\\/]method-traits\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, "utf8").replaceAll(/"quoratepb\.\w+": \{[^{}]*\},/g, (row) =>
+      contents: readFileSync(path, "utf8").replaceAll(/"(?:quoratepb|grpc|v3\w+)\.[\w.]+": \{[^{}]*\},/g, (row) =>
         row.replaceAll(/.+/g, ""),
       ),
     }));
