@@ -16,6 +16,7 @@ export class Relay {
   readonly #links = new Set<Link>();
   #loses: "nothing" | "responses" | "everything" = "nothing";
   #blockedSender: bigint | undefined;
+  #onRequest: ((chunk: Buffer) => void) | undefined;
 
   private constructor(port: number, target: number) {
     this.url = urlOf(port);
@@ -31,6 +32,18 @@ export class Relay {
   /** Discards data silently, and keeps the connections open. */
   lose(what: "responses" | "everything"): void {
     this.#loses = what;
+  }
+
+  /** Calls `lose` just before it would pass on a request that contains `text`, and then resolves. */
+  loseFrom(text: string, what: "responses" | "everything"): Promise<void> {
+    return new Promise((resolve) => {
+      this.#onRequest = (chunk) => {
+        if (!chunk.includes(text)) return;
+        this.#onRequest = undefined;
+        this.lose(what);
+        resolve();
+      };
+    });
   }
 
   /** Holds back the data of the open connections, while new ones work. Returns a function that ends the stall. */
@@ -66,6 +79,7 @@ export class Relay {
     near.on("data", (chunk: Buffer) => {
       const id = /^x-server-from: ([\da-f]+)\r$/im.exec(chunk.toString("latin1", 0, 1_000))?.[1];
       if (id !== undefined) link.sender = BigInt(`0x${id}`);
+      this.#onRequest?.(chunk);
       if (this.#loses !== "everything" && !isBlocked()) far.write(chunk);
     });
     far.on("data", (chunk: Buffer) => {

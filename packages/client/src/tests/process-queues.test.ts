@@ -209,6 +209,29 @@ forEachTarget("client/queues", (target) => {
     });
   });
 
+  it("stores a job once if the response to its push is lost", async (t) => {
+    const [direct, { relay, queue }] = [await open(t), await relayed(t)];
+    const finish = async () => (await direct.queue.take(LONG)).ack();
+    async function pushDuring(loss, meanwhile) {
+      const isLost = relay.loseFrom(target.transport === "fetch" ? "/v3/kv/txn" : "payload", loss);
+      const [id] = await Promise.all([queue.push("payload"), isLost.then(meanwhile).then(() => relay.reset())]);
+      return id;
+    }
+    const id = await pushDuring("responses", () => counted(direct.queue, "waiting", 1));
+    assert.equal((await direct.queue.get(id)).text(), "payload");
+    await finish();
+    await pushDuring("responses", finish);
+    assert.equal((await direct.queue.counts()).waiting, 0);
+    const compact = () => finish().then(async () => direct.db.compact((await direct.db.put("k", "")).revision));
+    await failsWith("OutcomeUnknown", pushDuring("responses", compact));
+    // The client cannot know that this request will never arrive.
+    await failsWith(
+      "OutcomeUnknown",
+      pushDuring("everything", () => {}),
+    );
+    assert.equal((await direct.queue.counts()).waiting, 0);
+  });
+
   it("finds out whether an acknowledgement without a response was applied", async (t) => {
     const [direct, { relay, queue }] = [await open(t), await relayed(t)];
     const isGone = () => counted(direct.queue, "running", 0);

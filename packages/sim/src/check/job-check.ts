@@ -43,11 +43,11 @@ function endMs({ released }: Take): number {
   return released?.ms ?? Number.POSITIVE_INFINITY;
 }
 
-/** Returns where each value was first stored. A repeated push may bring an acknowledged job back, with the same ID. */
+/** Returns where each value was first stored. No value may be stored again, even after its job was acknowledged. */
 function checkStored({ history, replay, findings }: CheckContext): Map<string, { id: string; revision: number }> {
   const acks = new Map(callsOf(history, "ack").map((ack) => [ack.token, ack]));
   const stored = new Map<string, { id: string; revision: number }>();
-  for (const { key, kv, before, revision, entry } of changesUnder(replay, JOBS)) {
+  for (const { key, kv, revision, entry } of changesUnder(replay, JOBS)) {
     const id = key.slice(JOBS.length);
     if (kv === undefined) {
       const ack = acks.get(replay.model.valueAt(CLAIMS + id, revision - 1)?.createRevision ?? 0);
@@ -58,7 +58,7 @@ function checkStored({ history, replay, findings }: CheckContext): Map<string, {
     const value = latin1FromBytes(kv.value);
     const first = stored.get(value) ?? { id, revision };
     stored.set(value, first);
-    if (before !== undefined || first.id !== id)
+    if (first.revision !== revision || first.id !== id)
       findings.add("job repeated", `job ${first.id} was stored again, as ${id}`, [], entry.committed);
   }
   return stored;

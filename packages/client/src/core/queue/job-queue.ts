@@ -4,13 +4,14 @@
  * A job's name starts with its position, which is the cluster's revision just before the push. So the keys sort in the
  * order of the pushes, without a clock and without a counter for which producers would compete.
  */
-import { KVService, newRangeRequest, SortOrder, type TxnRequest } from "@quorate/proto";
+import { newRangeRequest, SortOrder, type TxnRequest } from "@quorate/proto";
 import type { Batch, BatchedCall, Step } from "../batches.ts";
-import { IDEMPOTENT, type Rpc, readForWrite } from "../rpc.ts";
+import { type Rpc, readForWrite } from "../rpc.ts";
 import { randomId } from "../session.ts";
 import { perform, type Task } from "../task.ts";
 import { QueueClock } from "./clock.ts";
 import { Layout, numberAtStart, sortable } from "./layout.ts";
+import { pushOnce } from "./push-once.ts";
 
 type Push = BatchedCall<Uint8Array, string>;
 
@@ -23,14 +24,13 @@ const MAX_PUSH_BYTES = 256 * 1024;
  * range.
  */
 const RECENT_MS = 1_000;
-/** ":" sorts directly after the digits, so it ends the range of all job names. */
-const AFTER_POSITIONS = ":";
 
 export class JobQueue {
   readonly rpc: Rpc;
   readonly layout: Layout;
   readonly clock: QueueClock;
-  #last = { position: 0, atMs: Number.NEGATIVE_INFINITY };
+  /** The result of the latest search for a position, and the revision and the time of that search. */
+  #last = { position: 0, revision: 0, atMs: Number.NEGATIVE_INFINITY };
   #maxPushJobs = MAX_PUSH_JOBS;
   /**
    * Set after a push has failed with `PermissionDenied`. Later pushes then compare only keys under `jobs/`, because a
@@ -65,7 +65,7 @@ export class JobQueue {
    */
   *#nextPosition(timeoutMs: number | undefined): Task<number> {
     const { rpc, layout } = this;
-    const rangeEnd = layout.key("jobs", AFTER_POSITIONS);
+    const { rangeEnd } = layout.range("jobs");
     let from = rpc.host.now() - this.#last.atMs < RECENT_MS ? this.#last.position : Number.MAX_SAFE_INTEGER;
     for (;;) {
       const key = layout.key("jobs", sortable(from));
@@ -74,7 +74,7 @@ export class JobQueue {
       const [last, revision] = [kvs[0], header?.revision ?? 0];
       if (last !== undefined || from <= revision) {
         const position = Math.max(revision, last === undefined ? 0 : numberAtStart(layout.nameIn("jobs", last)) + 1);
-        this.#last = { position, atMs: rpc.host.now() };
+        this.#last = { position, revision, atMs: rpc.host.now() };
         return position;
       }
       from = revision;
@@ -87,9 +87,9 @@ export class JobQueue {
     const names = yield* this.newNames(count, batch.timeoutMs);
     const calls = fitting(batch.calls(), count);
     if (calls.length === 0) return;
-    const { error } = yield* batch.write(calls, (timeoutMs) =>
-      this.rpc.call(KVService.txn, this.#pushRequest(calls, names), { ...IDEMPOTENT, timeoutMs }),
-    );
+    const key = this.layout.key("jobs", names[0]!);
+    const push = { txn: this.#pushRequest(calls, names), key, revision: this.#last.revision };
+    const { error } = yield* batch.write(calls, (timeoutMs) => pushOnce(this.rpc, push, timeoutMs));
     if (error === undefined) for (const [i, call] of calls.entries()) call.end({ value: names[i]! });
     else if (error.code === "PermissionDenied" && !this.#readsOnlyJobs) this.#readsOnlyJobs = true;
     // The member's limits are lower than the defaults, so retry with half as many jobs.
@@ -98,10 +98,7 @@ export class JobQueue {
     else throw error;
   }
 
-  /**
-   * Builds a push that may be retried. The retry does nothing if any of the jobs is still in the queue. If all of the
-   * jobs were finished meanwhile, the retry pushes them again.
-   */
+  /** Builds a push. If a browser repeats it to etcd, it does nothing as long as any of the jobs is in the queue. */
   #pushRequest(calls: readonly Push[], names: readonly string[]): TxnRequest {
     const areMissing = this.layout.areMissing(names[0]!, names.at(-1));
     return {

@@ -27,6 +27,9 @@ const COUNT_JOBS = { ...prefixed(`${QUEUE_NAME}/jobs/`), countOnly: true };
 /** Few enough for one consumer to finish while the cluster recovers. */
 const MAX_BACKLOG = 8;
 const MAX_WORK_MS = 200;
+const STALL_CHANCE = 0.1;
+const MAX_STALL_START_MS = 30;
+const STALL_MS = 2_500;
 
 /** How many clients are pushing, and how many are consuming. */
 type Busy = { producers: number; consumers: number };
@@ -46,6 +49,12 @@ function* produce(ctx: ClientContext, random: Prng, busy: Busy): Script {
   const { core } = client;
   const batches = new Batches<Uint8Array, string>(client.host);
   busy.producers++;
+  // A push whose response is overdue must not be stored again after a consumer has finished its job.
+  if (random.chance(STALL_CHANCE))
+    client.host.after(
+      random.below(MAX_STALL_START_MS),
+      () => (client.link.stalledUntilMs = client.host.now() + STALL_MS),
+    );
   yield* burst(ctx, random, function* () {
     // Each consumer reads the queue for a job, and one takes and acknowledges it.
     client.calls += 4;
