@@ -11,7 +11,7 @@ import { IDEMPOTENT } from "../rpc.ts";
 import { operationOf, pauseAfter, perform, race, type Task } from "../task.ts";
 import { Front, JOB_FOLDERS, type Page, type Row, type Update } from "./front.ts";
 import type { JobQueue } from "./job-queue.ts";
-import { DUE, type Layout, numberAtStart } from "./layout.ts";
+import { DUE, isOwn, type Layout, numberAtStart } from "./layout.ts";
 
 export type Listener = {
   readonly separatesSuspects: boolean;
@@ -96,6 +96,7 @@ function updatesOf(layout: Layout, events: readonly Event[], onTimer: Listener["
     const isPut = type === EventType.PUT;
     if (folder !== undefined) {
       const name = path.slice(folder.length + 1);
+      if (!isOwn(folder, name)) continue;
       updates.push({ folder, name, row: isPut ? rowOf(folder, kv!) : undefined, revision: kv!.modRevision });
     } else if (isPut && path.startsWith("timers/")) onTimer(numberAtStart(path.slice("timers/".length)));
     else if (path === "clock" && kv!.version === 1) onTimer(Number.POSITIVE_INFINITY);
@@ -107,7 +108,7 @@ function updatesOf(layout: Layout, events: readonly Event[], onTimer: Listener["
 function* readPage({ rpc, layout }: JobQueue, from: string): Task<Page> {
   const limit = from === "" ? FIRST_PAGE_KEYS : PAGE_KEYS;
   const reads = JOB_FOLDERS.map((folder) =>
-    rangeOp({ ...layout.range(folder), key: layout.key(folder, from), limit, keysOnly: folder === "jobs" }),
+    rangeOp({ ...layout.range(folder), key: layout.key(folder, from || "0"), limit, keysOnly: folder === "jobs" }),
   );
   if (from === "") reads.push(rangeOp(layout.range("waiters")));
   const response = yield* perform(rpc.call(KVService.txn, together(reads), IDEMPOTENT));
@@ -116,7 +117,7 @@ function* readPage({ rpc, layout }: JobQueue, from: string): Task<Page> {
     rangeAt(response, i)!.more ? `${layout.nameIn(folder, rowsAt(response, i).at(-1)!)}\0` : [],
   );
   const rows = FOLDERS.flatMap((folder, i) => {
-    const kvs = [...rowsAt(response, i)];
+    const kvs = layout.own(folder, rowsAt(response, i));
     if (folder === "waiters") kvs.sort((a, b) => a.createRevision - b.createRevision);
     return kvs.map((kv) => ({ folder, name: layout.nameIn(folder, kv), row: rowOf(folder, kv), revision }));
   });

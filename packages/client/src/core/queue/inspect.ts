@@ -10,7 +10,7 @@ import { createdAt, deleteOp, firstKey, modifiedAt, rangeAt, rangeOp, together }
 import { readForWrite } from "../rpc.ts";
 import { perform, type Task } from "../task.ts";
 import type { JobQueue } from "./job-queue.ts";
-import { DUE, noteIn, triesIn } from "./layout.ts";
+import { DUE, isOwn, noteIn, triesIn } from "./layout.ts";
 import { delayedJob, type JobState, type ListedJob } from "./listing.ts";
 
 export type JobCounts = { readonly [State in JobState]: number };
@@ -27,6 +27,7 @@ export function* countJobs({ rpc, layout }: JobQueue, timeoutMs?: number): Task<
 export function* getJob(queue: JobQueue, id: string, timeoutMs?: number): Task<ListedJob | undefined> {
   const { rpc, layout } = queue;
   const name = yield* nameOf(queue, id, timeoutMs);
+  if (name === undefined) return undefined;
   const folders = ["jobs", "tries", "claims", "delayed", DUE, "failed", "errors"] as const;
   const reads = folders.map((folder) => rangeOp({ key: layout.key(folder, name) }));
   const response = yield* perform(rpc.call(KVService.txn, together(reads), { timeoutMs }));
@@ -54,6 +55,7 @@ export function* resolveFailed(
 ): Task<boolean> {
   const { rpc, layout } = queue;
   const name = yield* nameOf(queue, id, timeoutMs);
+  if (name === undefined) return false;
   const job = yield* get(queue, layout.key("failed", name), timeoutMs);
   if (job === undefined) return false;
   const rest = action === "retry" ? layout.putWaiting(name, job.value, 0) : layout.freeId(name);
@@ -66,6 +68,7 @@ export function* resolveFailed(
 export function* cancelJob(queue: JobQueue, id: string, timeoutMs?: number): Task<boolean> {
   const { rpc, layout } = queue;
   const name = yield* nameOf(queue, id, timeoutMs);
+  if (name === undefined) return false;
   const claim = layout.key("claims", name);
   const reads = [claim, layout.key("jobs", name), layout.key("delayed", name)].map((key) =>
     rangeOp({ key, keysOnly: true }),
@@ -102,9 +105,11 @@ function* findTimer(
   return undefined;
 }
 
-function* nameOf(queue: JobQueue, id: string, timeoutMs?: number): Task<string> {
+/** Returns the name of the job with this ID, or undefined if no job can have this ID. */
+function* nameOf(queue: JobQueue, id: string, timeoutMs?: number): Task<string | undefined> {
   const given = yield* get(queue, queue.layout.key("ids", id), timeoutMs);
-  return given === undefined ? id : latin1FromBytes(given.value);
+  const name = given === undefined ? id : latin1FromBytes(given.value);
+  return isOwn("jobs", name) ? name : undefined;
 }
 
 function* get({ rpc }: JobQueue, key: Uint8Array, timeoutMs?: number): Task<KeyValue | undefined> {

@@ -39,9 +39,9 @@ export function* advanceTimers(rpc: Rpc, layout: Layout, lag: Lag, now: number, 
   };
   // Start after the current time, because jobs that are already due need no correction.
   const key = layout.key("timers", numberAtStart(lag.next) > now ? lag.next : sortable(now + 1));
-  const page = newRangeRequest({ ...layout.range("timers"), key, limit: PAGE_SIZE });
+  const page = newRangeRequest({ ...layout.timersFrom(), key, limit: PAGE_SIZE });
   const { kvs, more } = yield* perform(rpc.call(KVService.range, page, call));
-  const late = kvs.filter(({ modRevision }) => modRevision <= lag.revision);
+  const late = layout.own("timers", kvs).filter(({ modRevision }) => modRevision <= lag.revision);
   for (const { error } of yield* allSettled(late.map(advance))) if (error) throw error;
   return more ? { ...lag, next: `${layout.nameIn("timers", kvs.at(-1)!)}\0` } : undefined;
 }

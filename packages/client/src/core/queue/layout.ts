@@ -2,6 +2,9 @@
  * The keys of a queue, in format 2. README.md in this folder explains how they are used.
  *
  * A job's name is `POSITION-RANDOM-INDEX`, followed by `=ID` if the user gave one. Names are latin1 strings.
+ *
+ * Other keys may share the prefix, such as those of the queue `mails/failed` beside the queue `mails`. So the ranges
+ * cover only names that begin with a digit, and readers skip each key for which `isOwn` is false.
  */
 import { bytesFromLatin1, latin1FromBytes, prefixEnd } from "@quorate/base";
 import { type Compare, decodeUtf8, encodeUtf8, type KeyValue, type RequestOp } from "@quorate/proto";
@@ -34,6 +37,9 @@ type Range = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
 
 const FORMAT = 2;
 const DIGITS = 16;
+/** ":" sorts directly after the digits. */
+const AFTER_DIGITS = ":";
+const JOB_NAME = /^\d{16}-\w+-\d+(?:=(.+))?$/s;
 
 export class Layout {
   /** The prefix of all keys of the queue: the namespace, the queue's name and a slash. */
@@ -49,8 +55,10 @@ export class Layout {
     return bytesFromLatin1(`${this.prefix}${folder}/${name}`);
   }
 
-  /** Returns the range of the keys in `folder`, or of all keys of the queue if no folder is given. */
+  /** Returns a range that contains the queue's keys in `folder`, or all its keys if no folder is given. */
   range(folder?: Folder): Range {
+    if (folder !== undefined && folder !== "waiters")
+      return { key: this.key(folder, "0"), rangeEnd: this.key(folder, AFTER_DIGITS) };
     const key = folder === undefined ? bytesFromLatin1(this.prefix) : this.key(folder, "");
     return { key, rangeEnd: prefixEnd(key) };
   }
@@ -60,7 +68,13 @@ export class Layout {
    * under `DUE`.
    */
   timersFrom(from = 1): Range {
-    return { ...this.range("timers"), key: this.key("timers", sortable(from)) };
+    // A due time has at most 13 digits.
+    return { key: this.key("timers", sortable(from)), rangeEnd: this.key("timers", "001") };
+  }
+
+  /** Returns those rows of `folder` whose keys have the queue's form. */
+  own(folder: Folder, rows: readonly KeyValue[]): KeyValue[] {
+    return rows.filter((row) => isOwn(folder, this.nameIn(folder, row)));
   }
 
   nameIn(folder: Folder, { key }: KeyValue): string {
@@ -127,6 +141,12 @@ export class Layout {
   }
 }
 
+/** Whether the queue could have written a key with this name in `folder`. It does not apply to `ids`. */
+export function isOwn(folder: Folder, name: string): boolean {
+  if (folder === "waiters") return /^[\da-f]+$/.test(name);
+  return JOB_NAME.test(folder === "timers" ? name.replace(/^\d{16}\//, "") : name);
+}
+
 /** Pads a whole number with zeros, so that the strings sort in numeric order. */
 export function sortable(number: number): string {
   return String(number).padStart(DIGITS, "0");
@@ -138,7 +158,7 @@ export function numberAtStart(name: string): number {
 }
 
 export function givenIdOf(name: string): string | undefined {
-  return /^\d{16}-\w+-\d+=(.+)$/s.exec(name)?.[1];
+  return JOB_NAME.exec(name)?.[1];
 }
 
 export function triesIn(row: Pick<KeyValue, "value"> | undefined): number {

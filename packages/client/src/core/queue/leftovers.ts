@@ -6,7 +6,7 @@
  */
 import { latin1FromBytes } from "@quorate/base";
 import { type Compare, type KeyValue, KVService, LeaseService } from "@quorate/proto";
-import { underlying } from "../errors.ts";
+import { ClientError, underlying } from "../errors.ts";
 import { getMany } from "../get-many.ts";
 import { createdAt, deleteOp, hasValue, modifiedAt, rangeOp } from "../requests.ts";
 import { IDEMPOTENT, readForWrite } from "../rpc.ts";
@@ -21,7 +21,9 @@ export function* freeIdIfDone(queue: JobQueue, id: string): Task<void> {
   const key = layout.key("ids", id);
   const [row] = (yield* perform(readForWrite(rpc, { key }))).kvs;
   if (row === undefined) return;
-  const compare = layout.areMissing(latin1FromBytes(row.value));
+  const name = latin1FromBytes(row.value);
+  if (givenIdOf(name) !== id) throw new ClientError("FailedPrecondition", "the key of this ID is not the queue's");
+  const compare = layout.areMissing(name);
   // A read-only transaction is linearizable only if it contains a range. So add a range, and ignore its result.
   const check = { compare, success: [rangeOp({ key, countOnly: true })], failure: [] };
   if ((yield* perform(rpc.call(KVService.txn, check))).succeeded) yield* removeUnchanged(queue, row, ...compare);

@@ -75,7 +75,7 @@ export class JobPages {
       ) {
         // etcd loads the values even for a keys-only read, so the first read is small. Larger reads follow only if
         // running jobs had to be skipped.
-        const rows = yield* index.pages.next(keys);
+        const rows = layout.own(folder, yield* index.pages.next(keys));
         this.#revision = index.pages.revision;
         index.names.push(...(yield* this.#inState(rows.map((row) => layout.nameIn(folder, row)))));
       }

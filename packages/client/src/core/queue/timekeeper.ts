@@ -117,11 +117,12 @@ export class Timekeeper {
     ];
     const sentMs = rpc.host.now();
     const response = yield* perform(rpc.call(KVService.txn, together(reads), IDEMPOTENT));
-    const [timers, row] = [rowsAt(response, 0), firstKey(response, 1)];
+    const [timers, row] = [layout.own("timers", rowsAt(response, 0)), firstKey(response, 1)];
     const [first] = timers;
     this.#firstDue = first === undefined ? NEVER : Math.max(1, layout.timerOf(first).due);
     if (first === undefined) {
-      if (row === undefined) return { kind: "wait", ms: Number.POSITIVE_INFINITY };
+      // The clock cannot be removed while any key is in the range of the timers, even one that is not the queue's.
+      if (row === undefined || rowsAt(response, 0).length > 0) return { kind: "wait", ms: Number.POSITIVE_INFINITY };
       const graceMs = NEW_CLOCK_MS + NEW_CLOCK_CALLS * (rpc.host.now() - sentMs);
       return { kind: "write", id: `remove ${row.modRevision}`, task: this.#removeClock(), graceMs };
     }
