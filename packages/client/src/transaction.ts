@@ -20,6 +20,7 @@ export type TransactOptions = CallOptions &
 export type UpdateOptions = TtlOption & GuardOption & CallOptions;
 
 const ISOLATIONS: readonly string[] = ["serializable-snapshot", "serializable", "repeatable-read", "read-committed"];
+const MUST_AWAIT = "the function of a transaction must await all its work";
 
 export class Transaction {
   readonly #scope: Scope;
@@ -35,6 +36,8 @@ export class Transaction {
   /** Set if a read has failed because the cluster no longer has the transaction's revision. */
   #outdated: ClientError | undefined;
   #isOver = false;
+  /** Counts the calls of `get` that have not returned. It no longer changes once the function has returned. */
+  #openReads = 0;
 
   private constructor(scope: Scope, accesses: AccessSet, options: CallOptions) {
     this.#scope = scope;
@@ -71,7 +74,20 @@ export class Transaction {
   }
 
   /** Reads a key. The result reflects the transaction's own earlier writes. */
-  async get(key: Bytes): Promise<Entry | undefined> {
+  get(key: Bytes): Promise<Entry | undefined> {
+    const read = this.#get(key);
+    this.#countReads(1);
+    // This runs directly before the caller continues, so the function cannot return between the two.
+    const end = (): void => this.#countReads(-1);
+    read.then(end, end);
+    return read;
+  }
+
+  #countReads(change: number): void {
+    if (!this.#isOver) this.#openReads += change;
+  }
+
+  async #get(key: Bytes): Promise<Entry | undefined> {
     const bytes = keyOf(key);
     if (this.#firstRead !== undefined) await this.#firstRead;
     if (this.#accesses.lookup(bytes) === undefined) {
@@ -122,6 +138,7 @@ export class Transaction {
     } finally {
       this.#isOver = true;
     }
+    if (this.#openReads > 0) throw invalidArgument(`a read is still open: ${MUST_AWAIT}`);
     if (await this.#mayBeRestored()) return undefined;
     const request = this.#accesses.commitRequest();
     if (request === undefined) return { value };
@@ -171,7 +188,12 @@ export class Transaction {
     }
   }
 
+  /**
+   * An attempt that ended with open reads commits nothing, and its caller gets an error. Its late writes do not throw
+   * as well, because nobody awaits them, so the error would end the process.
+   */
   #checkOpen(): void {
-    if (this.#isOver) throw new ClientError("Closed", "the transaction is over: its function must await all its work");
+    if (this.#isOver && this.#openReads === 0)
+      throw new ClientError("Closed", `the transaction is over: ${MUST_AWAIT}`);
   }
 }
