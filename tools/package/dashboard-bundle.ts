@@ -60,7 +60,7 @@ const LAZY_MODULES = [
   {
     name: "client",
     file: "browser/index.js",
-    modules: "load-summary|history|dump/format",
+    modules: "load-summary|history|dump/format|core/contenders",
     importers: /dashboard.src.(?:load|keys)\b|largest-users/,
   },
 ];

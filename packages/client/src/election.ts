@@ -2,40 +2,40 @@
  * Leader election among processes. An election is a lock whose holder publishes a value. It is compatible with etcd's
  * elections.
  */
-import { KVService } from "@quorate/proto";
-import { type Bytes, bytesOf, checkId, keyOf } from "./bytes.ts";
+import { type Bytes, bytesOf, checkId, checkOptions } from "./bytes.ts";
+import { isCandidate, type LockName, queueOf, readLeader } from "./core/contenders.ts";
 import { ClientError } from "./core/errors.ts";
-import { acquireLock, holderRequest, queueOf, resumeLock } from "./core/lock.ts";
+import { acquireLock, resumeLock } from "./core/lock.ts";
 import { persist } from "./core/rpc.ts";
 import { REVOKE_TIMEOUT_MS } from "./core/session.ts";
 import { operationOf } from "./core/task.ts";
 import { type Entry, entryOf } from "./entry.ts";
 import { abortable } from "./iterators.ts";
-import { type LockOptions, lockRequest, waitForLock, withinTimeout } from "./lock.ts";
-import { type CallOptions, checkTimeout, onAbort, type Scope } from "./scope.ts";
+import { type LockOptions, lockNameOf, lockRequest, waitForLock, withinTimeout } from "./lock.ts";
+import { CALL_OPTIONS, type CallOptions, onAbort, promiseOf, type Scope, timeoutOf } from "./scope.ts";
 import { Leadership } from "./session.ts";
 import { View } from "./view.ts";
 
 export class Election {
   readonly #scope: Scope;
-  readonly #name: Uint8Array;
+  readonly #lock: LockName;
 
   /** @internal */
   constructor(scope: Scope, name: Bytes) {
     this.#scope = scope;
-    this.#name = keyOf(name, "name");
+    this.#lock = lockNameOf(scope, name);
   }
 
   /** Resolves when this process is elected. It does not campaign again if the leadership is lost later. */
   async campaign(value: Bytes, options: LockOptions = {}): Promise<Leadership> {
-    const request = lockRequest(this.#name, value, options);
+    const request = lockRequest(this.#scope, this.#lock.name, value, options);
     return new Leadership(this.#scope, await waitForLock(this.#scope, request, options));
   }
 
   /** Resumes a leadership after a restart, given its `lease`. Resolves to undefined if that leadership has ended. */
-  async resume(lease: bigint, { signal, timeoutMs }: CallOptions = {}): Promise<Leadership | undefined> {
-    const task = resumeLock(this.#scope.rpc, this.#name, checkId(lease, "lease"), checkTimeout(timeoutMs));
-    const hold = await this.#scope.run(task, signal);
+  async resume(lease: bigint, options: CallOptions = {}): Promise<Leadership | undefined> {
+    const task = resumeLock(this.#scope.rpc, this.#lock, checkId(lease, "lease"), timeoutOf(options));
+    const hold = await this.#scope.run(task, options.signal);
     return hold === undefined ? undefined : new Leadership(this.#scope, hold);
   }
 
@@ -58,19 +58,22 @@ export class Election {
   }
 
   /** The leader's key and value; undefined if there is no candidate. */
-  async leader(options?: CallOptions): Promise<Entry | undefined> {
-    return entryOf((await this.#scope.call(KVService.range, holderRequest(this.#name), options)).kvs[0]);
+  async leader(options: CallOptions = {}): Promise<Entry | undefined> {
+    const task = readLeader(this.#scope.rpc, this.#lock, { timeoutMs: timeoutOf(options) });
+    return entryOf(await promiseOf(operationOf(task), options.signal));
   }
 
   /**
    * Yields the current leader, and then each change of the leader or its value. A slow consumer skips to the latest.
    */
-  observe({ signal, timeoutMs }: CallOptions = {}): AsyncGenerator<Entry | undefined, void> {
-    return abortable(signal, (stop) => this.#observe({ signal: stop, timeoutMs }));
+  observe(options: CallOptions = {}): AsyncGenerator<Entry | undefined, void> {
+    const given = { ...options };
+    return abortable(given.signal, (signal) => this.#observe({ ...given, signal }));
   }
 
   async *#observe(options: CallOptions): AsyncGenerator<Entry | undefined, void> {
-    const view = await View.open(this.#scope, queueOf(this.#name), options);
+    checkOptions(options, CALL_OPTIONS);
+    const view = await View.open(this.#scope, queueOf(this.#lock.name), options);
     let wake = (): void => {};
     const changed = (): Promise<void> =>
       new Promise((resolve) => {
@@ -80,7 +83,9 @@ export class Election {
     onAbort(view.signal, () => wake());
     try {
       for (let last: string | undefined; !view.signal.aborted;) {
-        const [leader] = [...view].sort((a, b) => a.createRevision - b.createRevision);
+        const [leader] = [...view]
+          .filter(({ keyBytes, lease = 0n }) => isCandidate(this.#lock, { key: keyBytes, lease }))
+          .sort((a, b) => a.createRevision - b.createRevision);
         // The revision alone does not identify a change, because a restored cluster reuses revisions.
         const state = leader === undefined ? "" : `${leader.modRevision} ${leader.lease} ${leader.text()}`;
         if (state === last) await changed();
@@ -99,7 +104,7 @@ export class Election {
    */
   async #campaignAgain(value: Bytes, options: LockOptions): Promise<Leadership> {
     const { rpc } = this.#scope;
-    const request = lockRequest(this.#name, value, options);
+    const request = lockRequest(this.#scope, this.#lock.name, value, options);
     const isAlarm = ({ reason }: ClientError): boolean => reason === "NoSpace" || reason === "Corrupt";
     const campaign = operationOf(persist(rpc.host, () => acquireLock(rpc, request), isAlarm));
     return new Leadership(this.#scope, await withinTimeout(this.#scope, campaign, options));

@@ -3,6 +3,7 @@
 export { refusedCertificate, timeOf } from "./connect-problems.ts";
 export { Batches } from "./core/batches.ts";
 export { type Caller, ClientCore } from "./core/client-core.ts";
+export { isContender, MAX_OTHER_KEYS } from "./core/contenders.ts";
 export { type Increment, incrementStep } from "./core/counter.ts";
 export { sendTxn } from "./core/expiring-puts.ts";
 export { classify } from "./core/failures.ts";

@@ -1,5 +1,6 @@
 /** The options and the timeout handling that locks, elections, registrations and `queue.take` share. */
 import { type Bytes, bytesOf, checkOptions, checkWhole, keyOf } from "./bytes.ts";
+import type { LockName } from "./core/contenders.ts";
 import { ClientError } from "./core/errors.ts";
 import { acquireLock, type Hold, type LockRequest } from "./core/lock.ts";
 import { type Operation, operationOf, perform, within } from "./core/task.ts";
@@ -16,15 +17,19 @@ export type LockOptions = {
 
 export const DEFAULT_TTL = 10;
 
-/** Validates the options, and returns the TTL. `others` names any further options that are allowed. */
-export function ttlOf(options: LockOptions, others: readonly string[] = []): number {
-  checkOptions(options, ["ttl"], others, CALL_OPTIONS);
+/** Validates the options, and returns the TTL. */
+export function ttlOf(options: LockOptions): number {
+  checkOptions(options, ["ttl"], CALL_OPTIONS);
   return checkWhole(options.ttl, "ttl", 1) ?? DEFAULT_TTL;
 }
 
-export function lockRequest(name: Bytes, value: Bytes, options: LockOptions): LockRequest {
+export function lockNameOf({ shared }: Scope, name: Bytes): LockName {
+  return { name: keyOf(name, "name"), countsEveryKey: shared.locksCountEveryKey };
+}
+
+export function lockRequest(scope: Scope, name: Bytes, value: Bytes, options: LockOptions): LockRequest {
   const ttl = ttlOf(options);
-  return { name: keyOf(name, "name"), value: bytesOf(value, "value"), ttl };
+  return { ...lockNameOf(scope, name), value: bytesOf(value, "value"), ttl };
 }
 
 export function waitForLock(scope: Scope, request: LockRequest, options: LockOptions): Promise<Hold> {

@@ -65,9 +65,9 @@ async function run(line: Invocation, words: readonly string[], host: Process): P
   const context: Context = {
     out,
     connect({ follow = false } = {}) {
-      client ??= options().then((given) =>
-        connectOrExplain({ ...given, sync: follow ? undefined : false, signal: stop.signal }),
-      );
+      client ??= options()
+        .then((given) => connectOrExplain({ ...given, sync: follow ? undefined : false, signal: stop.signal }))
+        .then((db) => (name === "etcdctl" ? db.countEveryLockKey() : db));
       return client;
     },
     connectOptions: options,

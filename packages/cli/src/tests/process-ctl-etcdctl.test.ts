@@ -59,6 +59,15 @@ describe("cli/process-ctl-etcdctl", () => {
     ({ memberId } = await db.maintenance.status());
   });
 
+  it("counts every key under the name of an election or lock, as etcdctl does", async () => {
+    await db.put("shop/config", "plain");
+    assert.match((await run(OURS, "elect shop -l", { until: /plain\n/ })).out, /^shop\/config\n/);
+    await db.delete("shop/config");
+    const nested = await db.lock("shop/eu", { ttl: 600 });
+    assert.equal((await run(OURS, "lock shop --try true")).code, 1);
+    await nested.release();
+  });
+
   it("prints as etcdctl through the link and with -w fields, and keeps quorate's other formats", async () => {
     const quorate = new Ctl({ ETCDCTL_ENDPOINTS: url, XDG_CACHE_HOME: folder });
     const [pair, missing, own, json, fields, released] = await Promise.all([

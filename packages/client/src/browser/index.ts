@@ -1,6 +1,7 @@
 /** The dashboard's version of `@quorate/client`. It uses the fetch transport, and exports nothing that needs Node. */
 
 export { refusedCertificate, timeOf } from "../connect-problems.ts";
+export { isContender, MAX_OTHER_KEYS } from "../core/contenders.ts";
 export { classify } from "../core/failures.ts";
 export { dumpRecordsOf, dumpRowsOf } from "../dump/format.ts";
 export * from "../fetch-library.ts";

@@ -11,52 +11,25 @@
  * not be safe: a delayed duplicate of the put could recreate the key, and nobody would release it. Once the lease is
  * revoked, such a put fails.
  */
-import { concatBytes, equalBytes, hasCode, prefixEnd } from "@quorate/base";
-import {
-  decodeUtf8,
-  encodeUtf8,
-  FilterType,
-  type KeyValue,
-  KVService,
-  newRangeRequest,
-  type RangeRequest,
-  SortOrder,
-  SortTarget,
-} from "@quorate/proto";
+import { concatBytes, equalBytes, hasCode } from "@quorate/base";
+import { decodeUtf8, encodeUtf8, FilterType, type KeyValue, KVService, SortOrder } from "@quorate/proto";
+import { type LockName, queueOf, readContenders, readLeader } from "./contenders.ts";
 import { ClientError, underlying } from "./errors.ts";
 import { nextChange } from "./next-change.ts";
-import { createdAt, firstKey, putOp, rangeOp, rowsAt, together } from "./requests.ts";
-import { IDEMPOTENT, persist, persistentCall, type Rpc, readForWrite } from "./rpc.ts";
+import { createdAt, firstKey, putOp, rangeOp, together } from "./requests.ts";
+import { IDEMPOTENT, persist, persistentCall, type Rpc } from "./rpc.ts";
 import { type LeaseSession, openSession, resumeSession } from "./session.ts";
 import { attempt, ignore, type Operation, operationOf, perform, race, type Task } from "./task.ts";
 
-export type LockRequest = {
-  readonly name: Uint8Array;
+export type LockRequest = LockName & {
   /** The value of the contender's key. In an election, it is the value that the leader proclaims. */
   readonly value: Uint8Array;
   /** The TTL of the contender's lease, in seconds. */
   readonly ttl: number;
-  /** How many contenders may hold the lock at once. Default: 1. */
-  readonly limit?: number;
 };
 
 /** A lock that is held. Closing the session releases the lock. If the session is lost, the lock is lost too. */
 export type Hold = { readonly key: Uint8Array; readonly token: number; readonly session: LeaseSession };
-
-type Interval = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
-
-const SLASH = Uint8Array.of(0x2f);
-
-/** Returns the range that contains the keys of all contenders. */
-export function queueOf(name: Uint8Array): Interval {
-  const key = concatBytes([name, SLASH]);
-  return { key, rangeEnd: prefixEnd(key) };
-}
-
-/** Builds the request that reads the `limit` oldest keys, which are the holders of the lock. */
-export function holderRequest(name: Uint8Array, limit = 1): RangeRequest {
-  return newRangeRequest({ ...queueOf(name), sortTarget: SortTarget.CREATE, sortOrder: SortOrder.ASCEND, limit });
-}
 
 /** Waits for the lock, and retries during outages. A contender that loses its lease meanwhile joins the queue again. */
 export function* acquireLock(rpc: Rpc, request: LockRequest): Task<Hold> {
@@ -76,22 +49,22 @@ export function tryLock(rpc: Rpc, request: LockRequest): Task<Hold | undefined> 
 }
 
 /** Takes over a lock that is held with `lease`, for example after a restart. Returns undefined if it is not held. */
-export function* resumeLock(rpc: Rpc, name: Uint8Array, lease: bigint, timeoutMs?: number): Task<Hold | undefined> {
-  const key = keyOf(name, lease);
+export function* resumeLock(rpc: Rpc, lock: LockName, lease: bigint, timeoutMs?: number): Task<Hold | undefined> {
+  const key = keyOf(lock.name, lease);
   // Check the holder first, so that a lease which does not hold the lock is not renewed. The result stays valid,
   // because the oldest key remains the oldest for as long as it exists.
-  const [holder] = (yield* perform(readForWrite(rpc, holderRequest(name), timeoutMs))).kvs;
+  const holder = yield* readLeader(rpc, lock, { timeoutMs, isPartOfWrite: true });
   if (holder === undefined || !equalBytes(holder.key, key)) return undefined;
   const session = yield* attempt(operationOf(resumeSession(rpc, lease, timeoutMs)));
   if (session.error?.code === "LeaseNotFound") return undefined;
   if (session.error !== undefined) throw session.error;
   const hold = { key, token: holder.createRevision, session: session.value };
-  watchOwnKey(rpc, { name }, hold);
+  watchOwnKey(rpc, lock, hold);
   return hold;
 }
 
 function keyOf(name: Uint8Array, lease: bigint): Uint8Array {
-  return concatBytes([name, SLASH, encodeUtf8(lease.toString(16))]);
+  return concatBytes([name, encodeUtf8(`/${lease.toString(16)}`)]);
 }
 
 function* contend(rpc: Rpc, request: LockRequest, waits: boolean): Task<Hold | undefined> {
@@ -129,22 +102,26 @@ function notTaken(): ClientError {
  */
 function* queueUp(
   rpc: Rpc,
-  { name, value, limit = 1 }: LockRequest,
+  request: LockRequest,
   { key, lease, waits }: { readonly key: Uint8Array; readonly lease: bigint; readonly waits: boolean },
 ): Task<number | undefined> {
+  const { name, value, limit = 1 } = request;
   const own = rangeOp({ key, keysOnly: true });
-  const holders = rangeOp(holderRequest(name, limit));
   const put = putOp({ key, value, lease });
-  const join = { compare: [createdAt(key, 0)], success: [put, holders], failure: [own, holders] };
-  const joined = yield* perform(rpc.call(KVService.txn, join, IDEMPOTENT));
+  const [holders, joined] = yield* readContenders(request, (oldest) => {
+    const join = { compare: [createdAt(key, 0)], success: [put, rangeOp(oldest)], failure: [own, rangeOp(oldest)] };
+    return perform(rpc.call(KVService.txn, join, IDEMPOTENT));
+  });
   const token = (joined.succeeded ? joined.header?.revision : firstKey(joined, 0)?.createRevision) ?? 0;
-  if (includes(leased(rowsAt(joined, 1)), token)) return token;
+  if (includes(leased(holders), token)) return token;
   if (!waits) return undefined;
-  const nearest = { ...holderRequest(name, limit), sortOrder: SortOrder.DESCEND, maxCreateRevision: token - 1 };
+  const nearest = { sortOrder: SortOrder.DESCEND, maxCreateRevision: token - 1 };
   for (;;) {
-    const read = yield* persistentCall(rpc, KVService.txn, together([own, rangeOp(nearest)]));
+    const [older, read] = yield* readContenders(request, (oldest) =>
+      persistentCall(rpc, KVService.txn, together([own, rangeOp({ ...oldest, ...nearest })])),
+    );
     if (firstKey(read, 0)?.createRevision !== token) return undefined;
-    const ahead = leased(rowsAt(read, 1)).map((row) => row.key);
+    const ahead = leased(older).map((row) => row.key);
     if (ahead.length < limit) return token;
     yield* perform(nextDeletion(rpc, name, ahead, read.header?.revision ?? 0));
   }
@@ -162,28 +139,29 @@ function leased(rows: readonly KeyValue[]): readonly KeyValue[] {
   const stray = rows.find(({ lease }) => lease === 0n);
   if (stray === undefined) return rows;
   const key = JSON.stringify(decodeUtf8(stray.key) ?? "(binary)");
-  throw new ClientError(
-    "FailedPrecondition",
-    `the key ${key} is under the lock's name and has no lease: use another name`,
-  );
+  throw new ClientError("FailedPrecondition", `the key ${key} has no lease, and would hold the lock forever`);
 }
 
 /**
  * Ends the lock's session when the lock is lost. That happens if the key is deleted, if the lease is revoked, or if a
  * restore brings back an earlier holder.
  */
-function watchOwnKey(rpc: Rpc, { name, limit }: Pick<LockRequest, "name" | "limit">, hold: Hold): void {
+function watchOwnKey(rpc: Rpc, lock: LockName, hold: Hold): void {
   const { key, token, session } = hold;
-  const check = { compare: [createdAt(key, token)], success: [rangeOp(holderRequest(name, limit))], failure: [] };
+  const check = (): ReturnType<typeof readContenders> =>
+    readContenders(lock, (oldest) =>
+      persistentCall(rpc, KVService.txn, { compare: [createdAt(key, token)], success: [rangeOp(oldest)], failure: [] }),
+    );
   function* untilLost(): Task<string> {
     for (let revision = token; ;) {
-      yield* perform(nextDeletion(rpc, name, [key], revision));
-      const read = yield* attempt(operationOf(persistentCall(rpc, KVService.txn, check)));
+      yield* perform(nextDeletion(rpc, lock.name, [key], revision));
+      const read = yield* attempt(operationOf(check()));
       if (read.error?.code === "Closed") throw read.error;
       if (read.error !== undefined) return `the key of the lock cannot be checked: ${read.error.message}`;
-      if (!read.value.succeeded) return "the key of the lock was deleted";
-      if (!includes(rowsAt(read.value, 0), token)) return "a restore has brought back an earlier holder";
-      revision = read.value.header?.revision ?? revision;
+      const [holders, { succeeded, header }] = read.value;
+      if (!succeeded) return "the key of the lock was deleted";
+      if (!includes(holders, token)) return "a restore has brought back an earlier holder";
+      revision = header?.revision ?? revision;
     }
   }
   function* run(): Task<void> {

@@ -157,10 +157,11 @@ forEachTarget("client/locks", (target) => {
     assert.equal((await db.get("k"))?.text(), "held");
   });
 
-  it("refuses a name under which other keys are stored", async (t) => {
+  it("refuses a lock if the key of a contender has lost its lease", async (t) => {
     const db = await server.empty(t);
-    await db.put("config/mode", "fast");
-    assert.match((await failsWith("FailedPrecondition", db.lock("config", LONG))).message, /"config\/mode"/);
+    const { key } = await db.lock("l", LONG);
+    await db.put(key, "");
+    assert.match((await failsWith("FailedPrecondition", db.lock("l", LONG))).message, new RegExp(key));
   });
 
   it("fires the signal of a holder that is cut off before the next one gets the lock", async (t) => {

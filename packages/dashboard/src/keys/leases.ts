@@ -2,8 +2,8 @@
  * Reads leases and locks. A lock or election is a queue of keys named `NAME/LEASE_ID`, each attached to that lease. The
  * oldest key holds the lock. etcd has no call that lists locks, so they are found through the keys of leases.
  */
-import { compareIds, hasCode, idFromHex, idToHex, latin1FromBytes } from "@quorate/base";
-import type { Entry } from "@quorate/client";
+import { bytesFromLatin1, compareIds, hasCode, idFromHex, idToHex, latin1FromBytes } from "@quorate/base";
+import { type Entry, isContender, MAX_OTHER_KEYS } from "@quorate/client";
 import { compareKeys, covers, folderOf, type Key, keyOf, under } from "./intervals.ts";
 import { mapFew, type Reader } from "./reader.ts";
 
@@ -94,23 +94,28 @@ export async function findLocks(reader: Reader): Promise<{ readonly prefixes: Ke
   const searched = ownKeys === undefined ? ids.slice(0, MAX_SEARCHED_LEASES) : ids;
   const found = await mapFew(searched, async (id) => {
     const keys = ownKeys?.get(id) ?? (await readLease(reader, id))?.keys ?? [];
-    return keys.filter((key) => isContender(key, id)).map((key) => folderOf(key, "/"));
+    return keys.filter((key) => endsWithLease(key, id)).map((key) => folderOf(key, "/"));
   });
   const prefixes = [...new Set(found.flat())].filter((prefix) => covers(reader.readable, under(prefix)));
   return { prefixes: prefixes.sort(compareKeys), isComplete: isComplete && searched.length === ids.length };
 }
 
-export async function readLock(reader: Reader, prefix: Key): Promise<LockState> {
-  const { entries, count } = await reader.range(under(prefix), { sortBy: "createRevision", limit: MAX_QUEUE });
+/** Reads a lock's contenders. Other keys under its prefix are left out, so a plain folder has a count of 0. */
+export async function readLock(reader: Reader, prefix: Key, limit: number = MAX_QUEUE): Promise<LockState> {
+  const { entries, count } = await reader.range(under(prefix), { sortBy: "createRevision", limit });
   reader.cost += count / ITEMS_PER_ROW.sorted;
-  return { prefix, queue: entries, count };
+  const lock = { name: bytesFromLatin1(prefix.slice(0, -1)) };
+  const queue = entries.filter(({ keyBytes, lease = 0n }) => isContender(lock, { key: keyBytes, lease }));
+  if (queue.length === entries.length) return { prefix, queue: queue.slice(0, MAX_QUEUE), count };
+  if (limit === MAX_QUEUE && count > limit) return readLock(reader, prefix, MAX_QUEUE + MAX_OTHER_KEYS);
+  return { prefix, queue: queue.slice(0, MAX_QUEUE), count: queue.length };
 }
 
 /**
  * Whether `key` ends with its lease ID in hex, as lock keys do. etcd's Go client writes a negative ID with a minus
  * sign, so the unsigned form from `leaseText` would not match.
  */
-function isContender(key: Key, lease: bigint): boolean {
+function endsWithLease(key: Key, lease: bigint): boolean {
   return key.endsWith(`/${lease.toString(16)}`);
 }
 

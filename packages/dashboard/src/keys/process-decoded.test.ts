@@ -91,9 +91,11 @@ describeInBrowser("dashboard/keys/process-decoded", { size: 1 }, (lab) => {
   });
 
   it("hides a Secret in the view of locks", async (t) => {
-    await lab.db.put("vault/1", "the holder");
-    await lab.db.put("vault/2", '{"data":{"password":"s3cr3t"},"apiVersion":"v1","kind":"Secret"}');
-    await lab.db.put("vault/3", VALUES.storedSecret);
+    const secret = '{"data":{"password":"s3cr3t"},"apiVersion":"v1","kind":"Secret"}';
+    for (const value of ["the holder", secret, VALUES.storedSecret]) {
+      const { lease } = await lab.db.leases.grant(600);
+      await lab.db.put(`vault/${lease.toString(16)}`, value, { lease });
+    }
     const page = await lab.open(t, "#/keys/locks?name=vault");
     await page.getByText("the holder").waitFor();
     assert.doesNotMatch(await page.content(), SECRET_TEXTS);

@@ -245,6 +245,17 @@ describeInBrowser("dashboard/keys", {}, (lab) => {
     await shows(page.getByRole("row"), /users\/.*45 B/);
   });
 
+  it("shows neither plain keys nor a nested lock as the holder of a lock", async (t) => {
+    for (let i = 0; i < 25; i++) await lab.db.put(`folder/${i}`, "plain");
+    await using _nested = await lab.db.lock("folder/nested", { ttl: 600 });
+    const page = await lab.open(t, "#/keys/locks?name=folder");
+    await page.getByText("No locks or elections found").waitFor({ timeout: 20_000 });
+    await using holder = await lab.db.lock("folder", { ttl: 600 });
+    const queue = page.getByRole("table", { name: "Queue of folder/" }).getByRole("row");
+    await shows(queue.nth(1), `Holder${holder.lease.toString(16)}`);
+    await page.getByText("No waiters").waitFor();
+  });
+
   it("shows locks with holder and waiters, and revokes a lease after naming its keys", async (t) => {
     const holder = await lab.db.lock("locks/nightly", { ttl: 600 });
     const waiting = lab.db.lock("locks/nightly", { ttl: 600 });
