@@ -1,37 +1,30 @@
-/** Warns about an option that a library does not have. It is usually a typo, and would be ignored silently. */
+/**
+ * Finds an option that a library does not have. It is usually a typo, and ignoring it could make a conditional write
+ * unconditional, or put data into a temporary folder. Each library throws its own error with the message from here.
+ */
 
-type MaybeNode = { readonly process?: { readonly emitWarning?: (message: string, options: object) => void } };
+/** Lists that contain only names of options of `T`. */
+export type OptionLists<T> = readonly (readonly (keyof T & string)[])[];
+
+/** Accepts options of the type `T` only if `Names` has all of their names. The compiler's error shows the others. */
+export type AllListed<T, Names> = [keyof T] extends [Names] ? T : { readonly unlisted: Exclude<keyof T, Names> };
 
 const MAX_NAME_LENGTH = 64;
-const MAX_WARNINGS = 100;
-const warned = new Set<string>();
 
-/** Warns once about each option that is not in `known`. Does nothing on a runtime without `process.emitWarning`. */
-export function warnOfUnknownOptions(call: string, options: object, known: readonly string[]): void {
-  for (const key of Object.keys(options)) {
-    if (known.includes(key) || warned.size >= MAX_WARNINGS) continue;
+/** Returns a message about the first option that is in none of the lists, or undefined if there is no such option. */
+export function unknownOptionIn(options: object, known: readonly (readonly string[])[]): string | undefined {
+  for (const key in options) {
+    if (known.some((names) => names.includes(key))) continue;
     const name = key.slice(0, MAX_NAME_LENGTH);
-    const message = `${call} ignores the unknown option ${JSON.stringify(name)}; did you mean "${nearestName(name, known)}"?`;
-    if (warned.has(message)) continue;
-    warned.add(message);
-    (globalThis as MaybeNode).process?.emitWarning?.(message, { code: "QUORATE_UNKNOWN_OPTION" });
+    const [nearest] = known.flat().sort((a, b) => distance(name, a) - distance(name, b));
+    return `unknown option ${JSON.stringify(name)}; did you mean "${nearest}"?`;
   }
+  return undefined;
 }
 
-/**
- * Returns the known name with the smallest edit distance to `name`, ignoring case. Names that contain `name`, or are
- * contained in it, are preferred.
- */
-function nearestName(name: string, known: readonly string[]): string | undefined {
-  const given = name.toLowerCase();
-  const distances = known.map((candidate) => {
-    const lower = candidate.toLowerCase();
-    return editDistance(given, lower) - (lower.includes(given) || given.includes(lower) ? MAX_NAME_LENGTH : 0);
-  });
-  return known[distances.indexOf(Math.min(...distances))];
-}
-
-function editDistance(a: string, b: string): number {
+/** Returns the edit distance of two names, ignoring case. It is lower still if one name contains the other. */
+function distance(given: string, known: string): number {
+  const [a, b] = [given.toLowerCase(), known.toLowerCase()];
   let row = Array.from({ length: b.length + 1 }, (_, j) => j);
   for (let i = 0; i < a.length; i++) {
     const next = [i + 1];
@@ -39,5 +32,5 @@ function editDistance(a: string, b: string): number {
       next.push(Math.min(next[j]! + 1, row[j + 1]! + 1, row[j]! + Number(a[i] !== b[j])));
     row = next;
   }
-  return row[b.length]!;
+  return row[b.length]! - (b.includes(a) || a.includes(b) ? MAX_NAME_LENGTH : 0);
 }

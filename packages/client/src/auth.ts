@@ -8,7 +8,7 @@ import {
   PermissionType,
   type Permission as WirePermission,
 } from "@quorate/proto";
-import { type Bytes, checkText, intervalOf, type KeyRange } from "./bytes.ts";
+import { type Bytes, checkedInterval, checkText, type KeyRange } from "./bytes.ts";
 import { invalidArgument } from "./core/errors.ts";
 import { choose } from "./op.ts";
 import type { CallOptions, Scope } from "./scope.ts";
@@ -145,7 +145,7 @@ function passwordOf(password: string): string {
 }
 
 function wireRange(keys: Bytes | KeyRange): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
-  const { key, rangeEnd = new Uint8Array(0) } = intervalOf(keys);
+  const { key, rangeEnd = new Uint8Array(0) } = checkedInterval(keys);
   return { key, rangeEnd };
 }
 

@@ -1,5 +1,5 @@
 /** Validates the keys, values and ranges that users pass, and converts them to the bytes of a request. */
-import { isBytes, prefixEnd } from "@quorate/base";
+import { type AllListed, isBytes, type OptionLists, prefixEnd, unknownOptionIn } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";
 import { invalidArgument } from "./core/errors.ts";
 import type { Interval } from "./core/requests.ts";
@@ -22,7 +22,7 @@ export type KeyRange =
  */
 export type StoredBytes = ReturnType<Uint8Array["slice"]>;
 
-export const RANGE_OPTIONS: readonly string[] = ["prefix", "from", "to", "key"];
+export const RANGE_OPTIONS = ["prefix", "from", "to", "key"] as const;
 
 /** The lowest key. As the end of a range it means that there is no end. */
 export const ZERO: Uint8Array = new Uint8Array(1);
@@ -89,6 +89,12 @@ export function intervalOf(range: Bytes | KeyRange): Interval {
   return { key: first, rangeEnd: end };
 }
 
+/** Works like `intervalOf`, for a range that is not mixed with other options. A misspelt `to` would widen the range. */
+export function checkedInterval(keys: Bytes | KeyRange): Interval {
+  if (typeof keys === "object" && !isBytes(keys)) checkOptions(keys, RANGE_OPTIONS);
+  return intervalOf(keys);
+}
+
 /** Throws unless the value is undefined, or a whole number that is not below `least`. */
 export function checkWhole<N extends number | undefined>(value: N, name: string, least: number): N {
   if (value === undefined || (Number.isSafeInteger(value) && value >= least)) return value;
@@ -100,14 +106,15 @@ export function checkId(id: bigint, what: string): bigint {
   return id;
 }
 
-/** Rejects unknown options, because a misspelt option could make a conditional write unconditional. */
-export function checkOptions(options: object, ...known: readonly (readonly string[])[]): void {
+/** Rejects unknown options. The compiler checks that the lists have exactly the options of the type. */
+export function checkOptions<T extends object, const Known extends OptionLists<T>>(
+  options: T & NoInfer<AllListed<T, Known[number][number]>>,
+  ...known: Known
+): void {
   if (typeof options !== "object" || options === null)
     throw invalidArgument(`the options must be an object, not ${describe(options)}`);
-  for (const name in options) {
-    if (known.some((names) => names.includes(name))) continue;
-    throw invalidArgument(`unknown option ${JSON.stringify(name)}; the options are ${known.flat().join(", ")}`);
-  }
+  const problem = unknownOptionIn(options, known);
+  if (problem !== undefined) throw invalidArgument(problem);
 }
 
 export function describe(value: unknown): string {

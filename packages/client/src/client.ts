@@ -88,7 +88,7 @@ export class Client extends Keyspace {
       revision: checkWhole(revision ?? Number.NaN, "revision", 1),
       physical: options.physical === true,
     };
-    await this.#scope.call(KVService.compact, request, options);
+    await this.#scope.send(KVService.compact, request, options);
   }
 
   /** Creates a client that uses only this endpoint, with the same login and TLS settings. Close it after use. */
@@ -108,7 +108,13 @@ export class Client extends Keyspace {
 
   /** @internal Calls any unary method of `@quorate/proto`, with the usual failover and retries. */
   async call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options?: CallOptions): Promise<Res> {
-    return this.#scope.call(method, request, options);
+    return this.#scope.send(method, request, options);
+  }
+
+  /** @internal Makes later locks and elections count every key under their name, as those of etcdctl do. */
+  countEveryLockKey(): this {
+    this.#scope.shared.locksCountEveryKey = true;
+    return this;
   }
 
   /**
@@ -116,6 +122,7 @@ export class Client extends Keyspace {
    * With `force` it does not wait: leases are left to expire, and pending writes reject with `OutcomeUnknown`.
    */
   close(options: { readonly force?: boolean } = {}): Promise<void> {
+    checkOptions(options, ["force"]);
     this.#closing ??= this.#close();
     if (options.force === true) this.#core.pool.close();
     return this.#closing;

@@ -25,8 +25,9 @@ export class Cluster {
 
   /** Lists the members. With `serializable`, a member answers from its local state, even without a quorum. */
   async members(options: CallOptions & { readonly serializable?: boolean | undefined } = {}): Promise<Member[]> {
+    checkOptions(options, ["serializable"], CALL_OPTIONS);
     const request = { linearizable: options.serializable !== true };
-    return (await this.#scope.call(ClusterService.memberList, request, options)).members.map(memberOf);
+    return (await this.#scope.send(ClusterService.memberList, request, options)).members.map(memberOf);
   }
 
   /** Adds a member. Resolves to the new member and the updated member list. */
@@ -36,7 +37,7 @@ export class Cluster {
   ): Promise<{ readonly member: Member; readonly members: Member[] }> {
     checkOptions(options, ["learner"], CALL_OPTIONS);
     const request = { peerURLs: [peerUrls].flat(), isLearner: options.learner === true };
-    const { member = newMember(), members } = await this.#scope.call(ClusterService.memberAdd, request, options);
+    const { member = newMember(), members } = await this.#scope.send(ClusterService.memberAdd, request, options);
     return { member: memberOf(member), members: members.map(memberOf) };
   }
 

@@ -1,9 +1,10 @@
 /** `connect` for browsers and edge runtimes. */
+import { checkOptions } from "./bytes.ts";
 import { Client } from "./client.ts";
 import { invalidArgument } from "./core/errors.ts";
 import type { Dial } from "./core/ports.ts";
 import { FetchChannel } from "./fetch-channel.ts";
-import { type ClientOptions, coreOptionsOf } from "./options.ts";
+import { CLIENT_OPTIONS, type ClientOptions, coreOptionsOf } from "./options.ts";
 
 /**
  * An endpoint may have a path, such as `https://example.com/etcd` for a reverse proxy. In a web page, an endpoint may
@@ -29,8 +30,9 @@ export async function connect(options: ConnectOptions = {}): Promise<Client> {
 
 /** Creates a client without waiting for a connection. Each call waits for a connection within its own timeout. */
 export function createClient(options: ConnectOptions = {}): Client {
+  checkOptions(options, CLIENT_OPTIONS, ["fetch"]);
   const pageOrigin = (globalThis as { readonly location?: { readonly origin: string } }).location?.origin;
-  const core = coreOptionsOf(inPage(options, pageOrigin), pageOrigin?.startsWith("https:") === true, ["fetch"]);
+  const core = coreOptionsOf(inPage(options, pageOrigin), pageOrigin?.startsWith("https:") === true);
   for (const url of core.endpoints) {
     if (url.startsWith("unix")) throw invalidArgument("fetch cannot connect to a unix socket");
     if (/[?#]/.test(url)) throw invalidArgument("an endpoint must not contain a query or a fragment");

@@ -22,7 +22,7 @@ export type QueueRef = { push(value: Bytes): Promise<string> };
 /** A job, as `take` and `work` deliver it. */
 export type JobRef = { ack(): Promise<void> };
 
-export const JOB_OPTIONS: readonly string[] = ["id", "delayMs"];
+export const JOB_OPTIONS = ["id", "delayMs"] as const;
 /** IDs are limited because an ID is part of several keys, and members keep all keys in memory. */
 const MAX_ID_BYTES = 512;
 

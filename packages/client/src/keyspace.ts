@@ -77,7 +77,7 @@ export type SessionOptions = CallOptions & {
 };
 
 const ALL_KEYS = { prefix: "" } as const;
-const GUARD_OPTION = ["guard"];
+const GUARD_OPTION = ["guard"] as const;
 
 export class Keyspace {
   readonly leases: Leases;
@@ -92,7 +92,7 @@ export class Keyspace {
   /** Resolves to the key's entry, or to undefined if the key does not exist. */
   async get(key: Bytes, options: ReadOptions & CallOptions = {}): Promise<Entry | undefined> {
     checkOptions(options, READ_OPTIONS, CALL_OPTIONS);
-    return entryOf((await this.#scope.call(KVService.range, getRequest(key, options), options)).kvs[0]);
+    return entryOf((await this.#scope.send(KVService.range, getRequest(key, options), options)).kvs[0]);
   }
 
   /**
@@ -117,7 +117,7 @@ export class Keyspace {
   async put(key: Bytes, value: Bytes, options: PutOptions & GuardOption & CallOptions = {}): Promise<PutResult> {
     checkOptions(options, PUT_OPTIONS, GUARD_OPTION, CALL_OPTIONS);
     if (options.ttl === undefined && options.guard === undefined)
-      return putResult(await this.#scope.call(KVService.put, putRequest(key, value, options), options));
+      return putResult(await this.#scope.send(KVService.put, putRequest(key, value, options), options));
     const { guard, signal, timeoutMs, ...put } = options;
     return this.#guarded(op.put(key, value, put), { guard, signal, timeoutMs });
   }
@@ -126,7 +126,7 @@ export class Keyspace {
   async delete(keys: Bytes | KeyRange, options: DeleteOptions & GuardOption & CallOptions = {}): Promise<DeleteResult> {
     checkOptions(options, DELETE_OPTIONS, GUARD_OPTION, CALL_OPTIONS);
     if (options.guard !== undefined) return this.#guarded(op.delete(keys, { previous: options.previous }), options);
-    return deleteResult(await this.#scope.call(KVService.deleteRange, deleteRequest(keys, options), options));
+    return deleteResult(await this.#scope.send(KVService.deleteRange, deleteRequest(keys, options), options));
   }
 
   /**
@@ -151,12 +151,12 @@ export class Keyspace {
   /** Reads a range in one request. The result includes the store's revision, so a watch can continue from there. */
   async range(options: KeyRange & RangeOptions & CallOptions): Promise<RangeResult> {
     checkOptions(options, RANGE_OPTIONS, LIST_OPTIONS, CALL_OPTIONS);
-    return rangeResult(await this.#scope.call(KVService.range, rangeRequest(options), options));
+    return rangeResult(await this.#scope.send(KVService.range, rangeRequest(options), options));
   }
 
   async count(options: KeyRange & ReadOptions & CallOptions = ALL_KEYS): Promise<number> {
     checkOptions(options, RANGE_OPTIONS, READ_OPTIONS, CALL_OPTIONS);
-    return (await this.#scope.call(KVService.range, { ...rangeRequest(options), countOnly: true }, options)).count;
+    return (await this.#scope.send(KVService.range, { ...rangeRequest(options), countOnly: true }, options)).count;
   }
 
   /** Watches keys. Every change is reported once and in order, even across failovers. */
@@ -210,7 +210,7 @@ export class Keyspace {
     change: (current: Entry | undefined) => T | Promise<T>,
     options: UpdateOptions = {},
   ): Promise<T> {
-    checkOptions(options, ["ttl", "isolation"], GUARD_OPTION, CALL_OPTIONS);
+    checkOptions(options as UpdateOptions & TransactOptions, ["ttl", "isolation"], GUARD_OPTION, CALL_OPTIONS);
     const { ttl, ...others } = options;
     const name = keyOf(key);
     checkWhole(ttl, "ttl", 1);
@@ -253,25 +253,28 @@ export class Keyspace {
     return Registration.open(this.#scope, key, value, options);
   }
 
-  /** Waits for a lock, which is granted in order of arrival. Store no other keys under its prefix `name/`. */
+  /** Waits for a lock, which is granted in order of arrival. Its keys are under the prefix `name/`. */
   async lock(name: Bytes, options: LockOptions = {}): Promise<Lock> {
-    return new Lock(this.#scope, await waitForLock(this.#scope, lockRequest(name, "", options), options));
+    return new Lock(this.#scope, await waitForLock(this.#scope, lockRequest(this.#scope, name, "", options), options));
   }
 
   /** Takes a lock only if it is free. */
   async tryLock(name: Bytes, options: LockOptions = {}): Promise<Lock | undefined> {
-    const attempt = operationOf(tryLock(this.#scope.rpc, lockRequest(name, "", options)));
+    const attempt = operationOf(tryLock(this.#scope.rpc, lockRequest(this.#scope, name, "", options)));
     const hold = await withinTimeout(this.#scope, attempt, options);
     return hold === undefined ? undefined : new Lock(this.#scope, hold);
   }
 
   /** Works like `lock`, but allows up to `limit` holders at once. */
   async semaphore(name: Bytes, limit: number, options: LockOptions = {}): Promise<Lock> {
-    const request = { ...lockRequest(name, "", options), limit: checkWhole(limit ?? Number.NaN, "limit", 1) };
+    const request = {
+      ...lockRequest(this.#scope, name, "", options),
+      limit: checkWhole(limit ?? Number.NaN, "limit", 1),
+    };
     return new Lock(this.#scope, await waitForLock(this.#scope, request, options));
   }
 
-  /** Returns the job queue with this name. Store no other keys under its prefix `name/`. */
+  /** Returns the job queue with this name. Its keys are under the prefix `name/`. */
   queue(name: Bytes): Queue {
     return new Queue(this.#scope, name);
   }

@@ -1,10 +1,10 @@
 /** The API for leases that the caller renews itself. For a lease that is renewed automatically, use `db.session`. */
 import { LeaseService } from "@quorate/proto";
-import { checkId, checkWhole, type StoredBytes, textOf } from "./bytes.ts";
+import { checkId, checkOptions, checkWhole, type StoredBytes, textOf } from "./bytes.ts";
 import { grantLease, renewLease, revokeLease } from "./core/session.ts";
 import { operationOf } from "./core/task.ts";
 import { printable } from "./json.ts";
-import { type CallOptions, checkTimeout, promiseOf, type Scope } from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, promiseOf, type Scope, timeoutOf } from "./scope.ts";
 
 /** `ttl` is in seconds. */
 export type Lease = { readonly lease: bigint; readonly ttl: number };
@@ -25,28 +25,29 @@ export class Leases {
   }
 
   /** Grants a lease for `ttl` seconds. The cluster raises a TTL that is too short to outlast an election. */
-  async grant(ttl: number, { signal, timeoutMs }: CallOptions = {}): Promise<Lease> {
+  async grant(ttl: number, options: CallOptions = {}): Promise<Lease> {
     const seconds = checkWhole(ttl ?? Number.NaN, "ttl", 1);
-    const term = await promiseOf(operationOf(grantLease(this.#scope.rpc, seconds, checkTimeout(timeoutMs))), signal);
+    const term = await promiseOf(operationOf(grantLease(this.#scope.rpc, seconds, timeoutOf(options))), options.signal);
     return printable({ lease: term.id, ttl: term.ttl });
   }
 
   /** Renews the lease once. Rejects with `LeaseNotFound` if it has ended. */
-  async renew(lease: bigint, { signal, timeoutMs }: CallOptions = {}): Promise<Lease> {
-    const task = renewLease(this.#scope.rpc, checkId(lease, "lease"), { timeoutMs: checkTimeout(timeoutMs) });
-    return printable({ lease, ttl: (await promiseOf(operationOf(task), signal)).ttl });
+  async renew(lease: bigint, options: CallOptions = {}): Promise<Lease> {
+    const task = renewLease(this.#scope.rpc, checkId(lease, "lease"), { timeoutMs: timeoutOf(options) });
+    return printable({ lease, ttl: (await promiseOf(operationOf(task), options.signal)).ttl });
   }
 
   /** Deletes the lease and its keys. Resolves to false if there was no such lease. */
-  async revoke(lease: bigint, { signal, timeoutMs }: CallOptions = {}): Promise<boolean> {
-    const task = revokeLease(this.#scope.rpc, checkId(lease, "lease"), checkTimeout(timeoutMs));
-    return promiseOf(operationOf(task), signal, true);
+  async revoke(lease: bigint, options: CallOptions = {}): Promise<boolean> {
+    const task = revokeLease(this.#scope.rpc, checkId(lease, "lease"), timeoutOf(options));
+    return promiseOf(operationOf(task), options.signal, true);
   }
 
   /** Looks up a lease, and resolves to undefined if it does not exist. With `keys`, also lists the attached keys. */
   async get(lease: bigint, options: CallOptions & { readonly keys?: boolean } = {}): Promise<LeaseInfo | undefined> {
+    checkOptions(options, ["keys"], CALL_OPTIONS);
     const request = { ID: checkId(lease, "lease"), keys: options.keys === true };
-    const { TTL, grantedTTL, keys } = await this.#scope.call(LeaseService.leaseTimeToLive, request, options);
+    const { TTL, grantedTTL, keys } = await this.#scope.send(LeaseService.leaseTimeToLive, request, options);
     if (TTL < 0) return undefined;
     return printable({
       lease,

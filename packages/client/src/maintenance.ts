@@ -70,7 +70,7 @@ const DOWNGRADES = {
   enable: DowngradeAction.ENABLE,
   cancel: DowngradeAction.CANCEL,
 };
-const MEMBER_OPTIONS = ["endpoint", ...CALL_OPTIONS];
+const MEMBER_OPTIONS = ["endpoint", ...CALL_OPTIONS] as const;
 
 export class Maintenance {
   readonly #deps: MaintenanceDeps;
@@ -217,7 +217,7 @@ export class Maintenance {
   }
 
   #ask<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options: MemberOptions): Promise<Res> {
-    const call = (scope: Scope): Promise<Res> => scope.call(method, request, options);
+    const call = (scope: Scope): Promise<Res> => scope.send(method, request, options);
     return options.endpoint === undefined ? call(this.#deps.scope) : this.#deps.at(options.endpoint, call);
   }
 }

@@ -8,7 +8,7 @@ import { Client } from "./client.ts";
 import { invalidArgument } from "./core/errors.ts";
 import { checkNoPath, grpcDial } from "./node-grpc.ts";
 import { discover, type SrvOptions } from "./node-srv.ts";
-import { type ClientOptions, coreOptionsOf } from "./options.ts";
+import { CLIENT_OPTIONS, type ClientOptions, coreOptionsOf } from "./options.ts";
 
 /** Certificates and keys are PEM text, not file names. */
 export type TlsOptions = {
@@ -54,7 +54,8 @@ export async function connect(options: ConnectOptions = {}): Promise<Client> {
 
 /** Creates a client without waiting for a connection. Each call waits for a connection within its own timeout. */
 export function createClient(options: ConnectOptions = {}): Client {
-  const core = coreOptionsOf(options, options?.tls !== undefined, ["tls", "srv"]);
+  checkOptions(options, CLIENT_OPTIONS, ["tls", "srv"]);
+  const core = coreOptionsOf(options, options.tls !== undefined);
   const { tls, namespace, srv } = options;
   core.endpoints.forEach(checkNoPath);
   if (srv !== undefined) throw invalidArgument("createClient cannot wait for SRV records: use connect");

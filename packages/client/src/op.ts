@@ -20,6 +20,7 @@ import {
 import {
   type Bytes,
   bytesOf,
+  checkedInterval,
   checkId,
   checkOptions,
   checkWhole,
@@ -119,18 +120,18 @@ export type TxnResult<Success extends readonly Op[], Failure extends readonly Op
   | { readonly succeeded: true; readonly revision: number; readonly results: Results<Success> }
   | { readonly succeeded: false; readonly revision: number; readonly results: Results<Failure> };
 
-export const READ_OPTIONS: readonly string[] = ["revision", "serializable"];
+export const READ_OPTIONS = ["revision", "serializable"] as const;
 const FILTERS = ["minModRevision", "maxModRevision", "minCreateRevision", "maxCreateRevision"] as const;
-export const LIST_OPTIONS: readonly string[] = [
-  ...READ_OPTIONS,
+export const LIST_OPTIONS: readonly [
+  ...typeof READ_OPTIONS,
   "limit",
   "keysOnly",
   "sortBy",
   "descending",
-  ...FILTERS,
-];
-export const PUT_OPTIONS: readonly string[] = ["ttl", "lease", "keepLease", "keepValue", "previous"];
-export const DELETE_OPTIONS: readonly string[] = ["previous"];
+  ...typeof FILTERS,
+] = [...READ_OPTIONS, "limit", "keysOnly", "sortBy", "descending", ...FILTERS];
+export const PUT_OPTIONS = ["ttl", "lease", "keepLease", "keepValue", "previous"] as const;
+export const DELETE_OPTIONS = ["previous"] as const;
 
 const SORT_TARGETS: { readonly [Name in "key" | "version" | "createRevision" | "modRevision" | "value"]: SortTarget } =
   {
@@ -223,7 +224,9 @@ function comparison(
   target: CompareTarget,
   targetUnion: CompareTargetUnion,
 ): Comparison {
-  return { compare: { ...intervalOf(keys), result: choose(OPERATORS, operator, "operator"), target, targetUnion } };
+  return {
+    compare: { ...checkedInterval(keys), result: choose(OPERATORS, operator, "operator"), target, targetUnion },
+  };
 }
 
 function counter(kind: "version" | "createRevision" | "modRevision", value: number): CompareTargetUnion {
@@ -284,8 +287,7 @@ export function putRequest(key: Bytes, value: Bytes, options: PutOptions): Expir
 }
 
 export function deleteRequest(keys: Bytes | KeyRange, { previous }: DeleteOptions): DeleteRangeRequest {
-  if (typeof keys === "object" && !ArrayBuffer.isView(keys)) checkOptions(keys, RANGE_OPTIONS);
-  return { ...intervalOf(keys), prevKv: previous === true };
+  return { ...checkedInterval(keys), prevKv: previous === true };
 }
 
 export function txnRequest(txn: Txn<readonly Op[], readonly Op[]>): TxnRequest {

@@ -1,6 +1,6 @@
 /** Validates the options of `connect` that all runtimes share, and converts them to `CoreOptions`. */
 import { messageOf } from "@quorate/base";
-import { type Bytes, checkOptions, checkText } from "./bytes.ts";
+import { type Bytes, checkText } from "./bytes.ts";
 import type { CoreOptions } from "./core/client-core.ts";
 import type { EndpointStatus } from "./core/endpoint.ts";
 import { ClientError, invalidArgument } from "./core/errors.ts";
@@ -62,7 +62,7 @@ export type ClientOptions = {
   readonly signal?: AbortSignal | undefined;
 };
 
-const OPTIONS: readonly (keyof ClientOptions)[] = [
+export const CLIENT_OPTIONS = [
   "endpoints",
   "user",
   "password",
@@ -76,7 +76,7 @@ const OPTIONS: readonly (keyof ClientOptions)[] = [
   "syncIntervalMs",
   "onEndpointChange",
   "signal",
-];
+] as const;
 const DEFAULT_ENDPOINT = "127.0.0.1:2379";
 /** The default is longer than the 7 s after which a member reports a timeout itself. */
 const DEFAULT_TIMEOUT_MS = 10_000;
@@ -85,10 +85,8 @@ export const DEFAULT_CONNECT_TIMEOUT_MS = 5_000;
 
 /**
  * @param isTls whether endpoints without a scheme use TLS.
- * @param more the names of the additional options that this runtime accepts.
  */
-export function coreOptionsOf(options: ClientOptions, isTls: boolean, more: readonly string[]): CoreOptions {
-  checkOptions(options, OPTIONS, more);
+export function coreOptionsOf(options: ClientOptions, isTls: boolean): CoreOptions {
   const { endpoints = DEFAULT_ENDPOINT, onEndpointChange } = options;
   const timeoutMs = checkTimeout(options.timeoutMs) ?? DEFAULT_TIMEOUT_MS;
   return {

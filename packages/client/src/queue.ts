@@ -10,7 +10,7 @@ import { Job, JobInfo } from "./job.ts";
 import { JOB_OPTIONS, type JobOptions, pushRequest, pushResult, storedId } from "./job-op.ts";
 import { type LockOptions, ttlOf, withinTimeout } from "./lock.ts";
 import { choose, comparesOf, type GuardOption } from "./op.ts";
-import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope } from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope, timeoutOf } from "./scope.ts";
 import { Worker, type WorkOptions } from "./worker.ts";
 
 export type PushOptions = JobOptions & GuardOption & CallOptions;
@@ -76,14 +76,12 @@ export class Queue {
 
   /** Resolves to the number of jobs in each state. */
   async counts(options: CallOptions = {}): Promise<JobCounts> {
-    checkOptions(options, CALL_OPTIONS);
-    return promiseOf(operationOf(countJobs(this.#queue, checkTimeout(options.timeoutMs))), options.signal);
+    return promiseOf(operationOf(countJobs(this.#queue, timeoutOf(options))), options.signal);
   }
 
   /** Resolves to a job with its state, or to undefined if it is done, was removed, or never existed. */
   async get(id: string, options: CallOptions = {}): Promise<JobInfo | undefined> {
-    checkOptions(options, CALL_OPTIONS);
-    const task = getJob(this.#queue, storedId(id), checkTimeout(options.timeoutMs));
+    const task = getJob(this.#queue, storedId(id), timeoutOf(options));
     const job = await promiseOf(operationOf(task), options.signal);
     return job && new JobInfo(this.#scope, job);
   }
@@ -92,9 +90,8 @@ export class Queue {
    * Yields the jobs in one state, all at one revision. Delayed jobs are sorted by due time, and others in push order.
    */
   async *list(state: JobState, options: CallOptions = {}): AsyncGenerator<JobInfo, void> {
-    checkOptions(options, CALL_OPTIONS);
     choose(INDEXES, state, "state");
-    const pages = new JobPages(this.#queue, state, checkTimeout(options.timeoutMs));
+    const pages = new JobPages(this.#queue, state, timeoutOf(options));
     while (!pages.isDone)
       for (const job of await promiseOf(operationOf(pages.next()), options.signal)) yield new JobInfo(this.#scope, job);
   }
@@ -111,8 +108,7 @@ export class Queue {
 
   /** Deletes a waiting or delayed job. Resolves to false if the job is in another state or does not exist. */
   async cancel(id: string, options: CallOptions = {}): Promise<boolean> {
-    checkOptions(options, CALL_OPTIONS);
-    const task = cancelJob(this.#queue, storedId(id), checkTimeout(options.timeoutMs));
+    const task = cancelJob(this.#queue, storedId(id), timeoutOf(options));
     return promiseOf(operationOf(task), options.signal, true);
   }
 
@@ -124,8 +120,7 @@ export class Queue {
   }
 
   async #resolveFailed(id: string, action: "retry" | "remove", options: CallOptions): Promise<boolean> {
-    checkOptions(options, CALL_OPTIONS);
-    const task = resolveFailed(this.#queue, storedId(id), action, checkTimeout(options.timeoutMs));
+    const task = resolveFailed(this.#queue, storedId(id), action, timeoutOf(options));
     return promiseOf(operationOf(task), options.signal, true);
   }
 }

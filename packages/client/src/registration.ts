@@ -32,7 +32,8 @@ export class Registration {
 
   /** @internal */
   static async open(scope: Scope, key: Bytes, value: Bytes, options: RegisterOptions): Promise<Registration> {
-    const request = { key: keyOf(key), value: bytesOf(value, "value"), ttl: ttlOf(options, ["onStatus"]) };
+    checkOptions(options, ["ttl", "onStatus"], CALL_OPTIONS);
+    const request = { key: keyOf(key), value: bytesOf(value, "value"), ttl: ttlOf({ ttl: options.ttl }) };
     const start = operationOf(register(scope.rpc, request, deferred(options.onStatus, "onStatus")));
     const kept = await withinTimeout(scope, start, options, "the key was not registered");
     return new Registration(scope, textOf(request.key), kept);

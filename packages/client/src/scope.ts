@@ -2,8 +2,9 @@
  * Adapts the callback-based core to promises and AbortSignals. A scope also tracks a client's open watches, sessions,
  * locks and pending waits, and closes them all when the client is closed.
  */
-import { bytesFromLatin1, type Cancel, latin1FromBytes } from "@quorate/base";
+import { type AllListed, bytesFromLatin1, type Cancel, latin1FromBytes } from "@quorate/base";
 import { type Compare, KVService, kindOf, type TxnRequest, type TxnResponse } from "@quorate/proto";
+import { checkOptions } from "./bytes.ts";
 import { Batches } from "./core/batches.ts";
 import type { Increment } from "./core/counter.ts";
 import { ClientError, clientClosed, invalidArgument, outcomeUnknown } from "./core/errors.ts";
@@ -35,9 +36,16 @@ type Shared = {
   readonly updates: Turns;
   readonly increments: Batches<Increment, number>;
   readonly pushes: Batches<Uint8Array, string>;
+  locksCountEveryKey: boolean;
 };
 
-export const CALL_OPTIONS: readonly string[] = ["signal", "timeoutMs"];
+export const CALL_OPTIONS = ["signal", "timeoutMs"] as const;
+
+/** Validates the options of a call that has no options of its own, and returns the timeout. */
+export function timeoutOf(options: CallOptions): number | undefined {
+  checkOptions(options, CALL_OPTIONS);
+  return checkTimeout(options.timeoutMs);
+}
 
 export class Scope {
   readonly rpc: Rpc;
@@ -65,7 +73,18 @@ export class Scope {
     return { compare: { ...compare, key: bytesFromLatin1(this.nameOf(compare.key)), isAbsolute: true } };
   }
 
-  call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options: CallOptions = {}): Promise<Res> {
+  /** Sends a request for a call that has no options of its own. */
+  call<Req, Res, T extends CallOptions>(
+    method: RpcMethod<Req, Res>,
+    request: Req,
+    options?: T & AllListed<T, keyof CallOptions>,
+  ): Promise<Res> {
+    if (options !== undefined) timeoutOf(options);
+    return this.send(method, request, options);
+  }
+
+  /** Sends a request. The caller must have checked the names of the options. */
+  send<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options: CallOptions = {}): Promise<Res> {
     const { signal, timeoutMs } = options;
     const operation = this.rpc.call(method, request, { timeoutMs: checkTimeout(timeoutMs) });
     return promiseOf(operation, signal, signal !== undefined && kindOf(method.path, request) === "write");
@@ -131,7 +150,13 @@ async function commitJobs(request: TxnRequest, sender: Sender, signal: AbortSign
 }
 
 function newShared(host: Host): Shared {
-  return { open: new Set(), updates: new Turns(host), increments: new Batches(host), pushes: new Batches(host) };
+  return {
+    open: new Set(),
+    updates: new Turns(host),
+    increments: new Batches(host),
+    pushes: new Batches(host),
+    locksCountEveryKey: false,
+  };
 }
 
 export async function promiseOf<T>(operation: Operation<T>, signal?: AbortSignal, isWrite = false): Promise<T> {

@@ -34,7 +34,7 @@ export type WatchOptions = KeyRange & {
 /** The next events, up to and including `revision`. The events of one transaction are always in the same batch. */
 export type WatchBatch = { readonly events: readonly WatchEvent[]; readonly revision: number };
 
-const OPTIONS = ["fromRevision", "initial", "only", "previous", "signal", "onStatus", "progressIntervalMs"];
+const OPTIONS = ["fromRevision", "initial", "only", "previous", "signal", "onStatus", "progressIntervalMs"] as const;
 const FILTERS = { put: FilterType.NODELETE, delete: FilterType.NOPUT };
 /** The estimated memory use of a queued event, not counting its key and value. */
 const EVENT_BYTES = 200;

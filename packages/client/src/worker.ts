@@ -37,7 +37,7 @@ export type WorkOptions = {
 
 type Source = { readonly queue: JobQueue; readonly consumers: Consumers };
 
-const OPTIONS = ["concurrency", "attempts", "backoff", "timeoutMs", "ttl", "sharedLease", "signal", "onError"];
+const OPTIONS = ["concurrency", "attempts", "backoff", "timeoutMs", "ttl", "sharedLease", "signal", "onError"] as const;
 const DEFAULT_ATTEMPTS = 5;
 const DEFAULT_BACKOFF_MS = 1_000;
 const MAX_BACKOFF_MS = 3_600_000;

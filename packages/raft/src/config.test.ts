@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { raftError, snapshotAt, warningOf } from "@quorate/testkit";
+import { raftError, snapshotAt } from "@quorate/testkit";
 import { type Config, resolveConfig } from "./config.ts";
 import { MemoryStorage } from "./memory-storage.ts";
+import { restartNode } from "./node.ts";
 import { RawNode } from "./raw-node.ts";
 
 const valid: Config = { id: 1n, electionTick: 2, heartbeatTick: 1, storage: new MemoryStorage(), maxInflightMsgs: 1 };
@@ -24,13 +25,13 @@ function refuses(config: Config, message: string): void {
 }
 
 describe("raft/config", () => {
-  it("warns about an unknown option, and uses the default for undefined", async () => {
-    const required = { id: 1n, electionTick: 10, heartbeatTick: 1, storage: new MemoryStorage(), maxInflightMsgs: 8 };
-    const warning = await warningOf(() => {
-      const resolved = resolveConfig({ ...required, prevote: true, maxSizePerMsg: undefined } as unknown as Config);
-      assert.equal(resolved.maxSizePerMsg, 1 << 20);
+  it("refuses an unknown option, and uses the default for undefined", () => {
+    assert.equal(resolveConfig({ ...valid, maxSizePerMsg: undefined }).maxSizePerMsg, 1 << 20);
+    refuses({ ...valid, prevote: true }, 'unknown option "prevote"; did you mean "preVote"?');
+    assert.throws(() => restartNode(valid, { schedule() {}, onReady() {}, onrefused() {} }), {
+      code: "InvalidConfig",
+      message: 'unknown option "onrefused"; did you mean "onRefused"?',
     });
-    assert.equal(warning, 'raft ignores the unknown option "prevote"; did you mean "preVote"?');
   });
 
   for (const [change, message] of problems) {

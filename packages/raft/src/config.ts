@@ -6,7 +6,7 @@ import {
   silentLogger,
   silentTrace,
   type TracePoints,
-  warnOfUnknownOptions,
+  unknownOptionIn,
 } from "@quorate/base";
 import { describeGiven } from "./arguments.ts";
 import { RaftError } from "./errors.ts";
@@ -156,8 +156,7 @@ export function resolveConfig(config: Config): ResolvedConfig {
     traceLogger: config.traceLogger,
     trace: config.trace ?? silentTrace,
   };
-  warnOfUnknownOptions("raft", config, Object.keys(resolved));
-  const problem = problemOf(resolved);
+  const problem = unknownOptionIn(config, [Object.keys(resolved)]) ?? problemOf(resolved);
   if (problem !== undefined) throw new RaftError("InvalidConfig", problem);
   return resolved;
 }

@@ -11,7 +11,7 @@
  * Node owns the queues and the RawNode. It does no I/O and never blocks. The application's `schedule` callback decides
  * when `run` is called.
  */
-import { messageOf, RingQueue } from "@quorate/base";
+import { messageOf, RingQueue, unknownOptionIn } from "@quorate/base";
 import {
   type ConfChangeV2,
   type ConfState,
@@ -63,6 +63,8 @@ export type NodeDeps = {
   readonly onRefused?: (error: RaftError, m: Message) => void;
 };
 
+const DEPS: Record<keyof NodeDeps, true> = { schedule: true, onReady: true, takesReady: true, onRefused: true };
+
 /** A proposal in the queue. */
 export type Proposal = {
   readonly message: Message;
@@ -95,6 +97,8 @@ export class Node {
 
   /** Use `startNode` or `restartNode`. */
   constructor(raw: RawNode, config: Config, deps: NodeDeps) {
+    const problem = unknownOptionIn(deps, [Object.keys(DEPS)]);
+    if (problem !== undefined) throw new RaftError("InvalidConfig", problem);
     this.#raw = raw;
     this.#config = config;
     this.#deps = deps;

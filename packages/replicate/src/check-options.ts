@@ -1,5 +1,5 @@
 /** Validates the options of a replica and of its calls. Each function throws ReplicaError `BadOption`. */
-import { isBytes, parseMemberUrl, warnOfUnknownOptions } from "@quorate/base";
+import { type AllListed, isBytes, type OptionLists, parseMemberUrl, unknownOptionIn } from "@quorate/base";
 import type { Conditions } from "./commands/command-codec.ts";
 import { ReplicaError } from "./errors.ts";
 import type { CallOptions, ProposeOptions, QuickRestart, ReplicaOptions } from "./replica.ts";
@@ -10,7 +10,7 @@ const MAX_ID_LENGTH = 256;
 /** The default upper limit for numeric options, which equals the longest delay of a timer. */
 const MAX_NUMBER = 2 ** 31 - 1;
 
-const OPTIONS: readonly (keyof ReplicaOptions<unknown>)[] = [
+const OPTIONS = [
   "id",
   "members",
   "join",
@@ -28,7 +28,7 @@ const OPTIONS: readonly (keyof ReplicaOptions<unknown>)[] = [
   "leaderTask",
   "digestEvery",
   "quickRestart",
-];
+] as const;
 
 /** The members by id, in the same order on every replica. */
 export function membersOf(members: Readonly<Record<number, string>>): ReadonlyMap<bigint, string> {
@@ -116,8 +116,7 @@ export function checkMachine<Result, Command>(
   checkFunctions("the codec", codec, ["encode", "decode", ...(hasResults ? ["encodeResult", "decodeResult"] : [])]);
 }
 
-export function signalOf(call: string, options: CallOptions, others: readonly string[] = []): AbortSignal | undefined {
-  checkNames(call, options, ["signal", ...others]);
+export function signalOf(options: CallOptions): AbortSignal | undefined {
   const signal = options.signal ?? undefined;
   if (signal === undefined || typeof signal.addEventListener === "function") return signal;
   throw bad(`signal is an AbortSignal, not ${nameOf(signal)}`);
@@ -132,9 +131,15 @@ export function conditionsOf({ id, version }: ProposeOptions): Conditions | unde
   return { id: id ?? "", version: version ?? 0 };
 }
 
-export function checkNames(call: string, options: object, known: readonly string[]): void {
+/** Rejects unknown options. The compiler checks that the lists have exactly the options of the type. */
+export function checkNames<T extends object, const Known extends OptionLists<T>>(
+  call: string,
+  options: T & NoInfer<AllListed<T, Known[number][number]>>,
+  ...known: Known
+): void {
   if (typeof options !== "object" || options === null) throw bad(`${call} takes an object, not ${nameOf(options)}`);
-  warnOfUnknownOptions(call, options, known);
+  const problem = unknownOptionIn(options, known);
+  if (problem !== undefined) throw bad(`${call}: ${problem}`);
 }
 
 export function checkType(name: string, value: unknown, type: "boolean" | "string" | "function"): void {

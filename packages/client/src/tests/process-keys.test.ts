@@ -250,6 +250,22 @@ forEachTarget("client/keys", (target) => {
     await failsWith("Closed", () => ended.put("late", ""));
   });
 
+  it("rejects a transaction whose function has left reads open, and writes nothing", async (t) => {
+    const db = await server.empty(t);
+    for (const readsFirst of [false, true]) {
+      let copies = [];
+      const unawaited = db.transact(async (tx) => {
+        if (readsFirst) await tx.get("a");
+        copies = ["a", "b"].map(async (key) => tx.put(`copy/${key}`, (await tx.get(key))?.value ?? ""));
+        tx.put("copied", "");
+      });
+      assert.match((await failsWith("InvalidArgument", unawaited)).message, /await/);
+      // Nobody awaits such promises, so a rejection would end the process.
+      await Promise.all(copies);
+    }
+    assert.equal(await db.count(), 0);
+  });
+
   it("confines a namespace to its prefix", async (t) => {
     const db = await server.empty(t);
     await db.txn({ success: [op.put("app", "before"), op.put("app0", "after")] });
@@ -279,7 +295,27 @@ forEachTarget("client/keys", (target) => {
       [/key must not be empty/, () => db.get("")],
       [/key must be a string/, () => db.delete(wrong(undefined))],
       [/JSON.stringify/, () => db.put("k", wrong({ a: 1 }))],
-      [/unknown option "tll"/, () => db.put("k", "v", wrong({ tll: 5 }))],
+      [
+        /unknown option "too"; did you mean "to"/,
+        () => db.auth.roles.grant("r", "read", wrong({ from: "a", too: "b" })),
+      ],
+      [/unknown option "too"/, () => compare.missing(wrong({ from: "a", too: "b" }))],
+      [/unknown option "key"; did you mean "keys"/, () => db.leases.get(1n, wrong({ key: true }))],
+      [/unknown option "serialisable"/, () => db.cluster.members(wrong({ serialisable: true }))],
+      [/unknown option "forced"/, () => db.close(wrong({ forced: true }))],
+      ...[
+        (options) => db.leases.grant(5, options),
+        (options) => db.leases.renew(1n, options),
+        (options) => db.leases.revoke(1n, options),
+        (options) => db.auth.users.list(options),
+        (options) => db.cluster.promote(1n, options),
+        (options) => db.maintenance.alarms(options),
+        (options) => db.maintenance.defragment(server.endpoint(), options),
+        (options) => db.election("e").leader(options),
+        (options) => db.election("e").resume(1n, options),
+        (options) => db.election("e").observe(options).next(),
+      ].map((call) => [/unknown option "timeout"; did you mean "timeoutMs"/, () => call({ timeout: 5 })]),
+      [/unknown option "tll"; did you mean "ttl"/, () => db.put("k", "v", wrong({ tll: 5 }))],
       [/ttl must be/, () => db.put("k", "v", { ttl: 0.5 })],
       [/does not go with/, () => db.put("k", "v", { ttl: 5, lease: 1n })],
       [/bigint/, () => db.put("k", "v", { lease: wrong(7) })],

@@ -33,7 +33,7 @@ export async function recover<Result, Command>(
   options: RecoverOptions<Result, Command>,
   host: Host,
 ): Promise<RecoveryReport> {
-  checkNames("recoverReplica", options, [...NEW_REPLICA_OPTIONS, "from", "machine", "codec"]);
+  checkNames("recoverReplica", options, NEW_REPLICA_OPTIONS, ["from", "machine", "codec"]);
   const { from, machine, codec } = options;
   checkStored("recoverReplica's from", from);
   const cluster = from.cluster ?? DEFAULT_CLUSTER;

@@ -21,13 +21,13 @@ import { decodeReplicaSnapshot, encodeReplicaSnapshot, type ReplicaSnapshot } fr
 import { saveIfLarge } from "../snapshots/state-stream.ts";
 import { type BackupHeader, BackupReader } from "./backup-format.ts";
 
-export const NEW_REPLICA_OPTIONS: readonly (keyof NewReplica)[] = ["id", "members", "cluster", "storage", "logger"];
+export const NEW_REPLICA_OPTIONS = ["id", "members", "cluster", "storage", "logger"] as const;
 
 /** Reads the data to restore from a backup or a surviving replica. A large state is written directly to `states`. */
 type Source = (states: StateStore | undefined) => Promise<BackupHeader & { readonly snapshot: ReplicaSnapshot }>;
 
 export async function restore(options: RestoreOptions, host: Pick<Host, "newRandomId">): Promise<SnapshotPoint> {
-  checkNames("restoreReplica", options, [...NEW_REPLICA_OPTIONS, "backup"]);
+  checkNames("restoreReplica", options, NEW_REPLICA_OPTIONS, ["backup"]);
   const reader = new BackupReader(options.backup);
   try {
     // Start reading before the options are checked, because an error on an unread stream would crash the process.

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { warningOf } from "@quorate/testkit";
 import { Cluster, MEMBERS, type Sentence, text, url } from "../testing/cluster.ts";
 
 describe("replicate/open-replica", () => {
@@ -172,16 +171,17 @@ describe("replicate/open-replica", () => {
     assert.equal(Math.floor((cluster.world.nowMs - startedMs) / 1_000), 7);
   });
 
-  it("warns of an unknown option, and names the nearest", async () => {
+  it("refuses an unknown option, and names the nearest", async () => {
     const cluster = new Cluster({ members: { 1: url(1) } });
-    assert.equal(
-      await warningOf(() => cluster.start(1, { timeout: 5 } as never)),
-      'startReplica ignores the unknown option "timeout"; did you mean "timeoutMs"?',
-    );
-    assert.equal(
-      await warningOf(() => cluster.say(1, "a", { ID: "x" } as never)),
-      'propose ignores the unknown option "ID"; did you mean "id"?',
-    );
+    await assert.rejects(cluster.start(1, { timeout: 5 } as never), {
+      code: "BadOption",
+      message: 'startReplica: unknown option "timeout"; did you mean "timeoutMs"?',
+    });
+    await cluster.start(1);
+    await assert.rejects(cluster.say(1, "a", { ID: "x" } as never), {
+      code: "BadOption",
+      message: 'propose: unknown option "ID"; did you mean "id"?',
+    });
   });
 
   it("notifies of each leader change, and when the leader itself stops", async () => {

@@ -6,7 +6,16 @@ import { silentLogger, silentTrace } from "@quorate/base";
 import type { Snapshot } from "@quorate/proto";
 import { unlessAborted } from "../abort.ts";
 import { takeBackup } from "../backup/take-backup.ts";
-import { checkCommand, checkedUrl, checkType, conditionsOf, idOf, membersOf, signalOf } from "../check-options.ts";
+import {
+  checkCommand,
+  checkedUrl,
+  checkNames,
+  checkType,
+  conditionsOf,
+  idOf,
+  membersOf,
+  signalOf,
+} from "../check-options.ts";
 import { ReplicaError } from "../errors.ts";
 import { DEFAULT_CLUSTER } from "../identity.ts";
 import type { ReadError } from "../loop/linearizable-reads.ts";
@@ -30,7 +39,7 @@ import { RaftMember } from "./raft-member.ts";
 import { ReplicaApplication, type ReplicaParts } from "./replica-application.ts";
 
 const DEFAULTS = { timeoutMs: 7_000, heartbeatMs: 100 };
-const PROPOSE_OPTIONS = ["id", "version"];
+const PROPOSE_OPTIONS = ["signal", "id", "version"] as const;
 
 type LeaderTask<Result, Command> = NonNullable<ReplicaOptions<Result, Command>["leaderTask"]>;
 
@@ -89,7 +98,8 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
     const { codec } = this.#options;
     const bytes = codec === undefined ? command : codec.encode(command);
     checkCommand(bytes);
-    const signal = this.#begin("propose", options, PROPOSE_OPTIONS);
+    if (options !== undefined) checkNames("propose", options, PROPOSE_OPTIONS);
+    const signal = this.#admit(options);
     const request = {
       command: bytes,
       conditions: options && conditionsOf(options),
@@ -113,7 +123,8 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
   }
 
   async addMember(id: number, url: string, options?: AddMemberOptions): Promise<void> {
-    const signal = this.#begin("addMember", options, ["voter"]);
+    if (options !== undefined) checkNames("addMember", options, ["signal", "voter"]);
+    const signal = this.#admit(options);
     checkType("voter", options?.voter, "boolean");
     const kind = options?.voter === false ? "addNonVoter" : "add";
     await awaitChange(this.member.changes[kind](idOf(id), checkedUrl(url)), signal);
@@ -183,9 +194,15 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
     return this.stop();
   }
 
+  /** Works like `#admit`, for a call whose only option is `signal`. */
+  #begin(call: string, options: CallOptions | undefined): AbortSignal | undefined {
+    if (options !== undefined) checkNames(call, options, ["signal"]);
+    return this.#admit(options);
+  }
+
   /** Checks that a call can begin, and returns its signal. */
-  #begin(call: string, options: CallOptions | undefined, others?: readonly string[]): AbortSignal | undefined {
-    const signal = options === undefined ? undefined : signalOf(call, options, others);
+  #admit(options: CallOptions | undefined): AbortSignal | undefined {
+    const signal = options && signalOf(options);
     if (this.member.isStopping) throw this.#stopped("this replica has ended");
     if (signal?.aborted) throw aborted(signal.reason);
     return signal;

@@ -27,7 +27,17 @@ const TIMEOUT_MS = 300_000;
 /** The commands at each step of an upgrade. Two steps are more than a leader keeps for a lagging replica. */
 const UPGRADE_COMMANDS = 12;
 const FAULTS = ["partition", "crash", "partition", "crashAll", "restore"] as const;
-const OPTIONS = ["seed", "machine", "command", "codec", "commands", "check", "close", "quickRestart", "upgradeFrom"];
+const OPTIONS = [
+  "seed",
+  "machine",
+  "command",
+  "codec",
+  "commands",
+  "check",
+  "close",
+  "quickRestart",
+  "upgradeFrom",
+] as const;
 
 /**
  * Tests a state machine under crashes, partitions and restores, with simulated time, disks and network. States are

@@ -1,6 +1,6 @@
-/** Validates the options of `startMember`, `startCluster` and `leader`, and warns of unknown ones. */
-import { warnOfUnknownOptions } from "@quorate/base";
-import { EmbedError } from "./embedded.ts";
+/** Validates the options of `startMember`, `startCluster` and `leader`. */
+import { type AllListed, unknownOptionIn } from "@quorate/base";
+import { EmbedError, type StartOptions } from "./embedded.ts";
 
 /** A description of an option's valid values, and a test for them. An undefined option always means the default. */
 type Rule = readonly [expected: string, isValid: (value: unknown) => boolean];
@@ -13,7 +13,9 @@ const SHARED = {
   log: ["a function", (value) => typeof value === "function"],
 } satisfies Record<string, Rule>;
 
-const RULES: Record<"startMember" | "startCluster" | "leader", Record<string, Rule>> = {
+type Names = { startMember: keyof StartOptions; startCluster: "host" | "flags" | "log" | "size"; leader: "timeoutMs" };
+
+const RULES: { readonly [Call in keyof Names]: Record<Names[Call], Rule> } = {
   startMember: { ...SHARED, name: TEXT, dataDir: TEXT, clientPort: PORT, peerPort: PORT },
   startCluster: { ...SHARED, size: ["a whole number from 1 to 100", (value) => isWholeNumber(value, 1, 100)] },
   leader: { timeoutMs: ["a positive number", (value) => typeof value === "number" && value > 0] },
@@ -23,11 +25,15 @@ const RULES: Record<"startMember" | "startCluster" | "leader", Record<string, Ru
  * Returns a copy of the options and their flags, without null or undefined values.
  * @throws EmbedError `BadOption`.
  */
-export function checkedOptions<T extends object>(call: keyof typeof RULES, options: T): T {
+export function checkedOptions<Call extends keyof Names, T extends object>(
+  call: Call,
+  options: T & NoInfer<AllListed<T, Names[Call]>>,
+): T {
   if (typeof options !== "object" || options === null) throw new EmbedError("BadOption", `${call} takes an object`);
-  warnOfUnknownOptions(call, options, Object.keys(RULES[call]));
+  const problem = unknownOptionIn(options, [Object.keys(RULES[call])]);
+  if (problem !== undefined) throw new EmbedError("BadOption", `${call}: ${problem}`);
   const copy: Record<string, unknown> = {};
-  for (const [name, [expected, isValid]] of Object.entries(RULES[call])) {
+  for (const [name, [expected, isValid]] of Object.entries<Rule>(RULES[call])) {
     const value: unknown = (options as Record<string, unknown>)[name] ?? undefined;
     if (value === undefined) continue;
     if (!isValid(value)) throw new EmbedError("BadOption", `${name} must be ${expected}`);

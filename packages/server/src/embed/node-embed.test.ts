@@ -14,7 +14,7 @@ import {
   newLeaseLeasesRequest,
   newMemberListRequest,
 } from "@quorate/proto";
-import { listenOnLoopback, tempFolder, warningOf } from "@quorate/testkit";
+import { listenOnLoopback, tempFolder } from "@quorate/testkit";
 import { startCluster, startMember } from "../embed.ts";
 
 /** Runs `work` with a client of the endpoint. */
@@ -113,7 +113,7 @@ describe("server/embed", () => {
     await assert.rejects(write(member.endpoint, "a", "x".repeat(2000)), /request is too large/);
   });
 
-  it("takes undefined for the default, refuses a bad value, and warns of an unknown option", async () => {
+  it("takes undefined for the default, and refuses a bad value or an unknown option", async () => {
     for (const bad of [
       { dataDir: "" },
       { clientPort: 70_000 },
@@ -126,14 +126,12 @@ describe("server/embed", () => {
       await assert.rejects(startMember(bad as never), { code: "BadOption", message });
     }
     await assert.rejects(startCluster({ size: 0 }), { code: "BadOption", message: /^size must be / });
-    const options = {
-      datadir: "x",
-      name: undefined,
-      clientPort: undefined,
-      flags: { "heartbeat-interval": undefined },
-    };
-    const message = await warningOf(async () => (await startMember(options)).close());
-    assert.equal(message, 'startMember ignores the unknown option "datadir"; did you mean "dataDir"?');
+    await assert.rejects(async () => (await startMember({ datadir: "x" })).close(), {
+      code: "BadOption",
+      message: 'startMember: unknown option "datadir"; did you mean "dataDir"?',
+    });
+    const options = { name: undefined, clientPort: undefined, flags: { "heartbeat-interval": undefined } };
+    await (await startMember(options)).close();
   });
 
   it("fails if a given port is in use", async () => {
