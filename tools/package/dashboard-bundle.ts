@@ -61,7 +61,7 @@ const LAZY_MODULES = [
   {
     name: "client",
     file: "browser/index.js",
-    modules: "load-summary|history|dump/format|lease-rules|restored-leases",
+    modules: "load-summary|history|dump/format|lease-rules|restored-leases|core/contenders",
     importers: /dashboard.src.(?:load|keys)\b|largest-users/,
   },
 ];
