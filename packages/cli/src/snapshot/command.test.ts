@@ -24,6 +24,7 @@ describe("cli/snapshot/command", () => {
       walDir: undefined,
       skipHashCheck: false,
       bumpRevision: 0,
+      keepsRevisions: false,
     });
     assert.deepEqual([cluster.name, cluster.initialClusterToken], ["default", "etcd-cluster"]);
     assert.deepEqual(textsOf(cluster.initialAdvertisePeerUrls), ["http://localhost:2380"]);
@@ -55,6 +56,7 @@ describe("cli/snapshot/command", () => {
       refusalOf("restore", "a", "--bump-revision", "x"),
       /^1 invalid argument "x" for "--bump-revision" flag/,
     );
+    assert.match(refusalOf("restore", "a", "--bump-revision=5", "--mark-compacted", "--keep-revisions"), /only one of/);
     for (const alone of [["--bump-revision", "5"], ["--mark-compacted"]]) {
       assert.match(refusalOf("restore", "a", ...alone), /^128 --mark-compacted required/);
     }

@@ -90,7 +90,7 @@ describe("cli/process-audit-gaps", { skip: skipWithoutLinux("tar and xz") }, () 
     await write("undone");
     await member.stop();
     fs.rmSync(member.place.dataDir, { recursive: true });
-    await ctl.run("snapshot", "restore", saved, ...restoreFlags(member, [member]));
+    await ctl.run("snapshot", "restore", saved, ...restoreFlags(member, [member]), "--keep-revisions");
     for (const key of ["after the restore", "after a restart"]) {
       await boot();
       await write(key);

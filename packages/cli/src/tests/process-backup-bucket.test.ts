@@ -36,7 +36,7 @@ describe("cli/process-backup-bucket", { skip: skipWithoutS3() }, () => {
     assert.match(refused.err, /s3:\/\/backups\/prod is encrypted: an identity file/);
     const restored = await ctl.run("backup", "restore", url, "--data-dir", dataDir, "--identity", KEY_FILE, "--json");
     assert.equal(restored.code, 0, restored.err);
-    assert.deepEqual([JSON.parse(restored.out).revision, readdirSync(dataDir)], [revision, ["member"]]);
+    assert.deepEqual([JSON.parse(restored.out).savedRevision, readdirSync(dataDir)], [revision, ["member"]]);
 
     const snapshot = readdirSync(join(s3.dir, "prod")).find((name) => name.endsWith(".db.age"))!;
     const bytes = readFileSync(join(s3.dir, "prod", snapshot));

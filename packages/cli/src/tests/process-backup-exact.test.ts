@@ -132,7 +132,11 @@ describe("cli/process-backup-exact: auth", () => {
 
   it("tells the other members the time, because the revision would give them other users", async () => {
     const two = "--initial-cluster=default=http://localhost:2380,b=http://localhost:12380";
-    assert.ok((await lab.run(`--time=${time}`, two, newDir())).err.includes(`other member with --time ${time}`));
+    assert.ok(
+      (await lab.run(`--time=${time}`, two, newDir(), "--keep-revisions")).err.includes(
+        `other member with --time ${time}`,
+      ),
+    );
   });
 
   it("refuses --time if only later users are known", async () => {
@@ -173,7 +177,7 @@ describe("cli/process-backup-exact: size", () => {
   });
 
   it("accepts writes under the source's quota, with the rows of a compaction", async (t) => {
-    const { db, err } = await lab.restored(t);
+    const { db, err } = await lab.restored(t, "--keep-revisions");
     const revision = await revisionOf(lab.db);
     await lab.db.compact(revision, { physical: true });
     const [own, source] = [await db.maintenance.hashKV(), await lab.db.maintenance.hashKV()];
@@ -188,7 +192,7 @@ describe("cli/process-backup-exact: size", () => {
     const { db } = await lab.restored(t, "--keep-history");
     assert.equal((await keysAt(db, first)).length, 3);
     const idWith = async (...flags) => JSON.parse((await lab.run(newDir(), "--json", ...flags)).out).clusterId;
-    assert.notEqual(...(await Promise.all([idWith(), idWith("--keep-history")])));
+    assert.notEqual(...(await Promise.all([idWith("--keep-revisions"), idWith("--keep-history")])));
   });
 
   it("compacts a snapshot that was at its quota, and explains its alarms", async () => {
@@ -196,7 +200,7 @@ describe("cli/process-backup-exact: size", () => {
       for (const alarm of [AlarmType.NOSPACE, AlarmType.CORRUPT])
         backend.put("alarm", encodeAlarmMember({ memberID: 1n, alarm }), new Uint8Array());
     });
-    const { err } = await copy.run(`--revision=${first}`, newDir());
+    const { err } = await copy.run(`--revision=${first}`, newDir(), "--keep-revisions");
     assert.match(err, /NOSPACE.*raise the quota.*CORRUPT.*may be wrong.*are compacted/s);
   });
 

@@ -21,6 +21,7 @@ import { LeaseService } from "@quorate/proto";
 import { drawSeed, freePort, listenOnLoopback, tempFolder } from "@quorate/testkit";
 import { Ctl, skipWithoutTerminal } from "../testing/node-ctl.ts";
 
+const KEEP = "--keep-revisions";
 const seed = drawSeed();
 const [ETCD] = ETCD_RELEASES;
 const LIMITS = ["--max-txn-ops=50", "--max-request-bytes=200000", "--bcrypt-cost=4"];
@@ -120,7 +121,7 @@ for (const source of ["Quorate", "etcd"]) {
     }
 
     it("restores keys, revisions, history and leases as they were", async (t) => {
-      const { target, client } = await restored(t, [`--revision=${good}`], [`--time=${goodTime}`]);
+      const { target, client } = await restored(t, [`--revision=${good}`, KEEP], [`--time=${goodTime}`, KEEP]);
       assert.equal(await revisionOf(client), good);
       for (const at of [good, first + 10]) assert.deepEqual(await keysAt(client, at), await keysAt(db, at));
       const { hash } = await db.maintenance.hashKV({ revision: good });
@@ -142,7 +143,8 @@ for (const source of ["Quorate", "etcd"]) {
 
     once("gives members another cluster id if their revisions differ", async () => {
       const idAt = async (revision) =>
-        JSON.parse((await restore(`--revision=${revision}`, `--data-dir=${tempFolder()}`, "--json")).out).clusterId;
+        JSON.parse((await restore(`--revision=${revision}`, `--data-dir=${tempFolder()}`, "--json", KEEP)).out)
+          .clusterId;
       assert.notEqual(await idAt(first), await idAt(first + 1));
     });
 

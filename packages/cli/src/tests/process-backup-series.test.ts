@@ -19,14 +19,16 @@ async function restore(member: number, flags: string) {
 }
 
 describe("cli/process-backup-series", () => {
-  for (const [flags, advice] of [
-    ["--history 06a7d2a6", /Restore every other member with (.*)\./],
-    ["--time 2026-12-27T09:37:02.580Z", /To choose that revision by its number, give (.*)\./],
+  const bump = "--bump-revision 1000 --mark-compacted";
+  for (const [flags, advice, unchanged] of [
+    ["--history 06a7d2a6 --keep-revisions", /Restore every other member with (.*)\./, ""],
+    [`--history 06a7d2a6 ${bump}`, /Restore every other member with (.*)\./, ""],
+    [`--time 2026-12-27T09:37:02.580Z ${bump}`, /To choose that revision by its number, give (.*)\./, ` ${bump}`],
   ] as const) {
     it(`names the earlier series that ${flags} has chosen`, async () => {
       const first = await restore(1, flags);
       assert.match(first.err, advice);
-      const second = await restore(2, advice.exec(first.err)![1]!);
+      const second = await restore(2, advice.exec(first.err)![1]! + unchanged);
       assert.equal(second.cluster, first.cluster);
     });
   }

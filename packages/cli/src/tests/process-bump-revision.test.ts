@@ -25,13 +25,13 @@ describe("cli/process-bump-revision", () => {
     [["backup", TWO_HISTORIES, "--history=06a7d2a6", `--identity=${TWO_HISTORIES}.key`], 5],
     [["snapshot", join(ONE_HISTORY, SNAPSHOT)], 11],
   ] as const) {
-    it(`${words[0]} restore refuses a bump that is too small, names one that is enough, and warns without one`, async () => {
+    it(`${words[0]} restore refuses a bump that is too small, names one that is enough, and warns if it keeps the revisions`, async () => {
       const refused = await restore(words, highest - 2);
       assert.match(refused.err, new RegExp(`is too small: .* reached revision ${highest}\\b`));
       assert.notEqual(refused.code, 0);
       const accepted = await restore(words, refused.named);
       assert.deepEqual([accepted.code, accepted.named], [0, undefined], accepted.err);
-      const plain = await restore(words);
+      const plain = await restore([...words, "--keep-revisions"]);
       assert.match(plain.err, new RegExp(`Warning: the revision goes back from ${highest} to 2`));
       assert.equal(plain.code, 0);
     });
@@ -41,7 +41,7 @@ describe("cli/process-bump-revision", () => {
     const file = join(tempFolder(), SNAPSHOT);
     cpSync(join(ONE_HISTORY, SNAPSHOT), file);
     const { code, err } = await restore(["snapshot", file], 1);
-    assert.match(err, /--restore-from .* the same bump, such as --bump-revision \d+/);
+    assert.match(err, /restored or forced since .* the same bump, such as --bump-revision \d+/);
     assert.equal(code, 0);
   });
 });

@@ -109,7 +109,8 @@ describe("cli/process-container: a restore", () => {
   async function restored(t, run = quorate) {
     const cluster = await LabCluster.placeFor(t, { mode: "inside", size: 3 });
     const { members } = cluster;
-    await Promise.all(members.map((one) => run("snapshot", "restore", SNAPSHOT_35, ...restoreFlags(one, members))));
+    const words = ["snapshot", "restore", SNAPSHOT_35, ...(run === quorate ? ["--keep-revisions"] : [])];
+    await Promise.all(members.map((one) => run(...words, ...restoreFlags(one, members))));
     return cluster;
   }
 

@@ -25,7 +25,7 @@ function untilVersion(cluster, version) {
 async function restoredAs37(t) {
   const cluster = await LabCluster.placeFor(t, { mode: "inside", size: 3 });
   for (const member of cluster.members.slice(0, 2)) {
-    const flags = restoreFlags(member, cluster.members);
+    const flags = [...restoreFlags(member, cluster.members), "--keep-revisions"];
     await commandOutput(process.execPath, [SERVER_MAIN, "snapshot", "restore", SNAPSHOT_35, ...flags]);
     await member.start([...AS_37, NO_WAIT]);
   }

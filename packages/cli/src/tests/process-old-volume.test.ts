@@ -39,7 +39,14 @@ describe("cli/process-old-volume", () => {
     await ctl.run("snapshot", "save", file, `--endpoints=${m1.clientUrl}`);
     await loseVolumes([m1, m2]);
     for (const member of [m1, m2]) {
-      await ctl.run("snapshot", "restore", file, ...restoreFlags(member, members), "--initial-cluster-token=new");
+      await ctl.run(
+        "snapshot",
+        "restore",
+        file,
+        ...restoreFlags(member, members),
+        "--initial-cluster-token=new",
+        "--keep-revisions",
+      );
       await cluster.boot(member);
     }
     for (const isRestart of [false, true]) {

@@ -122,7 +122,7 @@ describe("cli/process-replica-tools", () => {
 
     await replica.stop();
     const next = await cluster.place();
-    const advised = /quorate (snapshot restore .*)/.exec(out)![1]!.replace(" N ", " 1000 ").split(" ");
+    const advised = /quorate (snapshot restore .*)/.exec(out)![1]!.split(" ");
     await succeed(ctl, ...advised.map((word) => word.replace("DIR", replica.place.dataDir)), ...restoreFlags(next));
     await next.serveFor(t);
     assert.equal((await (await cluster.connect({ endpoints: next.clientUrl })).get("k"))?.text(), "last");
@@ -153,6 +153,7 @@ describe("cli/process-replica-tools", () => {
       "restore",
       join(voter.place.dataDir, "member/snap/db"),
       "--skip-hash-check",
+      "--keep-revisions",
       ...restoreFlags(restored),
     );
     await exportsAll(restored);

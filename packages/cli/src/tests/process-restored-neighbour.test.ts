@@ -11,7 +11,7 @@ const SNAPSHOT = join(import.meta.dirname, "../../../../testdata/etcd/snapshot-s
 async function besideRestored(t, flagsOf) {
   const cluster = await LabCluster.placeFor(t, { mode: "inside", size: 3 });
   const third = cluster.members[2];
-  const flags = [...flagsOf(third, cluster.members), "--initial-cluster-token=other"];
+  const flags = [...flagsOf(third, cluster.members), "--initial-cluster-token=other", "--keep-revisions"];
   await commandOutput(process.execPath, [SERVER_MAIN, "snapshot", "restore", SNAPSHOT, ...flags]);
   await third.start([]);
   return cluster;

@@ -49,11 +49,13 @@ export class Restorable {
 
   /**
    * @param unseen a function that writes to the restored cluster before the test's clients can reach it.
+   * @param raises whether Quorate raises the revision, which is its default. Otherwise it reuses revisions, as etcd does.
    */
-  async restore(unseen?: (db: Client) => Promise<unknown>): Promise<void> {
+  async restore(unseen?: (db: Client) => Promise<unknown>, raises = false): Promise<void> {
     await this.#erase();
     const tool = this.#program?.map((word) => word.replace(/etcd$/, "etcdutl"));
-    const command = ["snapshot", "restore", this.#backup, ...restoreFlags(this.member)];
+    const flags = tool === undefined && !raises ? ["--keep-revisions"] : [];
+    const command = ["snapshot", "restore", this.#backup, ...restoreFlags(this.member), ...flags];
     const restore = spawnMember(command, `${this.#backup}.log`, tool);
     assert.equal((await restore.exited).code, 0, restore.output());
     if (unseen !== undefined) {

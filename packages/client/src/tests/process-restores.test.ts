@@ -18,11 +18,13 @@ type Setting = {
   readonly program?: readonly string[];
   readonly skip?: string | false;
   readonly copiesFiles?: boolean;
+  readonly raises?: boolean;
   readonly via?: "fetch" | "proxy";
 };
 
 const SETTINGS: readonly Setting[] = [
   { name: "Quorate" },
+  { name: "Quorate, raised revision", raises: true },
   { name: "Quorate, fetch", via: "fetch" },
   { name: "Quorate, gRPC proxy", via: "proxy" },
   { name: "Quorate, copied files", copiesFiles: true },
@@ -86,7 +88,13 @@ async function afterBackup(db: Client, { first, second }: Awaited<ReturnType<typ
   const onEvents = (): void => {
     hasBegun = true;
   };
-  const range = { range: { key: "counter" }, from: 1, to: revision + 1_000, timeoutMs: PATIENT_MS };
+  const range = {
+    range: { key: "counter" },
+    from: 1,
+    to: revision + 1_000,
+    timeoutMs: PATIENT_MS,
+    silenceMs: PATIENT_MS,
+  };
   const history = later(readHistory(db, { ...range, onCompacted: async () => {}, onEvents }));
   await waitUntil("the past changes arrive", PATIENT_MS, () => hasBegun || undefined);
   await Promise.all(["registered", "replaced"].map((key) => db.register(key, "here", LONG)));
@@ -96,7 +104,7 @@ async function afterBackup(db: Client, { first, second }: Awaited<ReturnType<typ
   return { ...locks, waiter, leaders, list, watch, history, consumer, session, view };
 }
 
-for (const { name, minor = "quorate", program, skip = false, copiesFiles = false, via } of SETTINGS) {
+for (const { name, minor = "quorate", program, skip = false, copiesFiles = false, raises, via } of SETTINGS) {
   if (!isSelected(minor)) continue;
   describe(`client, across a restore: ${name}`, { skip }, () => {
     const hasNewId = program === undefined && !copiesFiles;
@@ -113,7 +121,7 @@ for (const { name, minor = "quorate", program, skip = false, copiesFiles = false
         await root.put("app/counter", "restored");
         // With an ID, it makes no difference that the revision is higher than ever.
         for (let i = 0; hasNewId && i < LOST_WRITES + 20; i++) await root.put("other", "");
-      });
+      }, raises);
     }
 
     before(async () => {

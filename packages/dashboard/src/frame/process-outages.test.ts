@@ -21,7 +21,7 @@ describeInBrowser("dashboard/frame/process-outages", { size: 2 }, (lab) => {
     // Two of two members are needed, so the leader's stop waits for the write that it cannot commit.
     const reconnected = page.waitForResponse((response) => response.url().includes("?prefix&watch"));
     await second.kill();
-    void lab.db.at(first.clientUrl).put("pending", "").catch(() => {});
+    void fetch(`${first.clientUrl}/kv/pending`, { method: "PUT" }).catch(() => {});
     await first.stop();
     await lab.cluster.boot(first);
     await reconnected;
@@ -53,7 +53,7 @@ describeInBrowser("dashboard/frame/process-outages", { size: 2 }, (lab) => {
   it("keeps the login at a member that has no data yet, and does not say that auth is disabled", TIMEOUT, async (t) => {
     const [first, second] = lab.cluster.members;
     const page = await lab.open(t, "", { member: first, user: "root", password: "another", ...FAILING });
-    await Promise.all([first.kill(), second.kill()]);
+    await Promise.all([first.dispose(), second.dispose()]);
     rmSync(first.place.dataDir, { recursive: true });
     await lab.cluster.boot(first);
     for (const _ of [1, 2]) await page.waitForResponse((response) => response.url().endsWith("settings.json"));

@@ -106,10 +106,19 @@ describeInBrowser("dashboard/raft", { flags: ["--election-timeout=3000"] }, (lab
     assert.equal((await trace(page)).filter((step) => step.includes("has applied")).length, 2);
     await page.getByText("Not measured: there is no connection to its peer port").waitFor();
     const middlesOf = (selector) =>
-      page.locator(selector).evaluateAll((all) => all.map((one) => one.getBoundingClientRect()).map((box) => Math.round(box.y + box.height / 2)));
-    const [names, lanes, [note]] = await Promise.all([".raft-lane-name", ".raft-lane", ".raft-lane-note"].map(middlesOf));
+      page
+        .locator(selector)
+        .evaluateAll((all) =>
+          all.map((one) => one.getBoundingClientRect()).map((box) => Math.round(box.y + box.height / 2)),
+        );
+    const [names, lanes, [note]] = await Promise.all(
+      [".raft-lane-name", ".raft-lane", ".raft-lane-note"].map(middlesOf),
+    );
     const [unmeasured] = await middlesOf(".raft-lane.raft-unknown");
-    assert.ok(names.every((y, lane) => Math.abs(y - lanes[lane]) <= 1), `the names are at ${names}, the lanes at ${lanes}`);
+    assert.ok(
+      names.every((y, lane) => Math.abs(y - lanes[lane]) <= 1),
+      `the names are at ${names}, the lanes at ${lanes}`,
+    );
     assert.ok(note > unmeasured && note < unmeasured + 30, `the note is at ${note}, its lane at ${unmeasured}`);
     await lab.check(page, "raft-trace-member-down");
     await lab.cluster.boot(killed, ["--dashboard=read-only"]);

@@ -32,7 +32,10 @@ describeInBrowser("dashboard/users", { size: 1 }, (lab) => {
     await button(rowOf(page, "root"), "Password").click();
     await typePassword(page, PASSWORD);
     await button(dialog, "Change password").click();
-    await page.getByText(/Changed the password|cannot get one/).first().waitFor();
+    await page
+      .getByText(/Changed the password|cannot get one/)
+      .first()
+      .waitFor();
     assert.match(await dialog.innerText({ timeout: 1_000 }), /cannot get one/);
     await page.keyboard.press("Escape");
     await button(page, "Enable auth").click();

@@ -271,12 +271,11 @@ export class Ports {
   #dashboardOf({ server }: HealthDeps, { methods, isAuthEnabled }: OptionalEndpoints): Handler | undefined {
     const { dashboard } = this.#options;
     if (dashboard === "off" || isAuthEnabled === undefined) return undefined;
-    // A member that is joining or catching up may not have applied the entry that enabled auth yet.
-    const isCurrent = (): boolean => ["serving", "leaderless"].includes(server.serving?.state ?? "serving");
     return dashboardHandler({
       isReadOnly: dashboard === "read-only",
       hasGateway: methods !== undefined,
-      isAuthEnabled: () => isAuthEnabled() || (isCurrent() ? false : undefined),
+      // A member that is joining or catching up may not have applied the entry that enabled auth yet.
+      isAuthEnabled: () => isAuthEnabled() || (server.isCatchingUp?.() === true ? undefined : false),
       hasLeader: () => server.hasLeader(),
       files: dashboardFiles,
     });

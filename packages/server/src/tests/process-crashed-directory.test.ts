@@ -85,7 +85,7 @@ async function snapshotted(t, flags = []) {
 async function assertRestores(t, { place, state }) {
   const to = await newPlace(tempFolder(), "one");
   const cluster = ["--name=one", initialCluster([to]), `--initial-advertise-peer-urls=http://127.0.0.1:${to.peerPort}`];
-  const from = [copyIn(place), "--skip-hash-check"];
+  const from = [copyIn(place), "--skip-hash-check", "--keep-revisions"];
   const { stderr } = succeeds("snapshot", "restore", ...from, `--data-dir=${to.dataDir}`, ...cluster);
   const { client } = await serve(t, to);
   assert.deepEqual({ ...(await stateOf(client)), members: [] }, { ...state, members: [] });

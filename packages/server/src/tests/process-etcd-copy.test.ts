@@ -40,7 +40,7 @@ function snapshot(...argv) {
 async function restore(t, file) {
   const place = await newPlace(tempFolder(), "one");
   const flags = restoreFlags(new LabMember(place, "inside"));
-  const { exitCode, stderr } = await snapshot("restore", file, "--skip-hash-check", ...flags);
+  const { exitCode, stderr } = await snapshot("restore", file, "--skip-hash-check", "--keep-revisions", ...flags);
   if (exitCode !== 0) return { stderr };
   return { stderr, content: await contentOf(await serve(t, place)) };
 }

@@ -87,7 +87,13 @@ describe("server/process-history", () => {
 
   function restore(member, file) {
     mount(member, undefined);
-    return quorate("snapshot", "restore", join(cluster.root, file), ...restoreFlags(member, cluster.members));
+    return quorate(
+      "snapshot",
+      "restore",
+      join(cluster.root, file),
+      ...restoreFlags(member, cluster.members),
+      "--keep-revisions",
+    );
   }
 
   before(async () => {
