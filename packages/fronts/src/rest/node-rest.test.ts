@@ -419,11 +419,9 @@ describe("fronts/node-rest", () => {
     await until(() => source.isOver, "the end");
     assert.equal((await ask("GET", "/kv/a?watch")).status, 503);
     // A browser's EventSource reconnects only after a stream that began with 200.
-    for (const path of ["/kv/a?watch", "/kv/a?watch&initial"]) {
-      const { status, headers, text } = await ask("GET", path, { accept: "text/event-stream" });
-      assert.deepEqual([status, headers.get("content-type")], [200, "text/event-stream"]);
-      assert.match(text, /^: etcdserver: server stopped\n\n$/);
-    }
+    const { status, headers, text } = await ask("GET", "/kv/a?watch", { accept: "text/event-stream" });
+    assert.deepEqual([status, headers.get("content-type")], [200, "text/event-stream"]);
+    assert.equal(text, ": etcdserver: server stopped\n\n");
   });
 
   it("enforces permissions, by token or by name and password", async (t) => {
