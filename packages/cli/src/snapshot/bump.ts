@@ -14,7 +14,7 @@ export type Revisions = {
   /** The highest revision that the cluster is known to have reached, including before earlier restores. */
   readonly highest: number;
   readonly nowMs: number;
-  /** The flags that select the same data, if the source can have other data by the time of the next member's restore. */
+  /** The flags that select the same data, if the source may have changed by the next member's restore. */
   readonly sameData?: string;
 };
 

@@ -49,7 +49,7 @@ export class Restorable {
 
   /**
    * @param unseen a function that writes to the restored cluster before the test's clients can reach it.
-   * @param raises whether Quorate raises the revision, which is its default. Otherwise it reuses revisions, as etcd does.
+   * @param raises whether Quorate raises the revision, as by default. Otherwise it reuses revisions, as etcd does.
    */
   async restore(unseen?: (db: Client) => Promise<unknown>, raises = false): Promise<void> {
     await this.#erase();

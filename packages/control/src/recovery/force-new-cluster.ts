@@ -3,7 +3,7 @@
  *
  * The member applies its whole log, as a new leader would. The commit index on disk lags, so the entries after that
  * index may include acknowledged writes. It then appends and applies configuration changes that remove every other
- * member and set its own peer URLs. Finally it raises the revision, because the lost members may have served later ones.
+ * member and set its own peer URLs. Finally it raises the revision, as the lost members may have served later ones.
  *
  * The raise is in no log entry, because etcd has no entry for it. So a new member must get a snapshot, and never the
  * log from its start. The order of the writes ensures this, and that the member is never alone with the old revision,

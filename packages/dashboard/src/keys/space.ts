@@ -32,7 +32,7 @@ const BUDGET = { keys: 20_000, bytes: 16 * 1024 * 1024 } as const;
 /** A Range request cannot be limited in bytes. So pages start small, and grow only if the values are small. */
 const PAGE = { firstKeys: 4, growth: 4, mostKeys: 500, bytes: 512 * 1024 } as const;
 const PAGES_PER_ROUND = 6;
-/** A folder is split into about this many parts. Unusual key names can need any number of splits, so those are limited. */
+/** A folder is split into about this many parts. The splits are limited, as odd names can need any number. */
 const SPREAD = { parts: 8, mostSplits: 12, bytes: 2 * 1024 * 1024 } as const;
 
 export function bytesOf({ count, readKeys, readBytes, unread }: Share): number {

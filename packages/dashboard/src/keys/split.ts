@@ -1,7 +1,7 @@
 /**
  * Splits an interval by its number of keys. etcd cannot return the n-th key, but it counts the keys between any bounds.
- * Keys share long prefixes, so evenly spaced bounds would leave all keys in one piece. The bounds therefore follow a key
- * at the start of the interval: there is one after each of that key's prefixes.
+ * Keys share long prefixes, so evenly spaced bounds would leave all keys in one piece. The bounds therefore follow a
+ * key at the start of the interval: there is one after each of that key's prefixes.
  */
 import { commonLength, type Interval, type Key, under } from "./intervals.ts";
 import type { Reader } from "./reader.ts";

@@ -1,10 +1,10 @@
 /**
  * The fault `forceNewCluster`: a copy of one member's disk is started with control's --force-new-cluster, in a cluster
  * and on a timeline of its own, so the run continues undisturbed. The forced start may be interrupted. Checks that the
- * survivor leads alone, has the effects of its whole log, uses no revision again, and can be joined by a new member that
- * ends with the same data. The survivor is the one that `quorate status` would choose of the target and the next member,
- * and must have all that the other has applied. The copy ignores the quorum; without that, it must be refused if a
- * quorum responds, and must not be refused if no peer does.
+ * survivor leads alone, has the effects of its whole log, uses no revision again, and can be joined by a new member
+ * that ends with the same data. The survivor is the one that `quorate status` would choose of the target and the next
+ * member, and must have all that the other has applied. The copy ignores the quorum; without that, it must be refused
+ * if a quorum responds, and must not be refused if no peer does.
  */
 import { latin1FromBytes, messageOf, StartError } from "@quorate/base";
 import {
