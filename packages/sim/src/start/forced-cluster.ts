@@ -115,7 +115,9 @@ function checkStart(cluster: Cluster, member: SimMember, copy: DiskCopy): number
 function force(cluster: Cluster, member: SimMember, copy: DiskCopy, whole: Machine): DiskCopy {
   const random = cluster.randomOf(`forced at ${cluster.queue.nowMs}`);
   const keepsRevisions = random.chance(0.2);
-  const served = keepsRevisions ? 0 : Math.max(...cluster.current.map(revisionOf));
+  // Other members could serve a further revision before they are lost.
+  const further = whole.parts.cluster.members.size > 1 ? 1 : 0;
+  const served = keepsRevisions ? 0 : Math.max(...cluster.current.map(revisionOf)) + further;
   const options = { peerUrls: [NEW_URL], keepsRevisions, wallMs: wallMsOf(cluster) };
   for (let disk = copy; ;) {
     const isInterrupted = random.chance(0.6);
@@ -125,7 +127,7 @@ function force(cluster: Cluster, member: SimMember, copy: DiskCopy, whole: Machi
     // Whoever is alone leads, and then applies its whole log.
     const revision = Math.max(store.currentRev, whole.parts.store.currentRev);
     if (members.members.size === 1 && revision < served)
-      throwViolation(`the survivor is alone at revision ${revision}, although ${served} has been served`);
+      throwViolation(`the survivor is alone at revision ${revision}, although ${served} may have been served`);
     const seemsDone = members.members.get(member.id)?.peerUrls[0] === NEW_URL;
     if (isInterrupted && !(seemsDone && random.chance(0.5))) continue;
     if (keysOf(restarted) !== keysOf(whole)) throwViolation("the survivor's keys are not those of its log");
