@@ -36,7 +36,7 @@ make_mistake
 substitute 2026-03-01T14:30:00Z "$yesterday"
 block "Restore the whole cluster" 1 > trial.log 2>&1
 cat trial.log
-substitute "--revision 4711 --bump-revision 62033138995289 --mark-compacted" "$(grep -oP 'each of them \K.*(?=\.)' trial.log)"
+substitute "--time 2026-03-01T14:30:00.000Z --bump-revision 62033138995289 --mark-compacted" "$(grep -oP 'each of them \K.*(?=\.)' trial.log)"
 substitute m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380,m3=https://10.0.0.3:2380 "$CLUSTER"
 substitute "NAME=m1 PEER_URL=https://10.0.0.1:2380" 'NAME=$MACHINE PEER_URL=http://127.0.0.1:${PEER[$MACHINE]}'
 for step in 2 3 4; do
