@@ -5,17 +5,17 @@ import { runCommand } from "./node-command.ts";
 import { type Bump, chooseBump } from "./snapshot/bump.ts";
 import { type RestoreRequest, readSnapshotCommand } from "./snapshot/command.ts";
 import { describeAuth, describeSize } from "./snapshot/contents.ts";
-import { highestRevisionBeside } from "./snapshot/node-highest-revision.ts";
+import { highestRevisionBeside, highestRevisionSetAside } from "./snapshot/node-highest-revision.ts";
 import { describeMember, restoreSnapshot } from "./snapshot/node-restore.ts";
 import { readStatus } from "./snapshot/node-status.ts";
 import { formatStatus } from "./snapshot/status.ts";
 
 async function restore(request: RestoreRequest, progress: Progress): Promise<undefined> {
-  const backedUp = await highestRevisionBeside(request.file);
+  const known = [await highestRevisionBeside(request.file), await highestRevisionSetAside(request.dataDir)];
   const keepsRevisions = request.keepsRevisions === true || isEtcdTool(process.argv[1]);
   let chosen: Bump | undefined;
   const choose = (base: number, saved: number): number => {
-    const revisions = { saved, base, highest: Math.max(backedUp, saved), nowMs: Date.now() };
+    const revisions = { saved, base, highest: Math.max(...known, saved), nowMs: Date.now() };
     chosen = chooseBump({ ...request, keepsRevisions }, revisions);
     return chosen.bump;
   };

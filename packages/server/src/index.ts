@@ -36,7 +36,7 @@ export { type HandlerResponse as PageResponse, nodeTimers } from "@quorate/http"
 export { newSha256, sha1 } from "@quorate/storage";
 export { planFirstStart } from "./bootstrap/node-cluster-plan.ts";
 export { UNFINISHED_EXPORT, UNFINISHED_RESTORE } from "./bootstrap/node-data-checks.ts";
-export { copyHistoryRecord, writeHistoryRecord } from "./bootstrap/node-history-file.ts";
+export { copyHistoryRecord, readHistoryRecord, writeHistoryRecord } from "./bootstrap/node-history-file.ts";
 export { lockMemberDir, noteRequestedStop } from "./bootstrap/node-member-lock.ts";
 export type { ClusterFlags, ClusterPlan } from "./bootstrap/plan.ts";
 export { GATE_NAMES } from "./config/feature-gates.ts";

@@ -59,6 +59,8 @@ type Runnable<F extends Flags> = Named & {
   readonly hasSecretArgs?: boolean;
   /** True if the command always uses etcdctl's output, exit codes and timeouts. */
   readonly isEtcdctl?: boolean;
+  /** Printed if the command line is invalid, so that the next program in a pipe fails too. */
+  readonly failureLine?: string;
   /** Runs the command once its required arguments have been checked. Resolves to the exit code; undefined means 0. */
   run(context: Context, args: readonly string[], flags: ValuesOf<F>): Promise<number | undefined> | Promise<void>;
 };

@@ -58,6 +58,11 @@ export function parseCommandLine(commands: readonly Command[], given: readonly s
   return result ?? { kind: "help", text: help.trimEnd() };
 }
 
+export function failureLineOf(commands: readonly Command[], words: readonly string[]): string | undefined {
+  const last = pathOf(commands, words).at(-1);
+  return last !== undefined && "run" in last ? last.failureLine : undefined;
+}
+
 /** Moves `--cluster` to the end. etcdctl accepts it anywhere, and runbooks put it before `endpoint` or `health`. */
 function withClusterLast(words: readonly string[]): readonly string[] {
   const at = words.findIndex((word) => /^--cluster(=|$)/.test(word));

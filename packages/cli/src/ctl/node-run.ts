@@ -5,7 +5,7 @@ import type { Command, Context } from "./command.ts";
 import { EXIT, Failure, failureOf, hasCode, usageError } from "./failure.ts";
 import { type Globals, globalsOfEnvironment, mergeGlobals } from "./global-flags.ts";
 import { connectOptionsOf, connectOrExplain, tlsOf } from "./node-connection.ts";
-import { type CommandLine, type Invocation, parseCommandLine } from "./node-parse.ts";
+import { type CommandLine, failureLineOf, type Invocation, parseCommandLine } from "./node-parse.ts";
 import { abortOnSignals, ask, StdioSink } from "./node-stdio.ts";
 import { Output } from "./output.ts";
 
@@ -40,6 +40,8 @@ export async function runCommandLine(
     await stdout.flush();
   } catch (error) {
     const failure = failureOf(hasCode(error, "Aborted") && stop.signal.aborted ? stop.signal.reason : error);
+    const failureLine = line === undefined && !stdout.isTerminal ? failureLineOf(commands, words) : undefined;
+    if (failureLine !== undefined) stdout.write(`${failureLine}\n`);
     await stdout.flush().catch(() => {});
     if (failure.message !== "") stderr.write(errorText(failure.message));
     exitCode ||= dialect !== undefined && line === undefined ? dialect.usageCode(failure) : failure.exitCode;

@@ -45,7 +45,8 @@ export function chooseBump(
   const members = cluster.initialCluster.size;
   if (members === 1) return { bump: enough };
   throw new Error(
-    `a restore raises the revision, and all ${members} members must agree on it. Restore each of them with\n` +
+    `a restore raises the revision, and all ${members} members must agree on it. ` +
+      "Restore this member and all the others with these same flags, and use them for this recovery only:\n" +
       `  ${sameData === undefined ? flags : `${sameData} ${flags}`}\n` +
       "To keep the revisions instead, which is safe only if no client has seen a later one, add --keep-revisions.",
   );

@@ -127,8 +127,10 @@ describe("cli/process-ctl-load", () => {
       });
 
     it("fails if the dump could not even start", async () => {
-      const { out } = await ctl.run("dump", "--rev=1000000");
-      assert.match((await ctl.pipe(out, "load")).err, /line 1: the dump is incomplete.*Nothing was changed/s);
+      for (const revision of ["1000000", ""]) {
+        const { out } = await ctl.run("dump", `--rev=${revision}`);
+        assert.match((await ctl.pipe(out, "load")).err, /line 1: the dump is incomplete.*Nothing was changed/s);
+      }
     });
   });
 

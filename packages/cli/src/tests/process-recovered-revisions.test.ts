@@ -1,6 +1,6 @@
 /** No recovery gives a write a revision that clients have seen before, unless the operator asks for that. */
 import assert from "node:assert/strict";
-import { cpSync, existsSync, rmSync, symlinkSync } from "node:fs";
+import { cpSync, existsSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { readCatalog } from "@quorate/backup/testing";
@@ -108,6 +108,9 @@ describe("cli/process-recovered-revisions", () => {
       await cluster.bootAll();
       assert.ok((await write(first, "next")) > 1e13);
       await cluster.dispose();
+      // A second attempt moves the directory aside, as the guide does, and must not use the same revisions again.
+      renameSync(first.place.dataDir, `${first.place.dataDir}.old-${words[0]}`);
+      assert.match((await ctl.run(...words, ...flagsOf(first), ...printed)).err, /is too small/);
       empty();
     }
     for (const [i, tool] of ["etcdutl", "etcdctl"].entries()) {

@@ -51,7 +51,7 @@ export type ForcedMember = {
   /** This member's new peer URLs, at which later members will reach it. Undefined keeps the stored URLs. */
   readonly peerUrls: readonly string[] | undefined;
   readonly keepsRevisions: boolean;
-  /** True if the previous start also had --force-new-cluster. */
+  /** True if the previous start also had --force-new-cluster, and the directory has not been copied since. */
   readonly wasForced: boolean;
   readonly wallMs: number;
 };

@@ -1,7 +1,9 @@
 /**
  * Maintains the marker file `member/forced-index`, which exists only if the latest start had --force-new-cluster. The
- * marker lets the next start notice that an operator forgot to remove the flag.
+ * marker lets the next start notice that an operator forgot to remove the flag. It has a log index, and then the inode
+ * number of the folder `member`, which tells the directory from most copies of it.
  */
+import { statSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { messageOf } from "@quorate/base";
 import { replaceFile, syncPath } from "@quorate/files";
@@ -19,8 +21,8 @@ export async function recordStart(
   logger: StructuredLogger,
 ): Promise<void> {
   try {
-    if (forcedIndex === readForcedIndex(dir)) return;
-    if (forcedIndex !== undefined) return await replaceFile(pathOf(dir), `${forcedIndex}\n`, 0o600);
+    if (forcedIndex !== undefined) return await replaceFile(pathOf(dir), markerOf(dir, forcedIndex), 0o600);
+    if (readForcedIndex(dir) === undefined) return;
     await rm(pathOf(dir));
     await syncPath(`${dir.root}/member`);
   } catch (error) {
@@ -32,6 +34,16 @@ export async function recordStart(
 export function readForcedIndex(dir: DataDir): number | undefined {
   const index = Number.parseInt(readRecordFile(pathOf(dir)) ?? "", 10);
   return Number.isNaN(index) ? undefined : index;
+}
+
+/** Whether the previous start had the flag, and ran in this very directory. A copy may lack later writes. */
+export function wasForcedHere(dir: DataDir): boolean {
+  const index = readForcedIndex(dir);
+  return index !== undefined && readRecordFile(pathOf(dir)) === markerOf(dir, index);
+}
+
+function markerOf({ root }: DataDir, index: number): string {
+  return `${index} ${statSync(`${root}/member`, { bigint: true }).ino}\n`;
 }
 
 function pathOf({ root }: DataDir): string {

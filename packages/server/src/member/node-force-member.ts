@@ -3,7 +3,7 @@ import { assert, unreachable } from "@quorate/base";
 import { type ForcedMember, type ForcedWrite, forcedHistory, forceNewCluster } from "@quorate/control";
 import type { DataDir, DurableStorage, LmdbBackend } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
-import { readForcedIndex } from "../bootstrap/node-forced-marker.ts";
+import { wasForcedHere } from "../bootstrap/node-forced-marker.ts";
 import { newHistoryId, writeHistoryRecord } from "../bootstrap/node-history-file.ts";
 
 export type ForceOptions = Pick<ForcedMember, "peerUrls" | "keepsRevisions">;
@@ -24,13 +24,14 @@ export async function forceMember(
   // crash cannot leave the changed log with the old ID.
   await writeHistoryRecord(dir, forcedHistory(newHistoryId(), new Date().toISOString()));
   const log = { ...storage.restored, snapshot: storage.restored.snapshot?.metadata };
-  const wasForced = readForcedIndex(dir) !== undefined;
+  const wasForced = wasForcedHere(dir);
   const writes = forceNewCluster({ ...options, id, log, state, wasForced, wallMs: Date.now() });
   let next = writes.next();
   for (; !next.done; next = writes.next()) await write(next.value, storage, state.backend);
   const { index, revision, raisedTo } = next.value;
   logger.warn(`forcing a new cluster of this member alone at index ${index}`);
-  if (raisedTo !== undefined) logger.warn(`raised the revision from ${revision} to ${raisedTo}, and compacted it`);
+  if (raisedTo === undefined) logger.warn(`keeping the revision ${revision}`);
+  else logger.warn(`raised the revision from ${revision} to ${raisedTo}, and compacted it`);
 }
 
 function write(one: ForcedWrite, storage: DurableStorage, backend: LmdbBackend): Promise<void> {

@@ -1,5 +1,6 @@
 /** The revision that --force-new-cluster raises is in no log entry. All members must get it all the same. */
 import assert from "node:assert/strict";
+import { cpSync } from "node:fs";
 import { describe, it } from "node:test";
 import { assertSameHash, ETCD_RELEASES, getPrefix, LabCluster, pairs, put, SERVER_MAIN } from "@quorate/harness";
 import { ClusterService, KVService, newMemberAddRequest } from "@quorate/proto";
@@ -43,6 +44,19 @@ describe("server/process-forced-revision", () => {
       await assertSameHash(cluster);
     });
   }
+
+  it("raises the revision on a copy of a forced member's directory, which may be outdated", async (t) => {
+    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1 });
+    const [member] = cluster.members;
+    const { dataDir } = member.place;
+    await restart(cluster, member, [FORCE]);
+    await member.stop();
+    cpSync(dataDir, `${dataDir}.copy`, { recursive: true, preserveTimestamps: true });
+    await cluster.boot(member);
+    await member.ready();
+    const seen = await write(member, "k");
+    assert.ok((await restart(cluster, member, [FORCE, `--data-dir=${dataDir}.copy`])) > seen);
+  });
 
   it("raises nothing while the flag stays set on a member that is alone, and again once it is set anew", async (t) => {
     const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1 });

@@ -9,7 +9,7 @@ import { usageError } from "../../ctl/failure.ts";
 import { type Flag, flagName, option, seconds, text, toggle, whole } from "../../ctl/values.ts";
 import { chooseBump } from "../../snapshot/bump.ts";
 import { RESTORE_FLAGS, type RestoreRequest, readSnapshotCommand } from "../../snapshot/command.ts";
-import { highestRevisionIn } from "../../snapshot/node-highest-revision.ts";
+import { highestRevisionIn, highestRevisionSetAside } from "../../snapshot/node-highest-revision.ts";
 import { READ_FLAGS, type ReadFlags } from "../flags.ts";
 import { sameDataFlags } from "./member-report.ts";
 import { restoreMember } from "./node-member.ts";
@@ -101,7 +101,7 @@ async function runForMember(
     {
       saved: revision,
       base: revision,
-      highest: await highestRevisionIn(dir),
+      highest: Math.max(await highestRevisionIn(dir), await highestRevisionSetAside(request.dataDir)),
       nowMs: Date.now(),
       sameData: sameDataFlags(source),
     },

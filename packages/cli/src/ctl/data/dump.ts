@@ -1,5 +1,5 @@
 /** The `dump` command, which writes keys as JSON Lines. */
-import { dumpRecordsOf } from "@quorate/client";
+import { dumpRecordsOf, FAILED_DUMP } from "@quorate/client";
 import { encodeUtf8 } from "@quorate/proto";
 import { type Command, command } from "../command.ts";
 import { counted } from "../text.ts";
@@ -12,6 +12,7 @@ import { GET_FLAGS } from "./read.ts";
 export const dump: Command = command({
   name: "dump",
   summary: "write keys as JSON Lines",
+  failureLine: JSON.stringify(FAILED_DUMP),
   about:
     "Writes all keys, or those with a prefix, as they are at one revision. A key with a lease is written with that " +
     "lease's ID and TTL. If the dump fails, it ends with a line that `load` refuses. Users and old revisions are left " +
