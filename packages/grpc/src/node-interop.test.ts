@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer as createHttp1 } from "node:http";
 import * as http2 from "node:http2";
+import { createConnection } from "node:net";
 import { describe, it, type TestContext } from "node:test";
 import { Client, credentials, Metadata as JsMetadata, Server as JsServer, ServerCredentials } from "@grpc/grpc-js";
 import { createCertificateAuthority, request as httpRequest, listenOnLoopback, until } from "@quorate/testkit";
@@ -310,6 +311,20 @@ describe("grpc/node-interop", () => {
     await once(response, "end");
     const stranger = connect(t, secure.port, { tls: { ca: "" } });
     assert.equal((await unary(stranger, UNARY, uint32(1))).status.code, 14);
+  });
+
+  it("closes an HTTP/1.1 connection as soon as the response that was open at the close has ended", async (t) => {
+    const { promise: arrived, resolve } = Promise.withResolvers();
+    const http1 = createHttp1({ keepAliveTimeout: 0 }, (_request, response) => resolve(response));
+    const { server, port } = await startLab(t, { http1 });
+    const socket = createConnection(port, HOST).setEncoding("utf8");
+    t.after(() => socket.destroy());
+    socket.write("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
+    const response = await arrived;
+    const closed = server.close(3_600_000);
+    response.end("last");
+    assert.match((await socket.toArray({ signal: AbortSignal.timeout(20_000) })).join(""), /last$/);
+    await closed;
   });
 
   it("answers node:http2 as a client, over HTTP where it is not gRPC", async (t) => {

@@ -121,6 +121,13 @@ export class GrpcServer {
     this.#server = createServer({ noDelay: true }, (socket) => this.serve(socket));
     // node:http starts to enforce its timeouts on slow requests only after this event.
     options.http1?.emit("listening");
+    // node:http closes only the connections that are idle when it closes. Any other would be kept alive until the grace
+    // period ends, and its client would send further requests on it.
+    options.http1?.on("request", ({ socket }, response) =>
+      response.on("finish", () => {
+        if (this.#closing) socket.destroySoon();
+      }),
+    );
   }
 
   /** HTTP/2 connections that are open. */

@@ -107,6 +107,7 @@ describe("cli/process-recovered-revisions", () => {
       for (const one of cluster.members) await succeeds(...words, ...flagsOf(one), ...printed);
       await cluster.bootAll();
       assert.ok((await write(first, "next")) > 1e13);
+      await first.loggedReady();
       await cluster.dispose();
       // A second attempt moves the directory aside, as the guide does, and must not use the same revisions again.
       renameSync(first.place.dataDir, `${first.place.dataDir}.old-${words[0]}`);
