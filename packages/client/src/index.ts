@@ -10,7 +10,13 @@ export { classify } from "./core/failures.ts";
 export { getMany } from "./core/get-many.ts";
 export { differ, type Identity } from "./core/identity.ts";
 export { watchFromList } from "./core/initial-watch.ts";
-export { isUnchanged, type SavedKey, type SavedLease, UNKNOWN_TTL_SECONDS } from "./core/lease-rules.ts";
+export {
+  isOwnContender,
+  isUnchanged,
+  type SavedKey,
+  type SavedLease,
+  UNKNOWN_TTL_SECONDS,
+} from "./core/lease-rules.ts";
 export { acquireLock, type Hold, tryLock } from "./core/lock.ts";
 export type { Credentials } from "./core/login.ts";
 export { Mirror } from "./core/mirror.ts";
@@ -64,5 +70,6 @@ export { resolveSrv } from "./node-connect.ts";
 export { GrpcChannel, grpcDial } from "./node-grpc.ts";
 export { type HttpReply, httpGet } from "./node-http-get.ts";
 export { saveSnapshot } from "./node-save-snapshot.ts";
+export { createPatientClient } from "./patient-client.ts";
 export { type LeaseChoice, RestoredLeases } from "./restored-leases.ts";
 export { promiseOf } from "./scope.ts";

@@ -8,8 +8,10 @@ import type { Client } from "./client.ts";
 import { differ, type Identity, identityOf } from "./core/identity.ts";
 import {
   groupOf,
+  isOwnContender,
   isReplacement,
   isUnchanged,
+  renamedId,
   replacementId,
   restartsTtl,
   type SavedKey,
@@ -42,6 +44,8 @@ type Group = {
   pending: number;
   /** The granted TTL of the cluster's lease with the old ID. It is 0 if there is none, and at first undefined. */
   oldTtl?: number | undefined;
+  /** One key is a contender that has left the old lease, so it needs a replacement even if that lease exists. */
+  hasContender?: boolean;
   replacement?: bigint | undefined;
   /** When the replacement must be renewed. */
   dueMs: number;
@@ -85,7 +89,8 @@ export class RestoredLeases {
   }
 
   /** Records the lease that a key has in the cluster. If an earlier run has granted that lease, it is used again. */
-  notice(saved: SavedLease, current: bigint | undefined): void {
+  notice(key: Uint8Array, saved: SavedLease, current: bigint | undefined): void {
+    if (current !== saved.id && isOwnContender(key, saved.id)) this.#group(saved).hasContender = true;
     if (current !== undefined && isReplacement(saved, current)) this.#group(saved).replacement ??= current;
   }
 
@@ -94,7 +99,7 @@ export class RestoredLeases {
     const groups = [...this.#groups.values()].filter(({ pending, replacement }) => pending > 0 && !replacement);
     await inBatches(groups, (group) => this.#lookUp(group));
     const areOwn = await inBatches(groups, ({ saved }) => this.#isThisHistory(saved));
-    return describe(groups.filter(({ oldTtl }, i) => !(oldTtl && areOwn[i])));
+    return describe(groups.filter(({ oldTtl, hasContender }, i) => hasContender || !(oldTtl && areOwn[i])));
   }
 
   /** Chooses a lease for each key, and calls `write`. If one of these leases has ended, it does both again. */
@@ -132,12 +137,17 @@ export class RestoredLeases {
   /** Returns the existing lease that a key keeps or joins, or undefined if it gets the replacement. */
   async #existing({ key, value, lease }: SavedKey, current: Entry | undefined): Promise<LeaseChoice | undefined> {
     const saved = lease!;
-    if (saved.id !== undefined) this.notice(saved, current?.lease);
+    if (saved.id !== undefined) this.notice(key, saved, current?.lease);
     if (isUnchanged(current, value, true) && !(await this.#restartsTtl(saved, current!.lease!)))
       return { lease: current!.lease, isUnchanged: true };
     if (!this.#group(saved).oldTtl) return undefined;
-    const isOwn = current?.lease === saved.id || (await this.#isThisHistory(saved)) || (await this.#had(key, saved));
+    const isOwn = current?.lease === saved.id || (await this.#mayReturn(key, saved));
     return isOwn ? { lease: saved.id, isUnchanged: false } : undefined;
+  }
+
+  /** Whether a key that has left its old lease may join it again. */
+  async #mayReturn(key: Uint8Array, saved: SavedLease): Promise<boolean> {
+    return !isOwnContender(key, saved.id) && ((await this.#isThisHistory(saved)) || (await this.#had(key, saved)));
   }
 
   async #restartsTtl({ id, ttl }: SavedLease, current: bigint): Promise<boolean> {
@@ -173,7 +183,10 @@ export class RestoredLeases {
   }
 
   async #lookUp(group: Group): Promise<void> {
-    group.oldTtl ??= await this.#grantedTtl(group.saved.id);
+    if (group.oldTtl !== undefined) return;
+    const earlier = renamedId(group.saved);
+    if (await this.#grantedTtl(earlier)) group.replacement = earlier;
+    group.oldTtl = await this.#grantedTtl(group.saved.id);
   }
 
   /** Resolves to 0 if there is no such lease. */
@@ -183,7 +196,7 @@ export class RestoredLeases {
 
   async #grant(group: Group): Promise<void> {
     if (group.replacement !== undefined) return;
-    const id = replacementId(group.saved, randomId(realHost));
+    const id = renamedId(group.saved) ?? replacementId(group.saved, randomId(realHost));
     const sentMs = this.#now();
     const task = grantLease(this.#db.core, ttlOf(group) ?? this.#unknownTtl, undefined, id);
     const { ttl } = await promiseOf(operationOf(task));

@@ -5,11 +5,14 @@
  * - A key that has the saved value and a lease is unchanged. It keeps that lease, which its owner may be renewing.
  * - A key gets its old lease if that lease still exists, and the key has its old name in its old history. Under another
  *   name, the lease's owner would keep alive a key that it does not know. In another history, the ID proves nothing.
+ * - The key of a contender for a lock or an election never returns to a lease that it has left. Its owner may have
+ *   released the lock and kept the lease. Nobody would then delete the key, and it would block the lock indefinitely.
  * - Otherwise, the keys that shared a lease share one replacement with the same TTL. The replacement has a new ID. If
  *   the old ID were reused, its owner could renew the lease, and believe that it still holds its locks.
  */
-import { crc32c, equalBytes } from "@quorate/base";
+import { crc32c, equalBytes, latin1FromBytes } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";
+import { isContender } from "./contenders.ts";
 import type { Identity } from "./identity.ts";
 
 /** What is known about the lease that a key had when it was saved. */
@@ -22,6 +25,8 @@ export type SavedLease = {
   readonly history?: Identity | undefined;
   /** For a key without `history`, a revision at which the cluster can tell whether the key had this lease. */
   readonly revision?: number | undefined;
+  /** For a renamed key, a text that is the same in every run of that rename. See `renamedId`. */
+  readonly rename?: string | undefined;
 };
 
 export type SavedKey = { readonly key: Uint8Array; readonly value: Uint8Array; readonly lease: SavedLease | undefined };
@@ -45,6 +50,17 @@ export function isUnchanged(current: Stored | undefined, value: Uint8Array, hasL
 }
 
 /**
+ * Whether a key is named after its own lease, as the key of a lock's or an election's contender is. `isContender` alone
+ * would also match ordinary keys that end in a timestamp or a hash.
+ */
+export function isOwnContender(key: Uint8Array, lease: bigint | undefined): boolean {
+  const slash = key.lastIndexOf(0x2f);
+  if (lease === undefined || slash < 0 || !isContender({ name: key.subarray(0, slash) }, { key, lease })) return false;
+  const id = latin1FromBytes(key, slash + 1).replace(/^0+/, "");
+  return [lease, BigInt.asUintN(64, lease)].some((own) => id === own.toString(16) || id === own.toString());
+}
+
+/**
  * Whether a line that has only a TTL asks for a new lease, although its key is unchanged. Loading a file again must
  * restart or extend its TTLs. But a dump of an earlier release has the remaining seconds, which are fewer than the
  * granted TTL, and its key may have an owner.
@@ -60,6 +76,15 @@ export function restartsTtl(ttl: number, grantedTtl: number): boolean {
 export function replacementId(saved: SavedLease, random: bigint): bigint {
   const upper = random >> 32n;
   return (upper << 32n) | BigInt(crc32c(encodeUtf8(`${upper} ${groupOf(saved)}`)));
+}
+
+/**
+ * Returns the ID for the replacement of a renamed key, or undefined for any other key. A second run does not
+ * see the keys that the first run has moved, so it cannot recognize their lease. Both runs compute the same ID instead.
+ */
+export function renamedId(saved: SavedLease): bigint | undefined {
+  if (saved.rename === undefined) return undefined;
+  return replacementId(saved, BigInt.asUintN(31, saved.id! ^ BigInt(crc32c(encodeUtf8(saved.rename)))) << 32n);
 }
 
 export function isReplacement(saved: SavedLease, lease: bigint): boolean {

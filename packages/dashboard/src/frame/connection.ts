@@ -7,7 +7,7 @@
  */
 import { signal } from "@preact/signals";
 import { messageOf } from "@quorate/base";
-import { type Client, ClientError, classify, createClient, errorOf } from "@quorate/client";
+import { type Client, ClientError, classify, createPatientClient, errorOf } from "@quorate/client";
 import { isActive } from "./activity.ts";
 import { readStored, writeStored } from "./storage.ts";
 
@@ -55,13 +55,11 @@ export class Connection {
   constructor(token: string | undefined, onRefused: () => void = () => {}) {
     this.token = token;
     this.#onRefused = onRefused;
-    this.client = createClient({
-      endpoints: MEMBER_URL,
-      sync: false,
-      // The client probes its endpoint every few seconds. While the tab is hidden or the login has expired, the page
-      // must send nothing, so answer those probes locally.
-      fetch: async (url, init) => (url === PROBE_URL && !isActive.peek() ? new Response("{}") : this.#send(url, init)),
-    });
+    // The client probes its endpoint every few seconds. While the tab is hidden or the login has expired, the page must
+    // send nothing, so answer those probes locally.
+    this.client = createPatientClient({ endpoints: MEMBER_URL, sync: false }, async (url, init) =>
+      url === PROBE_URL && !isActive.peek() ? new Response("{}") : this.#send(url, init),
+    );
   }
 
   async #send(url: string, init: RequestInit): Promise<Response> {

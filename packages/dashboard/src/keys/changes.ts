@@ -14,21 +14,21 @@ export type Outcome = {
   readonly state: KeyState;
 };
 
-/** Puts `value` if the key is still at the version `seen`. An existing key keeps its lease. A new key gets `lease`. */
+/** Puts `value` if the key is still at the version `seen`. By default, an existing key keeps its lease. */
 export async function saveKey(
   db: Keyspace,
   key: Key,
   seen: Entry | undefined,
   value: Uint8Array,
-  lease?: bigint,
+  options: { readonly lease?: bigint | undefined; readonly keepLease?: boolean } = { keepLease: seen !== undefined },
 ): Promise<Outcome> {
-  const outcome = await swap(db, key, seen, (bytes) => op.put(bytes, value, { keepLease: seen !== undefined, lease }));
+  const outcome = await swap(db, key, seen, (bytes) => op.put(bytes, value, options));
   // The save is done if the key has the value, even if the comparison failed. An earlier attempt with an unknown
   // outcome may have been applied, or the browser may have sent the request twice.
   const { entry } = outcome.state;
   const isSame = entry !== undefined && equalBytes(entry.value, value);
-  // If the user is creating a permanent key, an equal key with a lease does not count, because it will expire.
-  return { ...outcome, isDone: isSame && (seen !== undefined || entry.lease === lease) };
+  // An equal key with another lease does not count, because it would not expire as the user expects.
+  return { ...outcome, isDone: isSame && (options.keepLease || entry.lease === options.lease) };
 }
 
 /** Returns the confirmation message for a successful save. */

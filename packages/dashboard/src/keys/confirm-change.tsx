@@ -10,7 +10,7 @@ import { deleteKey, describeSave, type KeyState } from "./changes.ts";
 import { DiffView } from "./diff-view.tsx";
 import type { Key } from "./intervals.ts";
 import { KeyText } from "./key-text.tsx";
-import { NEW_LEASE, restoreKey } from "./restore.ts";
+import { describeLease, restoreKey } from "./restore.ts";
 
 /** The props of the components in a key's panel. `onState` receives the key's state after an attempted write. */
 export type KeyProps = { readonly path: Key; readonly state: KeyState; readonly onState: (state: KeyState) => void };
@@ -20,16 +20,23 @@ type ChangeProps = KeyProps & {
   readonly action: string;
   /** Without a value, the key is deleted. */
   readonly value?: Uint8Array;
-  /** The lease that the key had with this value. It matters only if the key is created again. */
+  /** The lease that the key had with this value. */
   readonly oldLease?: bigint | undefined;
+  /** The value is an edit, so `oldLease` matters only if the key is created again. */
+  readonly isEdit?: boolean;
   readonly onDone?: (entry: Entry | undefined) => void;
   readonly onClose: () => void;
 };
 
 export function ConfirmChange(props: ChangeProps) {
-  const { path, state, onState, title, action, value, oldLease, onDone, onClose } = props;
+  const { path, state, onState, title, action, value, isEdit, onDone, onClose } = props;
   const { client } = useSession();
   const [seen, setSeen] = useState(state.entry);
+  const oldLease = isEdit && seen ? seen.lease : props.oldLease;
+  const { value: leaseNote = oldLease === undefined ? "" : "The key gets a lease." } = useLoad(
+    (signal) => describeLease(client, path, seen, oldLease, signal),
+    [seen],
+  );
   const run = async (): Promise<void> => {
     const outcome = await (value === undefined
       ? deleteKey(client, path, seen)
@@ -47,8 +54,7 @@ export function ConfirmChange(props: ChangeProps) {
     <Confirm title={title} action={action} danger={seen !== undefined} run={run} onClose={onClose}>
       {seen === undefined ? (
         <p>
-          This creates <KeyText path={path} /> again
-          {oldLease === undefined ? ", without a lease." : <LeaseNote lease={oldLease} />}
+          This creates <KeyText path={path} /> again.
         </p>
       ) : (
         <p>
@@ -57,15 +63,8 @@ export function ConfirmChange(props: ChangeProps) {
           compaction.
         </p>
       )}
+      {value !== undefined && <p>{leaseNote}</p>}
       <DiffView path={path} label="The change" before={seen?.value ?? EMPTY_BYTES} after={value ?? EMPTY_BYTES} />
     </Confirm>
   );
-}
-
-/** Ends the sentence about a restored key by saying which lease it gets. */
-function LeaseNote({ lease }: { readonly lease: bigint }) {
-  const { client } = useSession();
-  const { value: exists } = useLoad(async (signal) => (await client.leases.get(lease, { signal })) !== undefined, []);
-  if (exists === undefined) return <>, with a lease.</>;
-  return exists ? <>, with its old lease.</> : <>. Its lease has ended, so it gets {NEW_LEASE}.</>;
 }

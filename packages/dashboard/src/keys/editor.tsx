@@ -53,6 +53,7 @@ export function Editor({ draft, onDraft, ...props }: KeyProps & DraftProps) {
           action="Save my version"
           value={value!}
           oldLease={draft.seen!.lease}
+          isEdit
           onDone={(saved) => onDraft((now) => afterSave(now, saved!))}
           onClose={() => ask(undefined)}
         />

@@ -1,6 +1,6 @@
 /** Lists the versions of a key back to the last compaction, shows their diffs, and lets the user restore a version. */
-import { EMPTY_BYTES, equalBytes, formatBytes } from "@quorate/base";
-import type { Keyspace } from "@quorate/client";
+import { EMPTY_BYTES, formatBytes } from "@quorate/base";
+import { isUnchanged, type Keyspace } from "@quorate/client";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { useLoad } from "../frame/hooks.ts";
 import { useSession } from "../frame/session.ts";
@@ -182,7 +182,8 @@ function VersionView({
   const [restored, restore] = useState<Version>();
   const { entry } = version;
   const before = entry?.version === 1 ? EMPTY_BYTES : older?.entry?.value;
-  const mayRestore = mayWrite && entry !== undefined && !(state.entry && equalBytes(state.entry.value, entry.value));
+  const mayRestore =
+    mayWrite && entry !== undefined && !isUnchanged(state.entry, entry.value, entry.lease !== undefined);
   return (
     <div class="stack keys-tight">
       <div class="spread">

@@ -94,7 +94,7 @@ export async function findLocks(reader: Reader): Promise<{ readonly prefixes: Ke
   const searched = ownKeys === undefined ? ids.slice(0, MAX_SEARCHED_LEASES) : ids;
   const found = await mapFew(searched, async (id) => {
     const keys = ownKeys?.get(id) ?? (await readLease(reader, id))?.keys ?? [];
-    return keys.filter((key) => endsWithLease(key, id)).map((key) => folderOf(key, "/"));
+    return keys.filter((key) => isLockKey(key, id)).map((key) => folderOf(key, "/"));
   });
   const prefixes = [...new Set(found.flat())].filter((prefix) => covers(reader.readable, under(prefix)));
   return { prefixes: prefixes.sort(compareKeys), isComplete: isComplete && searched.length === ids.length };
@@ -111,12 +111,10 @@ export async function readLock(reader: Reader, prefix: Key, limit: number = MAX_
   return { prefix, queue: queue.slice(0, MAX_QUEUE), count: queue.length };
 }
 
-/**
- * Whether `key` ends with its lease ID in hex, as lock keys do. etcd's Go client writes a negative ID with a minus
- * sign, so the unsigned form from `leaseText` would not match.
- */
-function endsWithLease(key: Key, lease: bigint): boolean {
-  return key.endsWith(`/${lease.toString(16)}`);
+/** Whether the client counts `key` as a contender for the lock that is named like the key's folder. */
+function isLockKey(key: Key, lease: bigint): boolean {
+  const [bytes, slash] = [bytesFromLatin1(key), key.lastIndexOf("/")];
+  return slash >= 0 && isContender({ name: bytes.subarray(0, slash) }, { key: bytes, lease });
 }
 
 async function leasesOfOwnKeys(reader: Reader): Promise<LeaseList> {

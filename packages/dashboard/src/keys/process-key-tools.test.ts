@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { it } from "node:test";
 import { op } from "@quorate/client";
@@ -189,6 +190,42 @@ describeInBrowser("dashboard/keys, its tools", { size: 1 }, (lab) => {
     assert.notEqual((await lab.db.get("held/1"))!.lease, undefined);
     // The next test counts the deleted keys.
     await putAll(["held/1", "held/2", "held/3"]);
+  });
+
+  it("says that a restored version loses the key's lease, but keeps the lease when an edit replaces a value", async (t) => {
+    const { lease } = await lab.db.leases.grant(600);
+    await lab.db.put("versioned", "first");
+    const page = await lab.open(t, "#/keys?key=versioned");
+    const dialog = page.getByRole("dialog");
+    await button(page, "Edit").click();
+    await typeValue(page, "mine");
+    await lab.db.put("versioned", "theirs", { lease });
+    await button(page, /\u2026$/).click();
+    await shows(dialog, "The key keeps its lease.");
+    await button(dialog, "Save my version").click();
+    await dialog.waitFor({ state: "detached" });
+    assert.equal((await lab.db.get("versioned"))!.lease, lease);
+
+    await go(page, "#/keys?key=versioned&tab=history");
+    await button(page, /Version 1/).click();
+    await button(page, "Restore").click();
+    await shows(dialog, "loses its lease");
+    await button(dialog, "Restore").click();
+    await dialog.waitFor({ state: "detached" });
+    assert.equal((await lab.db.get("versioned"))!.lease, undefined);
+  });
+
+  it("measures a value that takes longer to arrive than the timeout", { timeout: 120_000 }, async (t) => {
+    await lab.db.put("slow/value", randomBytes(1_300_000));
+    const page = await lab.open(t, "#/keys/space?prefix=none/");
+    await page.getByText("There are no keys here").waitFor();
+    const session = await page.context().newCDPSession(page);
+    const link = { offline: false, latency: 0, downloadThroughput: 100_000, uploadThroughput: -1 };
+    await session.send("Network.enable");
+    await session.send("Network.emulateNetworkConditions", link);
+    await go(page, "#/keys/space?prefix=slow/");
+    await page.getByText("Unknown").waitFor();
+    await page.getByText("Every key was read").waitFor();
   });
 
   it("stays within a user's permissions, and has no control that writes when it is read-only", async (t) => {

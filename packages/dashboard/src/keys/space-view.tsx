@@ -103,7 +103,7 @@ function Totals({ shares }: { readonly shares: readonly Share[] }) {
     <div class="stats">
       <Stat label="Keys" value={formatCount(count)} hint="Counted exactly" />
       {read < count ? (
-        <Stat label="Estimated size" value={size} hint={`From ${plural(read, "key")}`} />
+        <Stat label="Estimated size" value={read === 0 ? "Unknown" : size} hint={`From ${plural(read, "key")}`} />
       ) : (
         <Stat label="Size" value={size} hint="Every key was read" />
       )}

@@ -69,7 +69,8 @@ export function CopyDialog({ kind, from, onClose }: Omit<Copy, "to"> & { readonl
             The keys that start with <KeyText path={from} />
           </>
         )}{" "}
-        {effect} A key with a lease gets a new lease with the same TTL, which nobody renews.
+        {effect} A key with a lease gets a new lease with the same TTL, which nobody renews. The keys of locks and
+        elections are skipped.
       </p>
       <KeyField
         label="New prefix"

@@ -52,6 +52,7 @@ const REASONS: Readonly<Record<SkipReason, string>> = {
   overlaps: "the new name would start with the old prefix too",
   emptyName: "the new name would be empty",
   compacted: "the last value has been compacted",
+  contender: "the key holds or waits for a lock or an election",
 };
 
 /**

@@ -1,13 +1,15 @@
 import assert from "node:assert/strict";
 import { after, before, beforeEach, describe, it } from "node:test";
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
-import { type Client, connectWithFetch, op } from "@quorate/client";
+import { type Client, connectWithFetch, op, RestoredLeases } from "@quorate/client";
 import { LabCluster, startEtcd, urlOf } from "@quorate/harness";
 import { skipWithoutEtcd } from "@quorate/testkit";
 import { type DeletedSearch, searchDeleted } from "../find/deleted.ts";
 import { type KeySearch, MAX_MATCHES, searchKeys } from "../find/search.ts";
 import { type Interval, type Key, keyOf, under } from "../intervals.ts";
+import { findLocks } from "../leases.ts";
 import { Reader } from "../reader.ts";
+import { describeLease, restoreKey } from "../restore.ts";
 import { type Copy, copiedRows, deletedRows, exportedLines, importedRows } from "./sources.ts";
 import { type Row, type Skip, type Tally, Writer, type WriterOptions } from "./writer.ts";
 
@@ -231,12 +233,101 @@ for (const [name, start, skip] of [
       const { matches } = await lastOf(searchDeleted(reader(), { part: "lease/", prefix: "" }));
       await write(deletedRows(db, matches, NEVER));
       const [a, b, ...rest] = (await other.range({ prefix: "lease/" })).entries.map(({ lease }) => lease);
-      assert.deepEqual([b, rest], [a, [live, live, undefined]]);
+      const replacement = rest[1]!;
+      assert.deepEqual([b, rest], [a, [live, replacement, undefined]]);
+      assert.notEqual(replacement, live, "the owner of a released lock would keep its key alive");
+      assert.equal((await other.leases.get(replacement))?.grantedTtl, 600);
       assert.equal((await other.leases.get(a!))?.grantedTtl, 60);
       assert.deepEqual(
         matches.map(({ mark }) => mark),
         ["leaseEnded", "leaseEnded", undefined, "released", undefined],
       );
+    });
+
+    it("imports a contender onto its old lease only while it still has that lease", async () => {
+      const { lease } = await other.leases.grant(600);
+      const keys = [`a/decimal/${lease}`, `a/leader/${lease.toString(16)}`, "a/plain/0123456789abcdef"];
+      for (const key of keys) await other.put(key, "old", { lease });
+      const file = new Blob((await Array.fromAsync(exportedLines(reader(), "a/", false))).flat());
+      await other.delete({ prefix: "a/" });
+      await other.put(keys[1]!, "proclaimed", { lease });
+      await write(importedRows(file, ""), { replaceUpTo: await revision() });
+      assert.deepEqual(
+        (await other.range({ prefix: "a/" })).entries.map((entry) => entry.lease === lease),
+        [false, true, true],
+      );
+    });
+
+    it("neither copies nor renames a contender, but all other keys that look like IDs", async () => {
+      const { lease } = await other.leases.grant(600);
+      const lock = `a/lock/${lease.toString(16)}`;
+      for (const key of [lock, "a/cache/0123456789abcdef"]) await other.put(key, "", { lease });
+      await putAll(["a/events/1700000000000000"]);
+      for (const kind of ["copy", "rename"] as const) {
+        const tally = await run({ kind, from: "a/", to: `${kind}/` });
+        assert.deepEqual([tally.written, skipsOf(tally)], [2, { contender: [lock] }]);
+      }
+      assert.deepEqual(Object.keys(await contents("a/")), [lock]);
+    });
+
+    it("finds a lock whose key is not named after its lease in hex", async () => {
+      const { lease } = await other.leases.grant(600);
+      for (const key of ["restored/0123456789abcdef", `decimal/${lease}`, "plain/key", "0123456789abcdef"])
+        await other.put(key, "", { lease });
+      assert.deepEqual((await findLocks(reader())).prefixes, ["decimal/", "restored/"]);
+    });
+
+    it("keeps the keys of a lease together when a rename is started again", async () => {
+      const { lease } = await other.leases.grant(600);
+      await other.put("a/other", "", { lease });
+      const ops = numbered("a/", 100).map((key) => op.put(key, "", { lease }));
+      while (ops.length > 0) await other.txn({ success: ops.splice(0, MAX_TXN_OPS) });
+      await run({ kind: "rename", from: "a/other", to: "c/other" });
+      const copy: Copy = { kind: "rename", from: "a/", to: "b/" };
+      const stopper = new AbortController();
+      const stopped = new Writer(db, { writable: ALL, onWritten: () => stopper.abort() });
+      await assert.rejects(stopped.write(copiedRows(reader(), copy), stopper.signal), { name: "AbortError" });
+      assert.ok((await run(copy)).written > 0);
+      const leases = [...new Set((await other.range({ prefix: "" })).entries.map((entry) => entry.lease))];
+      assert.deepEqual([leases.length, leases.includes(lease)], [2, false]);
+    });
+
+    it("restores a version with the lease that it had, whatever the key has now", async () => {
+      const [live, ended] = [(await other.leases.grant(600)).lease, (await other.leases.grant(600)).lease];
+      await other.leases.revoke(ended);
+      const restore = async (current: bigint | undefined, oldLease: bigint | undefined) => {
+        await other.put("key", "new", { lease: current });
+        const version = { value: bytesFromLatin1("old"), oldLease };
+        const { isDone, state } = await restoreKey(db, "key", await other.get("key"), version);
+        assert.ok(isDone);
+        return state.entry!.lease;
+      };
+      assert.equal(await restore(undefined, live), live);
+      assert.equal(await restore(live, undefined), undefined);
+      assert.equal((await other.leases.get((await restore(undefined, ended))!))?.grantedTtl, 60);
+    });
+
+    it("says what a restore does with the lease", async () => {
+      const { lease } = await other.leases.grant(600);
+      await other.put("key", "", { lease });
+      const seen = await other.get("key");
+      assert.match(await describeLease(db, "key", seen, lease, NEVER), /keeps its lease/);
+      assert.match(await describeLease(db, "key", seen, undefined, NEVER), /no longer expires/);
+      assert.match(await describeLease(db, "key", undefined, lease, NEVER), /gets its old lease/);
+      const lock = `lock/${lease.toString(16)}`;
+      assert.match(await describeLease(db, lock, undefined, lease, NEVER), /after 600 s\. Until then the lock is held/);
+    });
+
+    it("predicts the replacement for a contender whose old lease exists", async () => {
+      const { lease } = await other.leases.grant(600);
+      const saved = { id: lease, ttl: 600, history: db.history };
+      const replacementsFor = async (key: string): Promise<number> => {
+        const leases = new RestoredLeases(db);
+        leases.notice(bytesFromLatin1(key), saved, undefined);
+        leases.expect(saved);
+        return (await leases.plan()).count;
+      };
+      assert.deepEqual([await replacementsFor("plain"), await replacementsFor(`lock/${lease.toString(16)}`)], [0, 1]);
     });
 
     it("imports the last line of a key, splits large batches, and skips a value that no request takes", async () => {

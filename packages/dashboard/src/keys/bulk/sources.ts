@@ -1,6 +1,6 @@
 /** Produces the keys and values ("rows") for a copy, a rename, an import or a restore, and the lines of an export. */
 import { bytesFromLatin1, hasCode, latin1FromBytes } from "@quorate/base";
-import { type Client, dumpRecordsOf, dumpRowsOf, type Entry } from "@quorate/client";
+import { type Client, dumpRecordsOf, dumpRowsOf, type Entry, isOwnContender } from "@quorate/client";
 import { type Deletion, entryBefore } from "../find/deleted.ts";
 import { clip, type Interval, type Key, keyOf, only, rangeOf, under } from "../intervals.ts";
 import { pagesOf } from "../pages.ts";
@@ -39,13 +39,16 @@ export async function* copiedRows(reader: Reader, copy: Copy): AsyncGenerator<Ro
 function copiedRow(entry: Entry, copy: Copy): Row | Skip {
   const { value, modRevision, lease } = entry;
   const key = keyOf(entry);
+  // Moving a contender's key would take the lock from its holder, and a copy would block the lock of the new name.
+  if (isOwnContender(entry.keyBytes, lease)) return { key, reason: "contender" };
   const target = targetOf(copy, key);
   if (target === "") return { key, reason: "emptyName" };
   // Skip a key if its new name would still have the source prefix. For example, copying a/b/ to a/ turns a/b/b/x into
   // a/b/x. That write could overwrite a key that has not been copied yet, and the new key could itself be copied.
   if (target.startsWith(copy.from) && !copy.to.startsWith(copy.from)) return { key, reason: "overlaps" };
   const source = { key, modRevision, isMoved: copy.kind === "rename" };
-  return { key: target, value, lease: lease === undefined ? undefined : { id: lease, ttl: undefined }, source };
+  const rename = source.isMoved ? JSON.stringify([copy.from, copy.to]) : undefined;
+  return { key: target, value, lease: lease === undefined ? undefined : { id: lease, ttl: undefined, rename }, source };
 }
 
 export async function* importedRows(file: Blob, prefix: Key): AsyncGenerator<Row, void> {

@@ -37,7 +37,7 @@ type Source = {
 type Result = { readonly row: Row; readonly succeeded: boolean; readonly entries: readonly Entry[] };
 
 export type SkipReason =
-  "exists" | "unchanged" | "changed" | "denied" | "tooLarge" | "overlaps" | "emptyName" | "compacted";
+  "exists" | "unchanged" | "changed" | "denied" | "tooLarge" | "overlaps" | "emptyName" | "compacted" | "contender";
 
 export type Skip = { readonly key: Key; readonly reason: SkipReason };
 

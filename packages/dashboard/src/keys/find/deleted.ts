@@ -5,8 +5,8 @@
  * At etcd's JSON gateway, only an event shows how far a watch has come. That is why the watch also asks for puts. If it
  * falls silent before the end of its window, the search continues with the next window, but is unconfirmed.
  */
-import { bytesFromLatin1, idToHex } from "@quorate/base";
-import { type Entry, type Keyspace, readHistory, type WatchEvent } from "@quorate/client";
+import { bytesFromLatin1 } from "@quorate/base";
+import { type Entry, isOwnContender, type Keyspace, readHistory, type WatchEvent } from "@quorate/client";
 import { clip, compareKeys, type Interval, type Key, keyOf, only, rangeOf, under } from "../intervals.ts";
 import { mapFew, type Reader } from "../reader.ts";
 import { searchLimits } from "../versions.ts";
@@ -94,7 +94,7 @@ async function marked(reader: Reader, deletions: readonly Deletion[]): Promise<D
   const markOf = (key: Key, lease: bigint | undefined): DeletedKey["mark"] => {
     if (lease === undefined) return undefined;
     if (!live.has(lease)) return "leaseEnded";
-    return key.endsWith(`/${idToHex(BigInt.asUintN(64, lease))}`) ? "released" : undefined;
+    return isOwnContender(bytesFromLatin1(key), lease) ? "released" : undefined;
   };
   return deletions.map((one, i) => ({ ...one, mark: markOf(one.key, leases[i]) }));
 }
