@@ -8,7 +8,6 @@ import type { Client } from "./client.ts";
 import { differ, type Identity, identityOf } from "./core/identity.ts";
 import {
   groupOf,
-  isOwnContender,
   isReplacement,
   isUnchanged,
   renamedId,
@@ -44,8 +43,6 @@ type Group = {
   pending: number;
   /** The granted TTL of the cluster's lease with the old ID. It is 0 if there is none, and at first undefined. */
   oldTtl?: number | undefined;
-  /** One key is a contender that has left the old lease, so it needs a replacement even if that lease exists. */
-  hasContender?: boolean;
   replacement?: bigint | undefined;
   /** When the replacement must be renewed. */
   dueMs: number;
@@ -89,8 +86,7 @@ export class RestoredLeases {
   }
 
   /** Records the lease that a key has in the cluster. If an earlier run has granted that lease, it is used again. */
-  notice(key: Uint8Array, saved: SavedLease, current: bigint | undefined): void {
-    if (current !== saved.id && isOwnContender(key, saved.id)) this.#group(saved).hasContender = true;
+  notice(saved: SavedLease, current: bigint | undefined): void {
     if (current !== undefined && isReplacement(saved, current)) this.#group(saved).replacement ??= current;
   }
 
@@ -99,7 +95,7 @@ export class RestoredLeases {
     const groups = [...this.#groups.values()].filter(({ pending, replacement }) => pending > 0 && !replacement);
     await inBatches(groups, (group) => this.#lookUp(group));
     const areOwn = await inBatches(groups, ({ saved }) => this.#isThisHistory(saved));
-    return describe(groups.filter(({ oldTtl, hasContender }, i) => hasContender || !(oldTtl && areOwn[i])));
+    return describe(groups.filter(({ oldTtl }, i) => !(oldTtl && areOwn[i])));
   }
 
   /** Chooses a lease for each key, and calls `write`. If one of these leases has ended, it does both again. */
@@ -137,17 +133,12 @@ export class RestoredLeases {
   /** Returns the existing lease that a key keeps or joins, or undefined if it gets the replacement. */
   async #existing({ key, value, lease }: SavedKey, current: Entry | undefined): Promise<LeaseChoice | undefined> {
     const saved = lease!;
-    if (saved.id !== undefined) this.notice(key, saved, current?.lease);
+    if (saved.id !== undefined) this.notice(saved, current?.lease);
     if (isUnchanged(current, value, true) && !(await this.#restartsTtl(saved, current!.lease!)))
       return { lease: current!.lease, isUnchanged: true };
     if (!this.#group(saved).oldTtl) return undefined;
-    const isOwn = current?.lease === saved.id || (await this.#mayReturn(key, saved));
+    const isOwn = current?.lease === saved.id || (await this.#isThisHistory(saved)) || (await this.#had(key, saved));
     return isOwn ? { lease: saved.id, isUnchanged: false } : undefined;
-  }
-
-  /** Whether a key that has left its old lease may join it again. */
-  async #mayReturn(key: Uint8Array, saved: SavedLease): Promise<boolean> {
-    return !isOwnContender(key, saved.id) && ((await this.#isThisHistory(saved)) || (await this.#had(key, saved)));
   }
 
   async #restartsTtl({ id, ttl }: SavedLease, current: bigint): Promise<boolean> {

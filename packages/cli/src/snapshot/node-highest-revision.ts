@@ -27,8 +27,8 @@ export async function highestRevisionBeside(file: string): Promise<number> {
 }
 
 /**
- * Returns the highest revision at which a restored cluster has run in a directory that was moved aside from `target`, as
- * to `target.old-TIME`, or 0. An operator who repeats a restore with the same bump would use that revision again.
+ * Returns the highest revision at which a restored cluster has run in a directory that was moved aside from `target`,
+ * as to `target.old-TIME`, or 0. An operator who repeats a restore with the same bump would use that revision again.
  */
 export async function highestRevisionSetAside(target: string): Promise<number> {
   const [parent, name] = [dirname(resolve(target)), basename(resolve(target))];

@@ -5,8 +5,6 @@
  * - A key that has the saved value and a lease is unchanged. It keeps that lease, which its owner may be renewing.
  * - A key gets its old lease if that lease still exists, and the key has its old name in its old history. Under another
  *   name, the lease's owner would keep alive a key that it does not know. In another history, the ID proves nothing.
- * - The key of a contender for a lock or an election never returns to a lease that it has left. Its owner may have
- *   released the lock and kept the lease. Nobody would then delete the key, and it would block the lock indefinitely.
  * - Otherwise, the keys that shared a lease share one replacement with the same TTL. The replacement has a new ID. If
  *   the old ID were reused, its owner could renew the lease, and believe that it still holds its locks.
  */

@@ -40,12 +40,11 @@ export async function describeLease(
 ): Promise<string> {
   if (oldLease === seen?.lease) return oldLease === undefined ? "The key gets no lease." : "The key keeps its lease.";
   if (oldLease === undefined) return "This version had no lease, so the key loses its lease and no longer expires.";
-  const ttl = (await db.leases.get(oldLease, { signal }))?.grantedTtl;
-  if (isOwnContender(bytesFromLatin1(key), oldLease))
-    return (
-      `This is the key of a lock or an election. It gets a new lease, which expires after ${ttl ?? UNKNOWN_TTL_SECONDS} s. ` +
-      "Until then the lock is held, but its former holder does not get it back."
-    );
-  if (ttl === undefined) return `Its lease has ended, so the key gets ${NEW_LEASE}.`;
-  return "The key gets its old lease, and is deleted when that lease ends.";
+  const hasEnded = (await db.leases.get(oldLease, { signal })) === undefined;
+  const lease = hasEnded
+    ? `Its lease has ended, so the key gets ${NEW_LEASE}.`
+    : "The key gets its old lease, and is deleted when that lease ends.";
+  if (!isOwnContender(bytesFromLatin1(key), oldLease)) return lease;
+  const owner = hasEnded ? "" : " Its owner may keep renewing that lease, even if it has released the lock.";
+  return `${lease} This is the key of a lock or an election, which is held until then.${owner}`;
 }

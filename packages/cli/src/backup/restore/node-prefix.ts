@@ -92,7 +92,7 @@ async function preview(work: Work, out: Output): Promise<Counts> {
     const { action, currentLease } = step;
     const lease = savedLease(work, step);
     counts[action]++;
-    if (lease !== undefined) leases.notice(bytesFromLatin1(step.key), lease, currentLease);
+    if (lease !== undefined) leases.notice(lease, currentLease);
     if (action === "unchanged" && lease?.id !== currentLease) moved++;
     if (isWrite(step)) {
       leases.expect(lease);

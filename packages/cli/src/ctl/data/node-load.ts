@@ -25,8 +25,7 @@ export const load: Command = command({
   about:
     "Puts the keys of a file that `dump` wrote, or of standard input. Every line is checked before anything " +
     "changes. Existing keys are overwritten, and others are kept. A long file takes several transactions. " +
-    "A key returns to its old lease if that still exists, and otherwise gets a new lease with the same TTL. " +
-    "The deleted key of a lock or an election always gets a new lease.",
+    "A key returns to its old lease if that still exists, and otherwise gets a new lease with the same TTL.",
   args: "[file]",
   flags: {
     addPrefix: option("PREFIX", "put this in front of every key", text),

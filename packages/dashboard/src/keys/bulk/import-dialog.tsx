@@ -97,8 +97,7 @@ function Findings({ survey: { count, expiring, denied, first } }: { readonly sur
       {expiring > 0 && (
         <p>
           {plural(expiring, "key")} will expire. A key returns to its old lease, or gets a new lease with the same TTL.
-          A restored lock gets a new lease, and is held until that expires. If that TTL is unknown, it is{" "}
-          {UNKNOWN_TTL_SECONDS} s.
+          If that TTL is unknown, it is {UNKNOWN_TTL_SECONDS} s.
         </p>
       )}
       {denied > 0 && <Notice tone="warn">You may not write {plural(denied, "key")} of this file.</Notice>}

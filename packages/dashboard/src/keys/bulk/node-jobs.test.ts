@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, beforeEach, describe, it } from "node:test";
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
-import { type Client, connectWithFetch, op, RestoredLeases } from "@quorate/client";
+import { type Client, connectWithFetch, op } from "@quorate/client";
 import { LabCluster, startEtcd, urlOf } from "@quorate/harness";
 import { skipWithoutEtcd } from "@quorate/testkit";
 import { type DeletedSearch, searchDeleted } from "../find/deleted.ts";
@@ -233,28 +233,11 @@ for (const [name, start, skip] of [
       const { matches } = await lastOf(searchDeleted(reader(), { part: "lease/", prefix: "" }));
       await write(deletedRows(db, matches, NEVER));
       const [a, b, ...rest] = (await other.range({ prefix: "lease/" })).entries.map(({ lease }) => lease);
-      const replacement = rest[1]!;
-      assert.deepEqual([b, rest], [a, [live, replacement, undefined]]);
-      assert.notEqual(replacement, live, "the owner of a released lock would keep its key alive");
-      assert.equal((await other.leases.get(replacement))?.grantedTtl, 600);
+      assert.deepEqual([b, rest], [a, [live, live, undefined]]);
       assert.equal((await other.leases.get(a!))?.grantedTtl, 60);
       assert.deepEqual(
         matches.map(({ mark }) => mark),
         ["leaseEnded", "leaseEnded", undefined, "released", undefined],
-      );
-    });
-
-    it("imports a contender onto its old lease only while it still has that lease", async () => {
-      const { lease } = await other.leases.grant(600);
-      const keys = [`a/decimal/${lease}`, `a/leader/${lease.toString(16)}`, "a/plain/0123456789abcdef"];
-      for (const key of keys) await other.put(key, "old", { lease });
-      const file = new Blob((await Array.fromAsync(exportedLines(reader(), "a/", false))).flat());
-      await other.delete({ prefix: "a/" });
-      await other.put(keys[1]!, "proclaimed", { lease });
-      await write(importedRows(file, ""), { replaceUpTo: await revision() });
-      assert.deepEqual(
-        (await other.range({ prefix: "a/" })).entries.map((entry) => entry.lease === lease),
-        [false, true, true],
       );
     });
 
@@ -315,19 +298,10 @@ for (const [name, start, skip] of [
       assert.match(await describeLease(db, "key", seen, undefined, NEVER), /no longer expires/);
       assert.match(await describeLease(db, "key", undefined, lease, NEVER), /gets its old lease/);
       const lock = `lock/${lease.toString(16)}`;
-      assert.match(await describeLease(db, lock, undefined, lease, NEVER), /after 600 s\. Until then the lock is held/);
-    });
-
-    it("predicts the replacement for a contender whose old lease exists", async () => {
-      const { lease } = await other.leases.grant(600);
-      const saved = { id: lease, ttl: 600, history: db.history };
-      const replacementsFor = async (key: string): Promise<number> => {
-        const leases = new RestoredLeases(db);
-        leases.notice(bytesFromLatin1(key), saved, undefined);
-        leases.expect(saved);
-        return (await leases.plan()).count;
-      };
-      assert.deepEqual([await replacementsFor("plain"), await replacementsFor(`lock/${lease.toString(16)}`)], [0, 1]);
+      assert.match(
+        await describeLease(db, lock, undefined, lease, NEVER),
+        /held until then\. Its owner may keep renewing/,
+      );
     });
 
     it("imports the last line of a key, splits large batches, and skips a value that no request takes", async () => {

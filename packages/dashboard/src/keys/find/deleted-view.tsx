@@ -167,8 +167,7 @@ function RestoreMany({ found, onWritten, onClose }: RestoreManyProps) {
             Also restore {plural(marked, "marked key")}
           </label>
           <p class="muted">
-            A lease that has ended is replaced by {NEW_LEASE}. A restored lock always gets a new lease, and is held
-            until that expires.
+            A lease that has ended is replaced by {NEW_LEASE}. A restored lock is held until its lease ends.
           </p>
         </>
       )}
