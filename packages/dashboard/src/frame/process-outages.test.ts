@@ -18,10 +18,8 @@ describeInBrowser("dashboard/frame/process-outages", { size: 2 }, (lab) => {
     });
     await lab.db.put("config/mode", "old");
     await page.waitForFunction(() => window.value === "old");
-    // Two of two members are needed, so the leader's stop waits for the write that it cannot commit.
     const reconnected = page.waitForResponse((response) => response.url().includes("?prefix&watch"));
     await second.kill();
-    void fetch(`${first.clientUrl}/kv/pending`, { method: "PUT" }).catch(() => {});
     await first.stop();
     await lab.cluster.boot(first);
     await reconnected;

@@ -56,6 +56,8 @@ export class HttpCall extends MessageCall {
   /** Called when the call starts a cancellable wait, for example for a rate limit. */
   onWait: (() => void) | undefined = undefined;
   #isPaused = false;
+  /** The request of `takeFirst`, while the call is paused. */
+  #firstRequest: Uint8Array | undefined = undefined;
   readonly #writer: ResponseWriter;
   readonly #budget: ResponseBudget;
   readonly #observer: MethodObserver | undefined;
@@ -92,7 +94,16 @@ export class HttpCall extends MessageCall {
 
   override resume(): void {
     this.#isPaused = false;
+    const request = this.#firstRequest;
+    this.#firstRequest = undefined;
+    if (request !== undefined) this.take(request);
     this.onResume();
+  }
+
+  /** Passes the first request to an opened call. A stream that waits for a starting member gets it when it resumes. */
+  takeFirst(request: Uint8Array): void {
+    if (this.#isPaused) this.#firstRequest = request;
+    else this.take(request);
   }
 
   /**

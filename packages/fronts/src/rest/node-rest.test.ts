@@ -411,6 +411,22 @@ describe("fronts/node-rest", () => {
     assert.deepEqual(names(listing), ["quorum-lost", "quorum-restored", "reset", "synced", "put"]);
   });
 
+  it("starts a watch that has waited for a starting member", async (t) => {
+    const { lab } = await open(t);
+    let wasAsked = false;
+    lab.member.serving = {
+      get state() {
+        wasAsked = true;
+        return "starting";
+      },
+    };
+    const source = listen(t, lab, "/kv/a?watch");
+    await until(() => wasAsked, "the watch waits");
+    lab.member.serving = { state: "serving" };
+    lab.services.servingChanged();
+    await until(() => source.lastEventId !== "", "the watch");
+  });
+
   it("ends the watches of a server that stops", async (t) => {
     const { lab, ask } = await open(t);
     const source = listen(t, lab, "/kv/a?watch");

@@ -61,7 +61,7 @@ export class CallTask implements RestTask {
   startNow(): void {
     this.call.open();
     this.#observer?.received(this.#request.length);
-    this.call.take(this.#request);
+    this.call.takeFirst(this.#request);
   }
 
   drained(): void {
