@@ -117,11 +117,14 @@ export class AuthService {
       this.#change(call, { kind, value } as unknown as Change);
   }
 
-  #change(call: Call<never, Done>, change: Change): void {
+  /** @param refusal Called once the change is applied. It returns an error if the change has had no effect. */
+  #change(call: Call<never, Done>, change: Change, refusal?: () => "UserWithoutPassword" | undefined): void {
     this.#server.propose(call.client.caller, change, (settled) => {
       if (settled.kind === "failed") return failCall(call, settled.code);
       if (settled.kind !== "done") fail(`a change of users was settled as ${settled.kind}`);
-      call.respond({ header: newHeader(this.#server, settled.revision) });
+      const code = refusal?.();
+      if (code === undefined) call.respond({ header: newHeader(this.#server, settled.revision) });
+      else failCall(call, code);
     });
   }
 
@@ -150,18 +153,15 @@ export class AuthService {
 
   #changePassword(request: AuthUserChangePasswordRequest, call: Call<AuthUserChangePasswordRequest, Done>): void {
     const { name, password, hashedPassword } = request;
-    const change = (hash: string): void =>
-      this.#change(call, {
-        kind: "authUserChangePassword",
-        value: newAuthUserChangePasswordRequest({ name, hashedPassword: hash }),
-      });
-    this.#upToDate(call, () => {
-      // Divergence: etcd reports success, and leaves such a user without a password.
-      if (this.#auth.user(name)?.options?.noPassword === true) failCall(call, "UserWithoutPassword");
-      // A client may send a hash instead of a password.
-      else if (password === "") change(hashedPassword);
-      else this.#hash(password, call, change);
-    });
+    // The entry leaves a user who was added without a password as it is. Divergence: etcd then reports success.
+    const refusal = () => (this.#auth.user(name)?.options?.noPassword === true ? "UserWithoutPassword" : undefined);
+    const change = (hash: string): void => {
+      const value = newAuthUserChangePasswordRequest({ name, hashedPassword: hash });
+      this.#change(call, { kind: "authUserChangePassword", value }, refusal);
+    };
+    // A client may send a hash instead of a password.
+    if (password === "") change(hashedPassword);
+    else this.#hash(password, call, change);
   }
 
   /** Calls `go` with the hash in padded base64, as the log stores it. */
