@@ -23,8 +23,10 @@ add_large_values() {
   local count=25
   if [[ $ACCELERATOR == kvm ]]; then count=1000; fi
   head -c 1000000 /dev/urandom | base64 > value
-  for n in $(seq $count); do await quorate put "large/$n" < value > /dev/null; done
+  for n in $(seq $count); do await put_value "large/$n"; done
 }
+# Each attempt opens the file anew.
+put_value() { quorate put "$1" < value > /dev/null; }
 
 # --- The cases.
 
