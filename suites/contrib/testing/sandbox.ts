@@ -4,7 +4,7 @@
  */
 import { execFileSync } from "node:child_process";
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { dirname, isAbsolute, join, resolve } from "node:path";
 import { type Spawned, spawnLogged } from "@quorate/testkit";
 import type { Container } from "./containers.ts";
 
@@ -71,6 +71,9 @@ export class Sandbox {
     appendFileSync(join(this.#root, "hosts"), `${address} ${host}\n`);
     mkdirSync(mountPath, { recursive: true });
     mkdirSync(this.volumeOf(container), { recursive: true });
+    // As in Docker, a named volume exists as soon as any container that mounts it does.
+    for (const source of Object.values(container.mounts ?? {}))
+      if (!isAbsolute(source)) mkdirSync(join(this.#root, source), { recursive: true });
     return address;
   }
 
