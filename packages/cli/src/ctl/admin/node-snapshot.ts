@@ -1,7 +1,6 @@
 /** `snapshot save`. The other snapshot commands work on files, and are a separate program. */
 import { formatBytes } from "@quorate/base";
 import { saveSnapshot } from "@quorate/client";
-import { isEtcdctl } from "../../dispatch.ts";
 import { type Command, type Context, command } from "../command.ts";
 import { EXIT, Failure, usageError } from "../failure.ts";
 import { choice } from "../values.ts";
@@ -24,14 +23,14 @@ const save = command({
 });
 
 export async function saveTo(
-  { connect, out, interruption }: Context,
+  { connect, out, interruption, isNamedEtcdctl }: Context,
   file: string,
   consistency: string | undefined,
 ): Promise<{ readonly size: number; readonly url: string | undefined }> {
   if (file === "-") throw usageError("a snapshot cannot go to standard output: name a file");
   const db = await connect();
   const url = await healthyEndpoint(db);
-  if (url === undefined && consistency !== "s" && !isEtcdctl(process.argv[1])) {
+  if (url === undefined && consistency !== "s" && !isNamedEtcdctl) {
     // If no member responds at all, that error says more.
     await db.maintenance.status();
     throw new Failure(`${NOT_CURRENT}. To save the data of such a member, add --consistency s`, EXIT.unavailable);
