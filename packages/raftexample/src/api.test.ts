@@ -46,24 +46,24 @@ async function refuses(method: string, target: string, status: number, problem: 
 
 describe("raftexample/api", () => {
   describe("GET /key", () => {
-    it("returns the value from the local store", async () => {
+    it("returns the value from the local store if the read is serializable", async () => {
       const member = new FakeMember();
       member.pairs.set("a", new Uint8Array([0, 255]));
-      for (const target of ["/a", "/a?", "/a?consistent=serializable", "/a?other=1"]) {
-        assert.deepEqual(await call(member, "GET", target), {
-          status: 200,
-          headers: { "Content-Type": "application/octet-stream" },
-          body: new Uint8Array([0, 255]),
-        });
-      }
-      assert.deepEqual([...new Set(member.calls)], ["lookup a"]);
+      assert.deepEqual(await call(member, "GET", "/a?consistent=serializable"), {
+        status: 200,
+        headers: { "Content-Type": "application/octet-stream" },
+        body: new Uint8Array([0, 255]),
+      });
+      assert.deepEqual(member.calls, ["lookup a"]);
     });
 
-    it("confirms a linearizable read before the lookup", async () => {
-      const member = new FakeMember();
-      member.pairs.set("a", text("1"));
-      assert.equal((await call(member, "GET", "/a?consistent=linearizable")).status, 200);
-      assert.deepEqual(member.calls, ["confirmRead", "lookup a"]);
+    it("confirms any other read before the lookup", async () => {
+      for (const target of ["/a", "/a?", "/a?consistent=linearizable", "/a?other=1"]) {
+        const member = new FakeMember();
+        member.pairs.set("a", text("1"));
+        const { status, body } = await call(member, "GET", target);
+        assert.deepEqual([status, body, member.calls], [200, text("1"), ["confirmRead", "lookup a"]]);
+      }
     });
 
     it("does no lookup if the read was not confirmed", async () => {
@@ -74,7 +74,7 @@ describe("raftexample/api", () => {
     });
 
     it("responds 404 with a message for an unknown key, linearizable or not", async () => {
-      for (const target of ["/b%20c", "/b%20c?consistent=linearizable"]) {
+      for (const target of ["/b%20c", "/b%20c?consistent=serializable"]) {
         assert.deepEqual(await call(new FakeMember(), "GET", target), {
           status: 404,
           headers: { "Content-Type": TEXT },

@@ -23,15 +23,15 @@ describe("raftexample/processes, failures", () => {
     const rest = MEMBERS.filter((id) => id !== old);
     await put(old, "paused", "before");
     cluster.pause(old);
-    const waiting = get(old, "paused?consistent=linearizable");
+    const waiting = get(old, "paused");
     const next = await cluster.leader(rest);
     await put(next, "paused", "after");
     cluster.resume(old);
     const answer = await waiting;
     assert.ok(answer.status === 503 || answer.body === "after", `${answer.status} ${answer.body}`);
     await cluster.leader(MEMBERS);
-    assert.equal((await get(old, "paused?consistent=linearizable")).body, "after");
     assert.equal((await get(old, "paused")).body, "after");
+    assert.equal((await get(old, "paused?consistent=serializable")).body, "after");
   });
 
   it("transfers leadership when the leader gets SIGTERM", async () => {
@@ -71,7 +71,7 @@ describe("raftexample/processes, failures", () => {
     await cluster.leader(MEMBERS);
     await cluster.settled(MEMBERS);
     for (const id of MEMBERS) {
-      for (let key = 0; key < 40; key++) assert.equal((await get(id, `durable-${key}`)).body, `${80 + key}`);
+      for (let key = 0; key < 40; key++) assert.equal((await get(id, `durable-${key}?consistent=serializable`)).body, `${80 + key}`);
     }
   });
 
@@ -82,11 +82,11 @@ describe("raftexample/processes, failures", () => {
     await Promise.all([cluster.end(first, "SIGKILL"), cluster.end(second, "SIGKILL")]);
     const [write, read, added, removed, local] = await Promise.all([
       request(cluster.apiPort(alone), "PUT", "/minority", { ...PATIENT, body: "late" }),
-      get(alone, "minority?consistent=linearizable"),
+      get(alone, "minority"),
       // Both changes of membership may be committed later, so they are ones that the cluster will then refuse.
       request(cluster.apiPort(alone), "POST", "/1", { ...PATIENT, body: "http://127.0.0.1:1" }),
       request(cluster.apiPort(alone), "DELETE", "/9", PATIENT),
-      get(alone, "minority"),
+      get(alone, "minority?consistent=serializable"),
     ]);
     assertUnavailable(write, "not committed in time; it may still take effect\n");
     assertUnavailable(read, "no quorum confirmed the read in time\n");

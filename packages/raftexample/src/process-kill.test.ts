@@ -50,7 +50,7 @@ describe("raftexample/processes, killed", () => {
 async function readStore(port: number, keys: readonly string[]): Promise<Record<string, string>> {
   const store: Record<string, string> = {};
   for (const key of keys) {
-    const { status, body } = await request(port, "GET", `/${key}`);
+    const { status, body } = await request(port, "GET", `/${key}?consistent=serializable`);
     if (status === 200) store[key] = body;
   }
   return store;

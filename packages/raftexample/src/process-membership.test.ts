@@ -65,7 +65,7 @@ describe("raftexample/processes, joined and removed", () => {
     assert.doesNotMatch(restarted.output(), / ERROR /);
     cluster.startMember(away);
     await cluster.settled([1, 2, 3]);
-    const last = await request(cluster.apiPort(away), "GET", "/many-9");
+    const last = await request(cluster.apiPort(away), "GET", "/many-9?consistent=serializable");
     assert.deepEqual([last.status, last.body], [200, `${ENTRIES_WHILE_AWAY - 1}`]);
   });
 
