@@ -2,8 +2,8 @@
  * The key-value API as a function from request to response: routing, validation and status codes. The sockets are in
  * node-http-api.ts.
  *
- *   GET    /key                             200 value | 404                the local store
- *   GET    /key?consistent=linearizable     200 value | 404 | 503          through read index
+ *   GET    /key                             200 value | 404 | 503          linearizable, through read index
+ *   GET    /key?consistent=serializable     200 value | 404                the local store, which may be stale
  *   PUT    /key     value in the body       204 | 503                      once committed and applied here
  *   POST   /ID      peer URL in the body    204 | 409 | 503                adds a member
  *   DELETE /ID                              204 | 409 | 503                removes a member
@@ -83,8 +83,8 @@ function splitTarget(target: string): [string, string] {
 
 async function get(service: Service, { key, query }: Route): Promise<ApiResponse> {
   if (key === "status") return { status: 200, headers: { "Content-Type": "application/json" }, body: service.status() };
-  const consistent = new URLSearchParams(query).get("consistent");
-  if (consistent !== null && consistent !== "linearizable" && consistent !== "serializable") {
+  const consistent = new URLSearchParams(query).get("consistent") ?? "linearizable";
+  if (consistent !== "linearizable" && consistent !== "serializable") {
     return textResponse(400, `consistent must be "linearizable" or "serializable", not "${consistent}"`);
   }
   if (consistent === "linearizable") await service.confirmRead();

@@ -73,7 +73,7 @@ export function exampleRecipe(root: string): Recipe {
       return `try:
 
   curl -i -X PUT -d 'hello, quorum' ${first}/greeting
-  curl '${second}/greeting?consistent=linearizable'
+  curl ${second}/greeting
   curl ${third}/status`;
     },
   };

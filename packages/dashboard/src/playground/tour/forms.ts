@@ -52,8 +52,10 @@ export function layersOf(frame: Frame, frames: readonly Frame[]): Layer[] {
     case "204":
       return [{ form, fields: "No Content" }];
     case "404":
-    case "200":
-      return [{ form, fields: `GET /${write.key}: ${value ?? "Not Found"}` }];
+    case "200": {
+      const query = frame.step.id === "R1" ? "?consistent=serializable" : "";
+      return [{ form, fields: `GET /${write.key}${query}: ${value ?? "Not Found"}` }];
+    }
   }
 }
 

@@ -179,7 +179,7 @@ describe("dashboard/playground/tour", () => {
         "MsgAppResp 1→1 index=2",
         "MsgAppResp 2→1 index=2",
         "MsgAppResp 2→1 index=2",
-        "404 GET /greeting: Not Found",
+        "404 GET /greeting?consistent=serializable: Not Found",
         "MsgReadIndex 2→1",
         "MsgHeartbeat 1→2",
         "MsgReadIndexResp 1→2 index=2",
