@@ -226,6 +226,24 @@ describe("replicate/recover", () => {
     assert.match(lines.pop()!, /the survivor had diverged/);
   });
 
+  it("gives no backup that lacks acknowledged commands, unless the local copy is asked for", async () => {
+    const cluster = await Cluster.of([1, 2, 3]);
+    const { world } = cluster;
+    const indexOf = async (options = {}) =>
+      (await world.restore({ ...ALONE, id: 9, members: { 9: url(9) }, backup: await backupAt3(options) })).index;
+    const backupAt3 = (options: object) => world.until(collect(cluster.at(3).backup(options)));
+    await cluster.lead(1);
+    await cluster.wordsAt(3);
+    world.network.cut(3);
+    await cluster.say(1, "a");
+    const { applied } = cluster.at(1).status()!;
+    await assert.rejects(indexOf(), { code: "TimedOut", message: /local: true/ });
+    assert.equal(await indexOf({ local: true }), applied - 1);
+    await assert.rejects(indexOf({ local: "yes" }), { code: "BadOption" });
+    world.network.heal(3);
+    assert.equal(await indexOf(), applied);
+  });
+
   it("refuses a storage whose log has a gap in the middle", async () => {
     const storage = memoryStorage();
     await (await storage(undefined as never)).save(

@@ -73,11 +73,11 @@ const MISTAKES: Record<string, readonly [typeof Tickets, RegExp]> = {
     },
     /does not replace the whole state/,
   ],
-  "a result that is a part of the state": [
+  "a result with an instance of a class that later commands change": [
     class extends Tickets {
       override apply(guest: number) {
         super.apply(guest);
-        return { all: this.tickets };
+        return { all: this };
       }
     },
     /must return a copy.*changed the result of/,
@@ -127,6 +127,16 @@ describe("replicate/simulate", () => {
       const running = simulate({ ...options, commands: 2_000, machine: () => new Machine() });
       await assert.rejects(running, { code: "BadMachine", message });
     });
+
+  it("passes a result that is a plain part of the state, because its caller gets a copy", async () => {
+    class Open extends Tickets {
+      override apply(guest: number) {
+        super.apply(guest);
+        return { all: this.tickets };
+      }
+    }
+    await simulate({ ...options, commands: 20, machine: () => new Open() });
+  });
 
   it("reads a large result again only after the next command", async () => {
     const reads: number[] = [];

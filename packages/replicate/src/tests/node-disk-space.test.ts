@@ -80,6 +80,20 @@ describe("replicate/node-disk-space", () => {
     assert.equal(replica.status().snapshotError, undefined);
   });
 
+  for (const [name, result] of [
+    ["ASCII", "a".repeat(60_000)],
+    ["Chinese", "中".repeat(20_000)],
+  ])
+    it(`keeps the space for the remembered results too, in ${name}`, async (t) => {
+      const disk = new SmallDisk(80 * MB);
+      const replica = await start(t, disk, 0, { machine: { ...machineOf(0), apply: () => result }, timeoutMs: 60_000 });
+      await Promise.all(Array.from({ length: 270 }, (_, n) => replica.propose(new Uint8Array(1), { id: `${n}` })));
+      await replica.snapshot();
+      for (let n = 0; n < 200; n++) await replica.propose(new Uint8Array(MB / 2)).then(() => disk.free());
+      assert.ok(disk.leastFree > 0, `${disk.leastFree}`);
+      assert.equal(replica.status().snapshotError, undefined);
+    });
+
   it("keeps that space while it catches up from the leader's log", async (t) => {
     const members = { 1: `http://127.0.0.1:${await freePort()}`, 2: `http://127.0.0.1:${await freePort()}` };
     const options = { transport: httpTransport(), heartbeatMs: 100, timeoutMs: 60_000 };

@@ -38,6 +38,7 @@ export class Callers {
     const pending = { call, run };
     const controller = context.goesWrong(context.plan.abortRate) ? new AbortController() : undefined;
     if (controller !== undefined) run.loop.after(context.delay(500), () => controller.abort());
+    const timeoutMs = context.goesWrong(context.plan.abortRate) ? 1 + context.delay(15_000) : undefined;
     const failed = (error: unknown): void => {
       // A replica that has resumed meets the damage of its snapshot only when it reads it.
       if (call === "backup" && hasCode(error, "Corrupt") && this.#fleet.sites.get(run.id)?.undamaged) return;
@@ -47,7 +48,7 @@ export class Callers {
     this.#pending.add(pending);
     run.loop.post(() => {
       context.note(call, `at ${run.id}`);
-      void this.#make(call, run, { signal: controller?.signal })
+      void this.#make(call, run, { signal: controller?.signal, timeoutMs })
         .catch(failed)
         .then(() => this.#pending.delete(pending));
     });
@@ -101,14 +102,18 @@ export class Callers {
   async #takeBackup({ id, replica, loop }: Serving, options: CallOptions): Promise<void> {
     const { context, ledger } = this.#fleet;
     const applied = replica.status()?.applied ?? 0;
+    const local = context.prng.chance(0.3);
+    const acknowledged = local ? 0 : ledger.acknowledged;
     async function* slowly(): AsyncGenerator<Uint8Array> {
-      for await (const chunk of replica.backup(options)) yield await loop.sleep(context.delay(100)).then(() => chunk);
+      for await (const chunk of replica.backup(local ? { ...options, local } : options)) yield await loop.sleep(context.delay(100)).then(() => chunk);
     }
     const bytes = await collect(slowly());
     const { header, data, state: chunks } = await new BackupReader(bytes).read();
     const state = parseState(await collect(chunks), decodeReplicaSnapshot(data).version);
     if (header.index < applied || !ledger.isStateAt(header.index, state))
       context.fail("states", `a backup of replica ${id} has a state that the log did not produce`);
+    if (state.length < acknowledged)
+      context.fail("reads", `a backup of replica ${id} has ${state.length} of ${acknowledged} commands`);
     this.backup = { bytes, state };
   }
 }

@@ -46,15 +46,17 @@ export class Commands {
     const { voters } = this.#fleet.ledger;
     this.all.push(command);
     const proposer = term === undefined ? run.replica : run.task!;
+    const calledMs = run.loop.now();
     const [result, copy] = withCopy(() => proposer.propose(command, { ...options, id, version }));
     if (copy !== undefined) this.#countPending(run, copy, result);
     try {
       const position = await result;
-      this.#checkResult(command, position, false);
+      this.#checkResult(command, typeof position === "number" ? position : position.at, false);
       if (version !== undefined) this.#checkVersions(command, voters);
       return true;
     } catch (error) {
       this.#checkError(command, error);
+      this.#checkPatience(command, messageOf(error), run.loop.now() - calledMs, options);
       return false;
     }
   }
@@ -122,6 +124,16 @@ export class Commands {
           `command ${command.n} was ${isApplied ? "rejected" : "not applied"}, but its caller gets: ${error.message}`,
         );
     } else if (!hasCode(error, "OutcomeUnknown")) this.#denials.set(command.n, error.message);
+  }
+
+  /** A command gets its whole timeout, or half of it under overload, whatever other callers do. */
+  #checkPatience({ n }: Command, message: string, waitedMs: number, options: CallOptions): void {
+    const { context } = this.#fleet;
+    const timeoutMs = options.timeoutMs ?? context.plan.options.timeoutMs;
+    const share = message.includes("is overloaded") ? 0.5 : Number(message.includes("no result in time"));
+    // The clock of a schedule has fractions, whose sums are not exact.
+    if (waitedMs + 1 < share * timeoutMs)
+      context.fail("load", `command ${n} fails after ${waitedMs} of its ${timeoutMs} ms with: ${message}`);
   }
 
   /** The first command of a new version needs that version on all who were voters from its call until now. */

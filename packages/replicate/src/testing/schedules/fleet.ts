@@ -4,14 +4,14 @@ import type { Replica } from "../../replica.ts";
 import { url } from "../cluster.ts";
 import type { Context } from "./context.ts";
 import { hasOnRecord } from "./damage.ts";
-import type { Command } from "./journal.ts";
+import type { Command, Position } from "./journal.ts";
 import { Ledger } from "./ledger.ts";
 import { Losses } from "./losses.ts";
 import { Network } from "./network.ts";
 import { type Run, Site } from "./site.ts";
 
 /** A process whose program can make calls. */
-export type Serving = Run & { readonly replica: Replica<number, Command> };
+export type Serving = Run & { readonly replica: Replica<Position, Command> };
 
 export function membersOf(ids: Iterable<number>): Record<number, string> {
   return Object.fromEntries(Array.from(ids, (id) => [id, url(id)]));

@@ -25,6 +25,9 @@ export type Command = {
   readonly pad?: string;
 };
 
+/** A command's position in the state. The object is the same for all commands, and each of them changes it. */
+export type Position = number | { readonly at: number };
+
 export type JournalDeps = {
   readonly context: Context;
   readonly loop: EventLoop;
@@ -47,7 +50,8 @@ export class Journal {
   isSuspended = false;
   hasResumed = false;
   /** A command's result, and the message of its rejection, is its position in the state. */
-  readonly machine: StateMachine<number, Command>;
+  readonly machine: StateMachine<Position, Command>;
+  readonly #last = { at: 0 };
   readonly #deps: JournalDeps;
 
   constructor(deps: JournalDeps) {
@@ -94,7 +98,7 @@ export class Journal {
     };
   }
 
-  #apply(command: Command, index: number): number {
+  #apply(command: Command, index: number): Position {
     const { context, loop, version, speed = 1, onApply } = this.#deps;
     this.#checkWhole("apply");
     if ((command.version ?? 1) > version) throw new Error("an unknown kind of command");
@@ -107,7 +111,8 @@ export class Journal {
     else if (context.conditions !== "calm") loop.block(command.isEven ? command.ms : command.ms / speed);
     const position = this.state.push(command.n) - 1;
     if (command.isRejected) throw new Rejection(`${position}`);
-    return position;
+    this.#last.at = position;
+    return command.n % 2 === 0 ? position : this.#last;
   }
 
   #snapshot(): State | Promise<State> {

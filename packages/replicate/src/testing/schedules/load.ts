@@ -103,10 +103,12 @@ export class Load {
     const { abortMs } = this.#demand;
     const draft = this.#failed ?? this.draw();
     this.#failed = undefined;
-    const controller = abortMs === undefined ? undefined : new AbortController();
+    // The rate under overload is promised only to callers whose deadline the replica knows.
+    const timeoutMs = this.#fleet.context.isCalm ? abortMs : undefined;
+    const controller = abortMs === timeoutMs ? undefined : new AbortController();
     const cancel = controller && run.loop.after(this.patienceMs, () => controller.abort("the caller gives up"));
     this.pending++;
-    const hasResult = await this.#commands.propose(run, draft, { signal: controller?.signal });
+    const hasResult = await this.#commands.propose(run, draft, { signal: controller?.signal, timeoutMs });
     this.pending--;
     cancel?.();
     this.hasFailed ||= !hasResult;

@@ -17,6 +17,7 @@ const LEARNING_MS = 14_000;
 /** A short measurement can meet a replica that is still learning. So a low one is extended, and judged as a whole. */
 const MEASURED_MS = 10_000;
 const EXTENDED_MS = 30_000;
+const HELD_MS = 9_000;
 const SLOW_COMMAND_MS = 3_000;
 /** What a command may take beyond its wait for the scarce resource. */
 const SLACK_MS = 1_000;
@@ -52,7 +53,7 @@ export class Overload {
     await this.#withoutElection("an overload", () => this.#overload());
     if (this.#repeatedBytes > MAX_REPEATED * this.#sentBytes)
       context.fail("load", `${this.#repeatedBytes} of ${this.#sentBytes} bytes of commands cross a link again`);
-    await this.#drainOrStopLeader();
+    await (context.prng.chance(0.3) ? this.#transferLeadership() : this.#drainOrStopLeader());
   }
 
   async #withoutElection(what: string, work: () => Promise<void>): Promise<void> {
@@ -108,6 +109,23 @@ export class Overload {
     context.print(`share ${share().toFixed(2)}`);
     if (share() < MIN_SUCCESS)
       this.#failUnlessElection(`calls succeed at ${Math.round(100 * share())} % of what the slowest resource allows`);
+  }
+
+  /** The replica that was asked for keeps the leadership, however long its backlog is. */
+  async #transferLeadership(): Promise<void> {
+    const { context, members } = this.#fleet;
+    const [caller, { id }] = [context.prng.pick(members), context.prng.pick(members)];
+    const transfer = new Promise((resolve) => caller.loop.post(() => resolve(caller.replica.transferLeadership(id))));
+    // The target may be a non-voter, or too far behind.
+    if ((await transfer.catch(() => "failed")) !== "failed") {
+      context.note("transfer under load", id);
+      this.#fleet.onSent = (from, { type }) => {
+        if (from === id && type === MessageType.MsgTimeoutNow)
+          context.fail("leaders", `replica ${id} gives up the leadership that it was asked to take`);
+      };
+      await context.clock.sleep(HELD_MS);
+    }
+    this.#load.stop();
   }
 
   async #drainOrStopLeader(): Promise<void> {

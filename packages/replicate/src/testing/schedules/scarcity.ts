@@ -26,7 +26,7 @@ export type Demand = {
   readonly factor: number;
   /** True if a fixed number of callers each wait for their call. Otherwise calls arrive whatever happens to others. */
   readonly isClosed: boolean;
-  /** Callers abort after this long. Without it, they wait for the replica's timeout. */
+  /** Callers give up after this long. Without it, they wait for the replica's timeout. */
   readonly abortMs: number | undefined;
   readonly atAllReplicas: boolean;
   /** The delay of every link while the cluster is checked under this load. */

@@ -23,7 +23,7 @@ import {
   withSnapshotsOf,
 } from "./damage.ts";
 import { judgeFullDisk } from "./full-disk.ts";
-import { type Command, Journal } from "./journal.ts";
+import { type Command, Journal, type Position } from "./journal.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Network } from "./network.ts";
 import { INJECTED, simulatedFiles } from "./simulated-files.ts";
@@ -38,9 +38,9 @@ export type Run = {
   /** The files that the process found at its start. */
   readonly files: readonly string[];
   /** Undefined while the replica is starting. */
-  replica?: Replica<number, Command>;
+  replica?: Replica<Position, Command>;
   /** The newest leader task, also after it has ended. */
-  task?: LeaderTerm<number, Command>;
+  task?: LeaderTerm<Position, Command>;
   isStopping: boolean;
   /** The process has other first members than its cluster, so it must never take part. */
   readonly isMisconfigured: boolean;
@@ -125,7 +125,7 @@ export class Site {
     this.disk.onFull = (path, missing) => this.#diskIsFull(run, path, missing);
     context.note("start", `${id} with version ${version}`);
     const { quickRate } = context.plan;
-    const options: ReplicaOptions<number, Command> = {
+    const options: ReplicaOptions<Position, Command> = {
       id,
       ...placeOf(id),
       members: this.#withMoves(wrongMembers ?? placeOf(id).members),
@@ -282,7 +282,7 @@ export class Site {
     if (problem !== undefined) context.fail("disk", `at replica ${this.id}, ${problem}`);
   }
 
-  async #lead(run: Run, task: LeaderTerm<number, Command>): Promise<void> {
+  async #lead(run: Run, task: LeaderTerm<Position, Command>): Promise<void> {
     const { context, ledger } = this.#deps;
     if (run.isMisconfigured) return;
     if (run.remains !== undefined) {
