@@ -20,8 +20,8 @@ export type State = Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array
 export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array = Uint8Array> = {
   /**
    * Applies a command synchronously. The caller of `propose` gets what it returns or throws. After a restart, the
-   * commands since the last snapshot are applied again. `index` grows with every command. The result is not copied, so
-   * it must share no object with the state that a later command changes.
+   * commands since the last snapshot are applied again. `index` grows with every command. The caller gets a copy of
+   * the result, except for instances of your own classes in it, which later commands must not change.
    */
   readonly apply: (command: Command, index: number) => Result;
   /**

@@ -13,6 +13,7 @@ import type { Proposal, ProposalDone, RaftError } from "@quorate/raft";
 import { ReplicaError } from "../errors.ts";
 import type { Host } from "../ports.ts";
 import { type Conditions, encodeCommand } from "./command-codec.ts";
+import { copyResult, copyThrown } from "./copy-result.ts";
 import { Flights } from "./flights.ts";
 import type { Receipt } from "./forwarding.ts";
 import { SendWindow } from "./send-window.ts";
@@ -138,8 +139,8 @@ export class Proposals<Result> {
     // This entry is a duplicate. If the caller is still waiting, the first copy was applied elsewhere and reached this
     // replica inside a snapshot, so its result is unknown.
     if (outcome === undefined) waiter?.reject(new ReplicaError("OutcomeUnknown", RESULT_MISSED));
-    else if ("value" in outcome) waiter?.resolve(outcome.value);
-    else waiter?.reject(outcome.thrown);
+    else if ("value" in outcome) waiter?.resolve(copyResult(outcome.value));
+    else waiter?.reject(copyThrown(outcome.thrown));
   }
 
   /** The replica pauses its applying, which has taken `ms` since the last pause. */

@@ -4,6 +4,7 @@
  */
 import { concatBytes, isBytes, latin1FromBytes, messageOf, toHex } from "@quorate/base";
 import type { OwnBytes } from "../codec.ts";
+import { copyResult } from "../commands/copy-result.ts";
 import { checkedDigest } from "../commands/machine-runner.ts";
 import { Rejection } from "../errors.ts";
 import { fromJson, toJson } from "../json.ts";
@@ -27,7 +28,7 @@ const MAX_WATCHED = 32;
 /** The limit for the total length of their texts, which the check's time depends on. The newest is always checked. */
 const MAX_WATCHED_LENGTH = 16_384;
 
-/** A result, with its text at the time when `apply` returned it. */
+/** A result as its caller gets it, with its text at the time when `apply` returned it. */
 type Watched = { readonly index: number; readonly value: unknown; readonly text: string };
 
 /** One of the user's machines, with the callbacks that belong to it. */
@@ -92,7 +93,7 @@ export class ObservedMachine<Command> implements StateMachine<unknown> {
       const result = describe(value);
       observations.commands.set(index, { bytes, text, isRejected: false });
       this.#applied(result);
-      if (typeof value === "object") this.#watch({ index, value, text: result });
+      if (typeof value === "object") this.#watch({ index, value: copyResult(value), text: result });
       return value;
     } catch (error) {
       observations.commands.set(index, { bytes, text, isRejected: true });
@@ -214,7 +215,7 @@ export class ObservedMachine<Command> implements StateMachine<unknown> {
     if (changed === undefined) return;
     const [earlier, later] = [changed.index, this.#index].map((index) => observations.commandAt(index));
     observations.fail(
-      `apply() must return a copy, and not a part of its state: ${later} changed the result of ${earlier}`,
+      `apply() must return a copy of an instance of a class in its state: ${later} changed the result of ${earlier}`,
     );
   }
 
