@@ -38,10 +38,16 @@ export class CommandIds<Result> {
   /** Ids are numbered in the order in which they were added. The ids below this number have lost their results. */
   #firstWithResult = 0;
   #resultsLength = 0;
+  #length = 0;
 
   constructor(codec: ResultCodec<Result>, limits: Limits = LIMITS) {
     this.#limits = limits;
     this.#codec = codec;
+  }
+
+  /** The characters of `list()` as JSON, without those that escape others. */
+  get length(): number {
+    return this.#length;
   }
 
   /** Returns the outcome of the earlier command with this id, or undefined if the id is new. */
@@ -70,6 +76,7 @@ export class CommandIds<Result> {
     this.#added = 0;
     this.#firstWithResult = 0;
     this.#resultsLength = 0;
+    this.#length = 0;
   }
 
   /** Adds ids and outcomes from a snapshot. Call it for each part of the saved `list()`, oldest first. */
@@ -82,11 +89,13 @@ export class CommandIds<Result> {
     const oldest = this.#order[slot];
     if (oldest !== undefined) {
       if (this.#firstWithResult + this.#limits.commandIds === this.#added) this.#dropResult();
+      this.#length -= storedLength(oldest, this.#outcomes.get(oldest) ?? "");
       this.#outcomes.delete(oldest);
     }
     this.#order[slot] = id;
     this.#added++;
     this.#outcomes.set(id, text);
+    this.#length += storedLength(id, text);
     this.#resultsLength += keptLength(text);
     while (this.#resultsLength > this.#limits.resultsLength) this.#dropResult();
   }
@@ -95,7 +104,9 @@ export class CommandIds<Result> {
     const id = this.#order[this.#firstWithResult++ % this.#limits.commandIds] ?? "";
     const text = this.#outcomes.get(id) ?? "";
     this.#resultsLength -= keptLength(text);
-    this.#outcomes.set(id, dropped(text));
+    const rest = dropped(text);
+    this.#length -= text.length - rest.length;
+    this.#outcomes.set(id, rest);
   }
 
   #serialize(outcome: Outcome<Result>): string {
@@ -140,6 +151,10 @@ export class CommandIds<Result> {
 /** Returns what remains of an outcome that is not kept. */
 function dropped(text: string): string {
   return DROPPED_ERRORS.find(({ prefix }) => text.startsWith(prefix))?.text ?? "";
+}
+
+function storedLength(id: string, text: string): number {
+  return id.length + text.length + '["",""],'.length;
 }
 
 function keptLength(text: string): number {

@@ -34,6 +34,10 @@ export function checkedDigest(digest: unknown): string | Uint8Array {
   throw new ReplicaError("BadMachine", `digest() gives a string or a Uint8Array, not ${nameOf(digest)}`);
 }
 
+function sizeOf(parts: readonly Uint8Array[]): number {
+  return parts.reduce((sum, part) => sum + part.length, 0);
+}
+
 export class MachineRunner<Result, Command> {
   readonly #deps: MachineRunnerDeps<Result, Command>;
   readonly #sessions: Sessions;
@@ -41,6 +45,10 @@ export class MachineRunner<Result, Command> {
   #commandVersion = 0;
   #restoreId: string | undefined;
   #stateBytes = 0;
+  /** The size of the members and sessions in the last snapshot. */
+  #headBytes = 0;
+  /** What a character of the ids and results took in the last snapshot. Before the first, it is the most for UTF-8. */
+  #bytesPerCharacter = 3;
   #isStopped = false;
   #hasFailed = false;
 
@@ -53,6 +61,11 @@ export class MachineRunner<Result, Command> {
   /** The size of the machine's state when it was last saved or restored. */
   get stateBytes(): number {
     return this.#stateBytes;
+  }
+
+  /** Estimates the size of a whole snapshot, with the state as it was last saved and the ids as they are now. */
+  get snapshotBytes(): number {
+    return this.#stateBytes + this.#headBytes + Math.ceil(this.#ids.length * this.#bytesPerCharacter);
   }
 
   /** True once `apply` has failed, which can leave a command half applied. */
@@ -132,7 +145,7 @@ export class MachineRunner<Result, Command> {
       version: Math.max(this.#commandVersion, machine.snapshotVersion ?? 0),
       writerVersion: machine.version,
     };
-    const ids = this.#ids.list();
+    const [ids, idsLength] = [this.#ids.list(), this.#ids.length];
     const state = await saveState();
     const { idsPerTurn } = host.limits;
     const idLists: Uint8Array[] = [];
@@ -140,7 +153,15 @@ export class MachineRunner<Result, Command> {
       if (at > 0) await this.#nextTurn();
       idLists.push(toJson(ids.slice(at, at + idsPerTurn)));
     }
-    return encodeReplicaSnapshot({ ...head, restoreId: this.#restoreId, idLists, state });
+    const data = encodeReplicaSnapshot({ ...head, restoreId: this.#restoreId, idLists, state });
+    this.#headBytes = data.length - sizeOf(idLists) - (state?.length ?? 0);
+    this.#measureIds(idLists, idsLength);
+    return data;
+  }
+
+  /** Counting the bytes of each result instead would slow every command down. */
+  #measureIds(idLists: readonly Uint8Array[], length: number): void {
+    if (length > 0) this.#bytesPerCharacter = sizeOf(idLists) / length;
   }
 
   /** Takes over all that loads at once, and returns the rest. */
@@ -152,6 +173,7 @@ export class MachineRunner<Result, Command> {
     this.#commandVersion = head.commandVersion;
     this.#warnIfNewer(head.writerVersion ?? 0, index);
     this.#sessions.replace(head.sessions);
+    this.#headBytes = data.length - sizeOf(idLists) - (state?.length ?? 0);
     return { state, idLists };
   }
 
@@ -161,6 +183,7 @@ export class MachineRunner<Result, Command> {
       if (i > 0) await this.#nextTurn();
       this.#ids.restore(fromJson(list) as StoredId[]);
     }
+    this.#measureIds(idLists, this.#ids.length);
   }
 
   #require(version: number, what: string): void {

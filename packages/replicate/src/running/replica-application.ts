@@ -105,7 +105,7 @@ export class ReplicaApplication<Result, Command> implements Application<ReadyLoo
     const longLog = (): LogStretch => longLogFor(this.runner.stateBytes, this.#parts.host.limits);
     const { space } = withSpace(this.#parts.storage);
     const pressure =
-      space && new DiskPressure(space, this.#parts.host.limits.logReserveBytes, () => this.runner.stateBytes);
+      space && new DiskPressure(space, this.#parts.host.limits.logReserveBytes, () => this.runner.snapshotBytes);
     const all: ReadyLoopDeps = {
       ...deps,
       publish: (entries) => this.#publish(entries),

@@ -24,17 +24,17 @@ export type LogUse = {
 export class DiskPressure {
   readonly #space: DiskSpace;
   readonly #reserveBytes: number;
-  readonly #stateBytes: () => number;
+  readonly #snapshotBytes: () => number;
 
-  constructor(space: DiskSpace, reserveBytes: number, stateBytes: () => number) {
+  constructor(space: DiskSpace, reserveBytes: number, snapshotBytes: () => number) {
     this.#space = space;
     this.#reserveBytes = reserveBytes;
-    this.#stateBytes = stateBytes;
+    this.#snapshotBytes = snapshotBytes;
   }
 
   /** @param logBytes the applied entries since the last snapshot. Less than the reserve would free no segment. */
   needsSnapshot(logBytes: number): boolean {
-    return logBytes >= this.#reserveBytes && this.#space.isShortOf(this.#stateBytes() + logBytes);
+    return logBytes >= this.#reserveBytes && this.#space.isShortOf(this.#snapshotBytes() + logBytes);
   }
 
   /** Returns the bytes that the log may take now. It is 0 only while the replica is working towards a snapshot. */
@@ -42,7 +42,7 @@ export class DiskPressure {
     const bytesAfter = (index: number): number => log.bytesBetween(index, log.lastIndex()) + unsavedBytes;
     // The state may have grown by all commands that the next snapshot adds.
     const added = bytesAfter(savedIndex) - (savingIndex === undefined ? 0 : bytesAfter(savingIndex));
-    const slack = this.#space.bytesForStates - this.#stateBytes() - added;
+    const slack = this.#space.bytesForStates - this.#snapshotBytes() - added;
     if (slack < this.#reserveBytes) this.#space.removeSpares();
     const lead = this.#reserveBytes / 2 - bytesAfter(savingIndex ?? appliedIndex);
     const isWorking = savingIndex !== undefined || appliedIndex < commitIndex;

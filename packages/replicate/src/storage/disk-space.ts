@@ -220,7 +220,7 @@ export class DiskSpace {
   #noSpace(): StorageError {
     const { path, reserveBytes } = this.#deps;
     const problem = `${path} has no space for a snapshot beside the log`;
-    const advice = `free some space or enlarge the volume, until the state's size and ${2 * reserveBytes} bytes are free`;
+    const advice = `free some space or enlarge the volume, until a snapshot's size and ${2 * reserveBytes} bytes are free`;
     return new StorageError("NoSpace", `${problem}; ${advice}`, { path });
   }
 }
