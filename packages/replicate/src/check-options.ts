@@ -116,9 +116,12 @@ export function checkMachine<Result, Command>(
   checkFunctions("the codec", codec, ["encode", "decode", ...(hasResults ? ["encodeResult", "decodeResult"] : [])]);
 }
 
-export function signalOf(options: CallOptions): AbortSignal | undefined {
+/** Returns the options that every call has. */
+export function callOptionsOf(options: CallOptions): CallOptions {
   const signal = options.signal ?? undefined;
-  if (signal === undefined || typeof signal.addEventListener === "function") return signal;
+  const timeoutMs = options.timeoutMs ?? undefined;
+  checkNumber("timeoutMs", timeoutMs);
+  if (signal === undefined || typeof signal.addEventListener === "function") return { signal, timeoutMs };
   throw bad(`signal is an AbortSignal, not ${nameOf(signal)}`);
 }
 

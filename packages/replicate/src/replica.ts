@@ -106,7 +106,7 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
    * all replicas. Default: never.
    */
   readonly digestEvery?: number | undefined;
-  /** The timeout of each call. Default: 7,000. */
+  /** The timeout of each call that has none of its own. Default: 7,000. */
   readonly timeoutMs?: number | undefined;
   /** The heartbeat interval. A leader that is silent for ten to twenty intervals is replaced. Default: 100. */
   readonly heartbeatMs?: number | undefined;
@@ -145,7 +145,16 @@ export type LeaderChange = {
   readonly term: number;
 };
 
-export type CallOptions = { readonly signal?: AbortSignal | undefined };
+export type CallOptions = {
+  readonly signal?: AbortSignal | undefined;
+  /** Replaces the replica's `timeoutMs` for this call. The call may end up to one heartbeat later. */
+  readonly timeoutMs?: number | undefined;
+};
+
+export type BackupOptions = CallOptions & {
+  /** With true, the backup needs no quorum, but may lack acknowledged commands. It is meant for an outage. */
+  readonly local?: boolean | undefined;
+};
 
 export type AddMemberOptions = CallOptions & {
   /** With false, the member gets all commands, but does not vote until you call `promoteMember`. Default: true. */
@@ -245,13 +254,16 @@ export type Replica<Result, Command = Uint8Array> = {
    * or a timeout prevents further attempts, but cannot recall one that has begun.
    */
   transferLeadership(id: number, options?: CallOptions): Promise<void>;
-  /** Saves a snapshot of all that this replica knows to be committed. It needs no quorum, and has no timeout. */
+  /**
+   * Saves a snapshot of all that this replica knows to be committed. It needs no quorum, and the replica's `timeoutMs`
+   * does not apply to it.
+   */
   snapshot(options?: CallOptions): Promise<SnapshotPoint>;
   /**
-   * Takes a snapshot, and yields it as the bytes for `restoreReplica`. Await `read()` first if the backup must have
-   * every acknowledged command.
+   * Yields the bytes for `restoreReplica`, with every command that was acknowledged before the call. It works like
+   * `read` and then `snapshot`, so a timeout applies only until the first chunk.
    */
-  backup(options?: CallOptions): AsyncIterable<Uint8Array>;
+  backup(options?: BackupOptions): AsyncIterable<Uint8Array>;
   /** Returns the replica's status, or undefined once the replica has ended. */
   status(): ReplicaStatus | undefined;
   /** Resolves when the replica has ended, whatever the reason, and never rejects. */

@@ -1,7 +1,9 @@
-/** Streams a backup of a running replica, from a snapshot of everything that is committed. */
+/** Streams a backup of a running replica, from a snapshot that has every acknowledged command. */
 import { EMPTY_BYTES, type Logger, toHex } from "@quorate/base";
 import type { Snapshot } from "@quorate/proto";
+import { ReplicaError } from "../errors.ts";
 import type { Host } from "../ports.ts";
+import type { BackupOptions, CallOptions } from "../replica.ts";
 import { aborted } from "../running/call-errors.ts";
 import type { RaftMember } from "../running/raft-member.ts";
 import { decodeReplicaSnapshot, encodeReplicaSnapshot } from "../snapshots/replica-snapshot.ts";
@@ -10,9 +12,10 @@ import { continued, oneChunk } from "../snapshots/state-stream.ts";
 import { encodeBackup } from "./backup-format.ts";
 
 export type BackupSource = {
-  /** Checks that the call can begin, and returns its signal. It is called when the first chunk is requested. */
-  readonly begin: () => AbortSignal | undefined;
-  readonly takeSnapshot: (signal: AbortSignal | undefined) => Promise<Snapshot>;
+  /** Checks that the call can begin, and returns its options. It is called when the first chunk is requested. */
+  readonly begin: () => BackupOptions;
+  readonly read: (options: CallOptions) => Promise<void>;
+  readonly takeSnapshot: (options: CallOptions) => Promise<Snapshot>;
   readonly member: RaftMember;
   readonly saved: SavedStates;
   readonly cluster: string;
@@ -22,8 +25,11 @@ export type BackupSource = {
 
 export async function* takeBackup(source: BackupSource): AsyncGenerator<Uint8Array> {
   const { member, saved, cluster, host, logger } = source;
-  const signal = source.begin();
-  const { data, metadata } = await source.takeSnapshot(signal);
+  const { signal, timeoutMs, local } = source.begin();
+  const startMs = host.now();
+  if (!local) await source.read({ signal, timeoutMs }).catch(adviseLocalCopy);
+  const remainingMs = timeoutMs && Math.max(1, startMs + timeoutMs - host.now());
+  const { data, metadata } = await source.takeSnapshot({ signal, timeoutMs: remainingMs });
   const { index } = metadata;
   const diverged = member.peers.divergences.list().map((divergence) => divergence.member);
   if (diverged.length > 0)
@@ -49,4 +55,10 @@ export async function* takeBackup(source: BackupSource): AsyncGenerator<Uint8Arr
   } finally {
     await state.return(undefined);
   }
+}
+
+function adviseLocalCopy(error: ReplicaError): never {
+  if (error.code === "Aborted" || error.code === "Stopped") throw error;
+  const advice = "backup({ local: true }) gives this replica's own copy, which may lack acknowledged commands";
+  throw new ReplicaError(error.code, `${error.message}; ${advice}`, error);
 }

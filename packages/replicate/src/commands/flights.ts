@@ -5,8 +5,9 @@
  * A command in the leader's log stays there until the term ends, and the leader tells its followers what it has
  * appended (forwarding.ts). Commands keep their order on the way. So a command counts as lost only if:
  * - the term has changed, and the new leader's first entry is applied without it;
- * - a later command was applied before it; or
- * - the leader has not confirmed it, although it has had the time to cross a slow link.
+ * - a later command was applied before it;
+ * - the leader has not confirmed it, although it has had the time to cross a slow link; or
+ * - several of the replica's timeouts have passed, which only a call with a longer timeout outlasts.
  */
 import { SerialMap } from "@quorate/base";
 import type { Amount } from "./send-window.ts";
@@ -137,7 +138,10 @@ export class Flights implements Amount {
     const { tickMs, timeoutMs } = this.#deps;
     let unconfirmedBytes = 0;
     for (const flight of this.#flights.values()) {
-      if ((this.#ticks - flight.sentTick) * tickMs > MAX_TIMEOUTS * timeoutMs) this.remove(flight.sequence);
+      if ((this.#ticks - flight.sentTick) * tickMs > MAX_TIMEOUTS * timeoutMs) {
+        this.#lose(flight);
+        continue;
+      }
       if (flight.isInLog) continue;
       unconfirmedBytes += flight.ownBytes;
       const ticks = this.#ticks - Math.max(flight.sentTick, this.#progressTick);

@@ -34,7 +34,7 @@ export type Request = {
   readonly conditions: Conditions | undefined;
   /** For a command of the leader task: the only term in which it may be appended. */
   readonly term: number | undefined;
-  readonly hasSignal: boolean;
+  readonly timeoutMs: number;
 };
 
 /** The leader that this replica knows. */
@@ -46,7 +46,7 @@ export type Leader = {
   readonly distanceMs: number;
 };
 
-type Waiter<Result> = Pick<Request, "term" | "hasSignal"> & {
+type Waiter<Result> = Pick<Request, "term" | "timeoutMs"> & {
   readonly sequence: number;
   readonly resolve: (result: Result) => void;
   readonly reject: (error: unknown) => void;
@@ -64,6 +64,7 @@ export type ProposalsOptions = {
   readonly runId: bigint;
   readonly host: Pick<Host, "now" | "nextTurn" | "limits">;
   readonly tickMs: number;
+  /** The replica's default, by which the window is sized. */
   readonly timeoutMs: number;
   readonly memberCount: () => number;
   /** Returns the bytes that this replica's disk allows the log to take now. */
@@ -167,11 +168,11 @@ export class Proposals<Result> {
 
   /** Fails the commands that have timed out, and finds the lost ones. */
   tick(): void {
-    const { host, timeoutMs } = this.#options;
-    const nowMs = host.now();
-    while ((this.#waiting.oldest?.requestedAt ?? nowMs) + timeoutMs <= nowMs) {
-      this.#giveUp(this.#waiting.oldest!.sequence, "TimedOut", "there was no result in time");
-      this.#shedding.timedOut(nowMs);
+    const nowMs = this.#options.host.now();
+    for (const { sequence, requestedAt, timeoutMs } of this.#waiting.values()) {
+      if (nowMs < requestedAt + timeoutMs) continue;
+      this.#giveUp(sequence, "TimedOut", "there was no result in time");
+      this.#shedding.timedOut(timeoutMs, nowMs);
     }
     this.#flights.tick();
     this.#shedding.tick(this.#waiting.size + this.#flights.commands > 0, nowMs);
@@ -188,7 +189,7 @@ export class Proposals<Result> {
 
   #add(sequence: number, request: Request, resolve: (result: Result) => void, reject: (error: unknown) => void): void {
     const { runId, host } = this.#options;
-    const { command, conditions, term, hasSignal } = request;
+    const { command, conditions, term, timeoutMs } = request;
     const oldest = this.#waiting.oldest?.sequence ?? sequence;
     const data = encodeCommand({ id: { runId, sequence, oldest }, conditions, command }, this.#blocks);
     const requestedAt = host.now();
@@ -200,7 +201,7 @@ export class Proposals<Result> {
       requestedAt,
       data,
       term,
-      hasSignal,
+      timeoutMs,
       conditions,
       proposal: undefined,
       mayBeInLog: false,
@@ -241,7 +242,7 @@ export class Proposals<Result> {
   #takeTurn(waiter: Waiter<Result>, nowMs: number): boolean {
     const { sequence, conditions, requestedAt, mayBeInLog } = waiter;
     const waitedMs = nowMs - requestedAt;
-    if (!mayBeInLog && this.#shedding.refuses(waitedMs, waiter.hasSignal, nowMs)) {
+    if (!mayBeInLog && this.#shedding.refuses(waitedMs, waiter.timeoutMs, nowMs)) {
       this.#giveUp(sequence, "Busy", "the cluster is overloaded, and would not finish in time");
       return true;
     }

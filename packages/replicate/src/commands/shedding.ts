@@ -3,14 +3,17 @@
  *
  * Commands leave a queue in order. So under a lasting overload, each leaves just before its caller gives up, and none
  * finishes in time. Refusing the old ones prevents that. But a prediction could also refuse a burst that would have
- * finished, and the deadline of a caller's signal is unknown. So we act only once calls have failed:
+ * finished. So we act only once calls have failed:
  *
  * - Calls time out in a long queue, although commands are being applied. The replica is then overloaded.
  * - Work is wasted: commands wait in a long queue, and are applied after their callers have given up. That halves the
  *   target. At first the replica is only wary and refuses nothing, because a program may just have cancelled one batch.
  *   If later commands are wasted too, it is overloaded.
  *
- * It is calm again after one timeout without waste or refusals, or once it has been idle for a moment.
+ * A signal is no deadline, and the timeout of one call says nothing about more patient ones. So even then, a command is
+ * refused only if a call with at least its timeout has timed out.
+ *
+ * The replica is calm again after one timeout without waste or refusals, or once it has been idle for a moment.
  */
 
 /** Finished commands are judged once there are this many and this much time has passed. */
@@ -41,6 +44,8 @@ export class Shedding {
   #busyMs = 0;
   #tickedMs = 0;
   #timedOutMs = Number.NEGATIVE_INFINITY;
+  /** The longest timeout that a call has reached since the replica was last calm. */
+  #missedMs = 0;
   /** The `queuedMs` of the last finished command. */
   #queuedMs = 0;
   /** The commands since the last judgement. `patienceMs` is the sum of the times that the wasted ones were awaited. */
@@ -61,8 +66,8 @@ export class Shedding {
   }
 
   /** Returns true if a command that has waited this long for its turn is to be refused. */
-  refuses(waitedMs: number, hasSignal: boolean, nowMs: number): boolean {
-    if (this.#state !== "overloaded" || waitedMs <= (hasSignal ? this.#targetMs : this.#timeoutMs / 2)) return false;
+  refuses(waitedMs: number, timeoutMs: number, nowMs: number): boolean {
+    if (this.#state !== "overloaded" || timeoutMs > this.#missedMs || waitedMs <= timeoutMs / 2) return false;
     this.#troubleMs = nowMs;
     return true;
   }
@@ -81,7 +86,8 @@ export class Shedding {
     this.#samples.patienceMs += patienceMs;
   }
 
-  timedOut(nowMs: number): void {
+  timedOut(timeoutMs: number, nowMs: number): void {
+    this.#missedMs = Math.max(this.#missedMs, timeoutMs);
     this.#timedOutMs = nowMs;
   }
 
@@ -94,6 +100,7 @@ export class Shedding {
     this.#judge(nowMs);
     if (nowMs <= this.#troubleMs + this.#timeoutMs && nowMs <= this.#busyMs + PERIOD_MS) return;
     this.#state = "calm";
+    this.#missedMs = 0;
     this.#targetMs = this.#timeoutMs / 2;
   }
 
@@ -106,7 +113,7 @@ export class Shedding {
     if (isQueueFull && this.#state !== "overloaded") return this.#enter("overloaded", this.#timeoutMs / 4, nowMs);
     if (wasted < WASTED_SHARE * all) return;
     if (this.isCalm) return this.#enter("wary", this.#timeoutMs / 4, nowMs);
-    // A command may wait for one target and spend another in raft. That leaves its caller as much to spare.
+    // A command may wait for half of its caller's time, and spend one target in raft. That leaves another to spare.
     this.#enter("overloaded", Math.min(this.#targetMs / 2, patienceMs / wasted / 4), nowMs);
   }
 

@@ -21,7 +21,7 @@ type Read = { readonly resolve: () => void; readonly reject: (error: ReadError) 
  * A group of reads that share one ReadIndex request. Each retry of the request gets the next context number, so a
  * response belongs to this round if its number is at least `firstContext`.
  */
-type Round = { readonly firstContext: number; requestedAt: number; index: number | undefined; readonly reads: Read[] };
+type Round = { readonly firstContext: number; requestedAt: number; index: number | undefined; reads: Read[] };
 
 export type ReadOptions = {
   readonly now: () => number;
@@ -44,8 +44,8 @@ export class LinearizableReads {
   }
 
   /** Resolves once the state machine has applied everything that was committed before the call. */
-  confirm(): Promise<void> {
-    const { now, timeoutMs } = this.#options;
+  confirm(timeoutMs: number = this.#options.timeoutMs): Promise<void> {
+    const { now } = this.#options;
     if (this.#waiting.length >= MAX_PENDING_READS) {
       return Promise.reject(new ReadError("too many reads are waiting", { code: "Busy" }));
     }
@@ -91,7 +91,8 @@ export class LinearizableReads {
     this.#waiting = this.#waiting.filter((read) => !overdue(read));
     const round = this.#round;
     if (round === undefined) return;
-    if (round.reads.every(overdue)) this.#endRound();
+    round.reads = round.reads.filter((read) => !overdue(read));
+    if (round.reads.length === 0) this.#endRound();
     else if (round.index === undefined && now - round.requestedAt >= RETRY_ROUND_MS) this.#requestIndex(round);
   }
 

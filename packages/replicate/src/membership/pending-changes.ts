@@ -18,6 +18,7 @@ type Waiter = {
   readonly resolve: () => void;
   readonly reject: (error: ChangeError) => void;
   readonly requestedAt: number;
+  readonly timeoutMs: number;
   proposedAt: number | undefined;
   /** The change was proposed more than once, so the log may have several copies. */
   isRepeated: boolean;
@@ -58,22 +59,22 @@ export class PendingChanges {
   }
 
   /** Resolves once the addition is applied on this member. */
-  add(id: bigint, url: string): Promise<void> {
-    return this.#propose(ConfChangeType.ConfChangeAddNode, id, new TextEncoder().encode(url));
+  add(id: bigint, url: string, timeoutMs?: number): Promise<void> {
+    return this.#propose(ConfChangeType.ConfChangeAddNode, id, new TextEncoder().encode(url), timeoutMs);
   }
 
-  addNonVoter(id: bigint, url: string): Promise<void> {
-    return this.#propose(ConfChangeType.ConfChangeAddLearnerNode, id, new TextEncoder().encode(url));
+  addNonVoter(id: bigint, url: string, timeoutMs?: number): Promise<void> {
+    return this.#propose(ConfChangeType.ConfChangeAddLearnerNode, id, new TextEncoder().encode(url), timeoutMs);
   }
 
   /** Resolves once this member counts that one as a voter, whoever has promoted it. */
-  promote(id: bigint): Promise<void> {
-    return this.#propose(ConfChangeType.ConfChangeAddNode, id, undefined);
+  promote(id: bigint, timeoutMs?: number): Promise<void> {
+    return this.#propose(ConfChangeType.ConfChangeAddNode, id, undefined, timeoutMs);
   }
 
   /** Resolves once the removal is applied on this member. */
-  remove(id: bigint): Promise<void> {
-    return this.#propose(ConfChangeType.ConfChangeRemoveNode, id, undefined);
+  remove(id: bigint, timeoutMs?: number): Promise<void> {
+    return this.#propose(ConfChangeType.ConfChangeRemoveNode, id, undefined, timeoutMs);
   }
 
   /** Settles a change that was committed; `problem` says why it had no effect. */
@@ -89,7 +90,7 @@ export class PendingChanges {
   expire(): void {
     const now = this.#options.now();
     for (const [id, waiter] of this.#waiting) {
-      if (waiter.requestedAt + this.#options.timeoutMs <= now) {
+      if (waiter.requestedAt + waiter.timeoutMs <= now) {
         this.#waiting.delete(id);
         if (waiter.proposedAt === undefined && waiter.waitsFor !== undefined) this.#settle(waiter, waiter.waitsFor);
         else waiter.reject(new ChangeError("not applied in time; it may still take effect", { code: "TimedOut" }));
@@ -105,7 +106,7 @@ export class PendingChanges {
     this.#waiting.clear();
   }
 
-  #propose(type: ConfChangeType, nodeId: bigint, context: Uint8Array | undefined): Promise<void> {
+  #propose(type: ConfChangeType, nodeId: bigint, context: Uint8Array | undefined, timeoutMs: number = this.#options.timeoutMs): Promise<void> {
     if (this.#waiting.size >= MAX_PENDING_CHANGES) {
       return Promise.reject(new ChangeError("too many changes are waiting", { code: "Busy" }));
     }
@@ -119,6 +120,7 @@ export class PendingChanges {
         resolve,
         reject,
         requestedAt: this.#options.now(),
+        timeoutMs,
         proposedAt: undefined,
         isRepeated: false,
         waitsFor: undefined,

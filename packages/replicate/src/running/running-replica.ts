@@ -7,6 +7,7 @@ import type { Snapshot } from "@quorate/proto";
 import { unlessAborted } from "../abort.ts";
 import { takeBackup } from "../backup/take-backup.ts";
 import {
+  callOptionsOf,
   checkCommand,
   checkedUrl,
   checkNames,
@@ -14,7 +15,6 @@ import {
   conditionsOf,
   idOf,
   membersOf,
-  signalOf,
 } from "../check-options.ts";
 import { ReplicaError } from "../errors.ts";
 import { DEFAULT_CLUSTER } from "../identity.ts";
@@ -23,6 +23,7 @@ import type { ReadyLoop } from "../loop/ready-loop.ts";
 import type { Members } from "../members.ts";
 import type {
   AddMemberOptions,
+  BackupOptions,
   CallOptions,
   ProposeOptions,
   Replica,
@@ -39,7 +40,9 @@ import { RaftMember } from "./raft-member.ts";
 import { ReplicaApplication, type ReplicaParts } from "./replica-application.ts";
 
 const DEFAULTS = { timeoutMs: 7_000, heartbeatMs: 100 };
-const PROPOSE_OPTIONS = ["signal", "id", "version"] as const;
+const CALL_OPTIONS = ["signal", "timeoutMs"] as const;
+const PROPOSE_OPTIONS = [...CALL_OPTIONS, "id", "version"] as const;
+const NO_OPTIONS: CallOptions = {};
 
 type LeaderTask<Result, Command> = NonNullable<ReplicaOptions<Result, Command>["leaderTask"]>;
 
@@ -99,20 +102,15 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
     const bytes = codec === undefined ? command : codec.encode(command);
     checkCommand(bytes);
     if (options !== undefined) checkNames("propose", options, PROPOSE_OPTIONS);
-    const signal = this.#admit(options);
-    const request = {
-      command: bytes,
-      conditions: options && conditionsOf(options),
-      term,
-      hasSignal: signal !== undefined,
-    };
+    const { signal, timeoutMs = this.#timeoutMs } = this.#admit(options);
+    const request = { command: bytes, conditions: options && conditionsOf(options), term, timeoutMs };
     const { result, giveUp } = this.#application.proposals.propose(request);
     return unlessAborted(result, signal, () => giveUp("the signal was aborted"));
   }
 
   async read(options?: CallOptions): Promise<void> {
-    const signal = this.#begin("read", options);
-    await unlessAborted(this.member.reads.confirm(), signal, aborted).catch((error: ReadError | ReplicaError) => {
+    const { signal, timeoutMs } = this.#begin("read", options);
+    await unlessAborted(this.member.reads.confirm(timeoutMs), signal, aborted).catch((error: ReadError | ReplicaError) => {
       if (error instanceof ReplicaError) throw error;
       throw error.code === "Stopped"
         ? this.#stopped(error.message)
@@ -123,21 +121,21 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
   }
 
   async addMember(id: number, url: string, options?: AddMemberOptions): Promise<void> {
-    if (options !== undefined) checkNames("addMember", options, ["signal", "voter"]);
-    const signal = this.#admit(options);
+    if (options !== undefined) checkNames("addMember", options, [...CALL_OPTIONS, "voter"]);
+    const { signal, timeoutMs } = this.#admit(options);
     checkType("voter", options?.voter, "boolean");
     const kind = options?.voter === false ? "addNonVoter" : "add";
-    await awaitChange(this.member.changes[kind](idOf(id), checkedUrl(url)), signal);
+    await awaitChange(this.member.changes[kind](idOf(id), checkedUrl(url), timeoutMs), signal);
   }
 
   async promoteMember(id: number, options?: CallOptions): Promise<void> {
-    const signal = this.#begin("promoteMember", options);
-    await awaitChange(this.member.changes.promote(idOf(id)), signal);
+    const { signal, timeoutMs } = this.#begin("promoteMember", options);
+    await awaitChange(this.member.changes.promote(idOf(id), timeoutMs), signal);
   }
 
   async removeMember(id: number, options?: CallOptions): Promise<void> {
-    const signal = this.#begin("removeMember", options);
-    await awaitChange(this.member.changes.remove(idOf(id)), signal);
+    const { signal, timeoutMs } = this.#begin("removeMember", options);
+    await awaitChange(this.member.changes.remove(idOf(id), timeoutMs), signal);
   }
 
   async setUrls(urls: Readonly<Record<number, string>>): Promise<void> {
@@ -146,18 +144,23 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
   }
 
   async transferLeadership(id: number, options?: CallOptions): Promise<void> {
-    const signal = this.#begin("transferLeadership", options);
-    await unlessAborted(this.member.transfers.to(idOf(id), this.#timeoutMs, signal), signal, aborted);
+    const { signal, timeoutMs = this.#timeoutMs } = this.#begin("transferLeadership", options);
+    await unlessAborted(this.member.transfers.to(idOf(id), timeoutMs, signal), signal, aborted);
   }
 
   async snapshot(options?: CallOptions): Promise<SnapshotPoint> {
     return { index: (await this.#takeSnapshot(this.#begin("snapshot", options))).metadata.index };
   }
 
-  backup(options?: CallOptions): AsyncGenerator<Uint8Array> {
+  backup(options?: BackupOptions): AsyncGenerator<Uint8Array> {
     return takeBackup({
-      begin: () => this.#begin("backup", options),
-      takeSnapshot: (signal) => this.#takeSnapshot(signal),
+      begin: () => {
+        if (options !== undefined) checkNames("backup", options, [...CALL_OPTIONS, "local"]);
+        checkType("local", options?.local, "boolean");
+        return { ...this.#admit(options), local: options?.local };
+      },
+      read: (call) => this.read(call),
+      takeSnapshot: (call) => this.#takeSnapshot(call),
       member: this.member,
       saved: this.#application.saved,
       cluster: this.#options.cluster ?? DEFAULT_CLUSTER,
@@ -194,18 +197,18 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
     return this.stop();
   }
 
-  /** Works like `#admit`, for a call whose only option is `signal`. */
-  #begin(call: string, options: CallOptions | undefined): AbortSignal | undefined {
-    if (options !== undefined) checkNames(call, options, ["signal"]);
+  /** Works like `#admit`, for a call that has no options of its own. */
+  #begin(call: string, options: CallOptions | undefined): CallOptions {
+    if (options !== undefined) checkNames(call, options, CALL_OPTIONS);
     return this.#admit(options);
   }
 
-  /** Checks that a call can begin, and returns its signal. */
-  #admit(options: CallOptions | undefined): AbortSignal | undefined {
-    const signal = options && signalOf(options);
+  /** Checks that a call can begin, and returns its signal and its own timeout. */
+  #admit(options: CallOptions | undefined): CallOptions {
+    const checked = options === undefined ? NO_OPTIONS : callOptionsOf(options);
     if (this.member.isStopping) throw this.#stopped("this replica has ended");
-    if (signal?.aborted) throw aborted(signal.reason);
-    return signal;
+    if (checked.signal?.aborted) throw aborted(checked.signal.reason);
+    return checked;
   }
 
   #stopped(message: string): ReplicaError {
@@ -216,10 +219,15 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
    * Takes a snapshot at the commit index or later. The applied index would not do: after a restart, it lags behind
    * until the replica has applied its log again.
    */
-  #takeSnapshot(signal: AbortSignal | undefined): Promise<Snapshot> {
+  #takeSnapshot({ signal, timeoutMs }: CallOptions): Promise<Snapshot> {
     const index = this.member.status()?.hardState.commit ?? 0;
     if (index === 0 || this.member.peers.isFounding) throw new ReplicaError("Refused", "this replica has no data yet");
-    return unlessAborted(this.member.loop.requestSnapshot(index), signal, aborted);
+    const saved = unlessAborted(this.member.loop.requestSnapshot(index), signal, aborted);
+    if (timeoutMs === undefined) return saved;
+    return new Promise((resolve, reject) => {
+      const late = (): void => reject(new ReplicaError("TimedOut", "the snapshot was not saved in time"));
+      void saved.then(resolve, reject).then(this.#parts.host.after(timeoutMs, late));
+    });
   }
 
   #runLeaderTask(term: number, signal: AbortSignal, leaderTask: LeaderTask<Result, Command>): unknown {
