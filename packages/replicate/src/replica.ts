@@ -251,7 +251,8 @@ export type Replica<Result, Command = Uint8Array> = {
   setUrls(urls: Readonly<Record<number, string>>): Promise<void>;
   /**
    * Resolves once that member is the leader. The transfer begins when the member responds and has caught up. An abort
-   * or a timeout prevents further attempts, but cannot recall one that has begun.
+   * or a timeout prevents further attempts, but cannot recall one that has begun. For 100 heartbeats, the new leader
+   * does not pass the leadership on because of its backlog, unless it applies nothing for ten heartbeats.
    */
   transferLeadership(id: number, options?: CallOptions): Promise<void>;
   /**

@@ -3,7 +3,8 @@
  * while its machine is still restoring a snapshot, and as the leader it could run no leader task until that ends.
  *
  * Such a leader hands over by itself. A transfer stops all commands for a while, and the successor must work off its
- * own backlog too. So the leader first compares how long each of the two would take.
+ * own backlog too. So the leader first compares how long each of the two would take. If a program has asked for this
+ * leader (leader-hold.ts), it stays as long as it makes progress.
  */
 import { RingQueue } from "@quorate/base";
 import type { Status } from "@quorate/raft";
@@ -48,11 +49,12 @@ export class Handover {
   }
 
   /** Called at each other tick. Returns the voter to which this replica is to transfer the leadership now, if any. */
-  tick(status: Status, log: LeaderLog): bigint | undefined {
+  tick(status: Status, log: LeaderLog, isHeld = false): bigint | undefined {
     const { now, tickMs } = this.#deps;
     if (this.#samples.length === MAX_SAMPLES) this.#samples.shift();
     this.#samples.push({ ...log, atMs: now() });
     if (this.#pauseTicks-- > 0 || this.#samples.length < CATCH_UP_TICKS) return undefined;
+    if (isHeld && !this.#isStalled(log)) return undefined;
     const earlier = this.#samples.at(this.#samples.length - CATCH_UP_TICKS);
     const ownMs = ((log.termStart - log.applied) * (now() - earlier.atMs)) / (log.applied - earlier.applied);
     const servesSooner = (id: bigint): boolean => this.#lagMs(id) + CATCH_UP_TICKS * tickMs < ownMs;
@@ -61,6 +63,12 @@ export class Handover {
     );
     if (successor !== undefined) this.#pauseTicks = 4 * ELECTION_TICKS;
     return successor;
+  }
+
+  /** Returns true if this replica has applied nothing for an election timeout. */
+  #isStalled({ applied }: LeaderLog): boolean {
+    const at = this.#samples.length - 1 - ELECTION_TICKS;
+    return at >= 0 && this.#samples.at(at).applied === applied;
   }
 
   /** Returns how long ago the log ended where this voter has applied it. Its own first entry would wait as long. */

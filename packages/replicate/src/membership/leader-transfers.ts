@@ -16,6 +16,7 @@ type Transfer = {
   readonly resolve: () => void;
   readonly reject: (error: ReplicaError) => void;
   readonly signal: AbortSignal | undefined;
+  readonly onAttempt: (() => void) | undefined;
   readonly requestedAt: number;
   readonly deadline: number;
   /** The next attempt needs a message from the target after this time. */
@@ -44,12 +45,13 @@ export class LeaderTransfers {
   }
 
   /** Resolves once `to` is known to be the leader. No attempt begins after `signal` is aborted. */
-  to(to: NodeId, withinMs: number, signal?: AbortSignal): Promise<void> {
+  to(to: NodeId, withinMs: number, signal?: AbortSignal, onAttempt?: () => void): Promise<void> {
     if (this.#leader === to) return Promise.resolve();
     const now = this.#options.now();
     const index = this.#options.appliedIndex();
     return new Promise((resolve, reject) => {
-      const transfer = { to, resolve, reject, signal, requestedAt: now, deadline: now + withinMs, dueAt: now, index };
+      const times = { requestedAt: now, deadline: now + withinMs, dueAt: now };
+      const transfer = { to, resolve, reject, signal, onAttempt, ...times, index };
       this.#waiting.add(transfer);
       this.#advance(transfer, now);
     });
@@ -81,6 +83,7 @@ export class LeaderTransfers {
     if (!this.#isDue(transfer, now)) return;
     transfer.dueAt = now + ELECTION_TICKS * tickMs;
     transfer.index = appliedIndex();
+    transfer.onAttempt?.();
     this.#options.transfer(to);
   }
 

@@ -10,6 +10,7 @@ import type { PeerView } from "../peers/peer-view.ts";
 import type { Host } from "../ports.ts";
 import type { ReplicaEnd } from "../replica.ts";
 import { Handover } from "./handover.ts";
+import type { LeaderHold } from "./leader-hold.ts";
 import type { LeaderTransfers } from "./leader-transfers.ts";
 import { Promotions } from "./promotions.ts";
 
@@ -23,6 +24,7 @@ type Member = {
   readonly members: Members;
   readonly peers: PeerView;
   readonly transfers: LeaderTransfers;
+  readonly hold: LeaderHold;
   readonly isLeader: boolean;
   readonly isStopping: boolean;
   readonly appliedIndex: number;
@@ -85,13 +87,13 @@ export class MemberDuties {
   }
 
   #handOverIfBehind(): void {
-    const { node, log, isLeader, appliedIndex } = this.#member;
+    const { node, log, hold, isLeader, appliedIndex } = this.#member;
     const status = isLeader ? node.status() : undefined;
     if (status === undefined || status.lead !== status.id || this.#member.appliedTerm >= status.hardState.term)
       return this.#handover.rest();
     const termStart = log.firstIndexOfTerm(status.hardState.term);
     const last = Math.max(log.lastIndex(), termStart);
-    const successor = this.#handover.tick(status, { applied: appliedIndex, termStart, last });
+    const successor = this.#handover.tick(status, { applied: appliedIndex, termStart, last }, hold.isHeld);
     if (successor !== undefined) node.transferLeadership(successor);
   }
 }

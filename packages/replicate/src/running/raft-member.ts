@@ -18,6 +18,7 @@ import { type Members, newMembers, votersOf } from "../members.ts";
 import { Addresses } from "../membership/addresses.ts";
 import { CallerCheck } from "../membership/caller-check.ts";
 import { LeaderCheck } from "../membership/leader-check.ts";
+import { LeaderHold } from "../membership/leader-hold.ts";
 import { LeaderTransfers } from "../membership/leader-transfers.ts";
 import { MemberDuties } from "../membership/member-duties.ts";
 import { PendingChanges } from "../membership/pending-changes.ts";
@@ -96,6 +97,7 @@ export class RaftMember<L extends Loop = Loop> {
   readonly reads: LinearizableReads;
   readonly recentMembers: RecentMembers;
   readonly transfers: LeaderTransfers;
+  readonly hold: LeaderHold;
   readonly peers: PeerView;
   readonly addresses: Addresses;
   readonly log: SizedLog;
@@ -160,6 +162,7 @@ export class RaftMember<L extends Loop = Loop> {
     this.addresses.update();
     this.#callerCheck = new CallerCheck({ ...view, id, addresses: this.addresses, leader: () => this.#leader });
     this.transfers = new LeaderTransfers(view);
+    this.hold = new LeaderHold({ id, tickMs, now, send: (message) => transport.send([message]) });
     this.node = startRaft({ ...options, limits: host.limits, applied: index }, restored, log, {
       schedule: (turn) => host.nextTurn(() => this.#guard(turn)),
       onReady: (ready) => this.#serveReady(ready),
@@ -240,7 +243,7 @@ export class RaftMember<L extends Loop = Loop> {
 
   /** Handles a message from the transport. Throws to reject it. */
   receive(message: Message): void {
-    if (!this.peers.receive(message)) return;
+    if (!this.peers.receive(message) || this.hold.receive(message)) return;
     const rest = this.#leaderCheck.filter(message);
     if (rest !== undefined) this.#intake.receive(rest);
   }
@@ -377,6 +380,7 @@ export class RaftMember<L extends Loop = Loop> {
   #leaderChanged(leader: bigint): void {
     this.#leader = leader;
     this.transfers.leaderChanged(leader);
+    this.hold.leaderChanged(leader);
     if (leader !== NONE) {
       this.#succession.end();
       this.reads.leaderChanged();

@@ -145,7 +145,9 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
 
   async transferLeadership(id: number, options?: CallOptions): Promise<void> {
     const { signal, timeoutMs = this.#timeoutMs } = this.#begin("transferLeadership", options);
-    await unlessAborted(this.member.transfers.to(idOf(id), timeoutMs, signal), signal, aborted);
+    const hold = (): void => this.member.hold.request(idOf(id));
+    await unlessAborted(this.member.transfers.to(idOf(id), timeoutMs, signal, hold), signal, aborted);
+    hold();
   }
 
   async snapshot(options?: CallOptions): Promise<SnapshotPoint> {
