@@ -60,14 +60,14 @@ function fill(copy: object, original: object, copyOf: (value: unknown) => unknow
   if (copy instanceof Map)
     for (const [key, value] of original as Map<unknown, unknown>) copy.set(copyOf(key), copyOf(value));
   else if (copy instanceof Set) for (const value of original as Set<unknown>) copy.add(copyOf(value));
-  else if (isList(copy)) for (let at = 0; at < copy.length; at++) copy[at] = copyOf(copy[at]);
+  else if (Array.isArray(copy) && isList(copy)) for (let at = 0; at < copy.length; at++) copy[at] = copyOf(copy[at]);
   else if (!isTypedArray(copy))
     for (const key of Object.keys(copy)) (copy as Fields)[key] = copyOf((copy as Fields)[key]);
 }
 
 /** Returns true for an array without holes or further fields. Going through its keys would be much slower. */
-function isList(value: object): value is unknown[] {
-  return Array.isArray(value) && Object.values(value).length === value.length;
+function isList(array: unknown[]): boolean {
+  return Object.values(array).length === array.length;
 }
 
 function isTypedArray(value: object): boolean {

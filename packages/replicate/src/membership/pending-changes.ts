@@ -106,7 +106,12 @@ export class PendingChanges {
     this.#waiting.clear();
   }
 
-  #propose(type: ConfChangeType, nodeId: bigint, context: Uint8Array | undefined, timeoutMs: number = this.#options.timeoutMs): Promise<void> {
+  #propose(
+    type: ConfChangeType,
+    nodeId: bigint,
+    context: Uint8Array | undefined,
+    timeoutMs: number = this.#options.timeoutMs,
+  ): Promise<void> {
     if (this.#waiting.size >= MAX_PENDING_CHANGES) {
       return Promise.reject(new ChangeError("too many changes are waiting", { code: "Busy" }));
     }

@@ -110,12 +110,14 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
 
   async read(options?: CallOptions): Promise<void> {
     const { signal, timeoutMs } = this.#begin("read", options);
-    await unlessAborted(this.member.reads.confirm(timeoutMs), signal, aborted).catch((error: ReadError | ReplicaError) => {
-      if (error instanceof ReplicaError) throw error;
-      throw error.code === "Stopped"
-        ? this.#stopped(error.message)
-        : new ReplicaError(error.code, error.message, error);
-    });
+    await unlessAborted(this.member.reads.confirm(timeoutMs), signal, aborted).catch(
+      (error: ReadError | ReplicaError) => {
+        if (error instanceof ReplicaError) throw error;
+        throw error.code === "Stopped"
+          ? this.#stopped(error.message)
+          : new ReplicaError(error.code, error.message, error);
+      },
+    );
     // A later command may have failed halfway since the read was confirmed.
     if (this.#application.runner.hasFailed) throw this.#stopped("this replica has ended");
   }

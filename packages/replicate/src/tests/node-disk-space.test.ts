@@ -55,6 +55,14 @@ async function start(t, disk: SmallDisk, stateBytes: number, options = {}) {
   return replica;
 }
 
+/** Proposes 128 MB as fast as the replica takes them. */
+async function proposeMuch(replica, disk: SmallDisk): Promise<void> {
+  const caller = async () => {
+    for (let n = 0; n < 8; n++) await replica.propose(new Uint8Array(MB / 2)).then(() => disk.free());
+  };
+  await Promise.all(Array.from({ length: 32 }, caller));
+}
+
 describe("replicate/node-disk-space", () => {
   it("fails a snapshot that does not fit, keeps serving, and takes it once there is space", async (t) => {
     const disk = new SmallDisk(30 * MB);
@@ -72,10 +80,7 @@ describe("replicate/node-disk-space", () => {
   it("slows its callers down to keep the space for a snapshot", async (t) => {
     const disk = new SmallDisk(80 * MB);
     const replica = await start(t, disk, 15 * MB);
-    const caller = async () => {
-      for (let n = 0; n < 8; n++) await replica.propose(new Uint8Array(MB / 2)).then(() => disk.free());
-    };
-    await Promise.all(Array.from({ length: 32 }, caller));
+    await proposeMuch(replica, disk);
     assert.ok(disk.leastFree > 0, `${disk.leastFree}`);
     assert.equal(replica.status().snapshotError, undefined);
   });
@@ -89,7 +94,7 @@ describe("replicate/node-disk-space", () => {
       const replica = await start(t, disk, 0, { machine: { ...machineOf(0), apply: () => result }, timeoutMs: 60_000 });
       await Promise.all(Array.from({ length: 270 }, (_, n) => replica.propose(new Uint8Array(1), { id: `${n}` })));
       await replica.snapshot();
-      for (let n = 0; n < 200; n++) await replica.propose(new Uint8Array(MB / 2)).then(() => disk.free());
+      await proposeMuch(replica, disk);
       assert.ok(disk.leastFree > 0, `${disk.leastFree}`);
       assert.equal(replica.status().snapshotError, undefined);
     });

@@ -20,7 +20,7 @@ describe("replicate/results", () => {
   for (const [name, create, set] of [
     ["a plain object", () => ({}), setField],
     ["an object without a prototype", () => Object.create(null), setField],
-    ["an object of another realm", () => runInNewContext("({})"), setField],
+    ["an object of another realm", runInNewContext("() => ({})"), setField],
     ["an object with the key __proto__", () => JSON.parse('{"__proto__":{"a":1}}'), setField],
     ["an array", () => [], setFirst],
     ["an array with fields", () => /(?<word>a)/.exec("a"), (state, balance) => setField(state.groups, balance)],
@@ -90,7 +90,10 @@ describe("replicate/results", () => {
     const readers = [];
     const make = (id: number) => {
       let balance = 0;
-      const account = Object.defineProperty({}, "balance", { enumerable: true, get: () => readers.push(id) && balance });
+      const account = Object.defineProperty({}, "balance", {
+        enumerable: true,
+        get: () => readers.push(id) && balance,
+      });
       return Object.assign(new Sentence(), { apply: () => (balance += 10) && account });
     };
     const cluster = await Cluster.of([2, 3], { make });
@@ -100,6 +103,12 @@ describe("replicate/results", () => {
     const { propose } = await cluster.world.until(task.promise);
     const results = await cluster.world.until(Promise.all([propose(text("a")), propose(text("a"))]));
     for (const id of [2, 3]) await cluster.wordsAt(id);
-    assert.deepEqual([results, readers], [[{ balance: 10 }, { balance: 20 }], [1, 1]]);
+    assert.deepEqual(
+      [results, readers],
+      [
+        [{ balance: 10 }, { balance: 20 }],
+        [1, 1],
+      ],
+    );
   });
 });

@@ -105,7 +105,8 @@ export class Callers {
     const local = context.prng.chance(0.3);
     const acknowledged = local ? 0 : ledger.acknowledged;
     async function* slowly(): AsyncGenerator<Uint8Array> {
-      for await (const chunk of replica.backup(local ? { ...options, local } : options)) yield await loop.sleep(context.delay(100)).then(() => chunk);
+      for await (const chunk of replica.backup(local ? { ...options, local } : options))
+        yield await loop.sleep(context.delay(100)).then(() => chunk);
     }
     const bytes = await collect(slowly());
     const { header, data, state: chunks } = await new BackupReader(bytes).read();
