@@ -7,8 +7,8 @@ import { Cluster, Sentence, text, url } from "../testing/cluster.ts";
 
 /** Returns the outcomes of three simultaneous deposits of 10. `deposit` gets the new balance, and acts as `apply`. */
 async function outcomesOf(deposit, optionsOf = (_n: number) => ({})) {
-  let balance = 0;
-  const make = () => Object.assign(new Sentence(), { apply: () => deposit((balance += 10)) });
+  let deposits = 0;
+  const make = () => Object.assign(new Sentence(), { apply: () => deposit(10 * ++deposits) });
   const cluster = await Cluster.of([1], { members: { 1: url(1) }, make });
   const calls = [0, 1, 2].map((n) => cluster.at(1).propose(text("a"), optionsOf(n)));
   return cluster.world.until(Promise.all(calls.map((call) => call.catch((error) => error))));
@@ -89,12 +89,12 @@ describe("replicate/results", () => {
   it("copies for the leader task, and only at the replica whose caller waits", async () => {
     const readers = [];
     const make = (id: number) => {
-      let balance = 0;
+      let deposits = 0;
       const account = Object.defineProperty({}, "balance", {
         enumerable: true,
-        get: () => readers.push(id) && balance,
+        get: () => readers.push(id) && 10 * deposits,
       });
-      return Object.assign(new Sentence(), { apply: () => (balance += 10) && account });
+      return Object.assign(new Sentence(), { apply: () => ++deposits && account });
     };
     const cluster = await Cluster.of([2, 3], { make });
     const task = Promise.withResolvers();

@@ -50,10 +50,11 @@ export class Overload {
     await this.#withoutElection("single commands", () => this.#proposeOneByOne());
     if (this.#load.costMs === 0) return;
     await this.#withoutElection("a burst", () => this.#proposeBurst());
+    if (context.prng.chance(0.5)) await this.#transferDuringBurst();
     await this.#withoutElection("an overload", () => this.#overload());
     if (this.#repeatedBytes > MAX_REPEATED * this.#sentBytes)
       context.fail("load", `${this.#repeatedBytes} of ${this.#sentBytes} bytes of commands cross a link again`);
-    await (context.prng.chance(0.3) ? this.#transferLeadership() : this.#drainOrStopLeader());
+    await this.#drainOrStopLeader();
   }
 
   async #withoutElection(what: string, work: () => Promise<void>): Promise<void> {
@@ -94,6 +95,30 @@ export class Overload {
     if (failures > 0) this.#failUnlessElection(`${failures} of a burst of ${count} commands fail, which all had time`);
   }
 
+  /** The replica that was asked for keeps the leadership, however long its backlog is. */
+  async #transferDuringBurst(): Promise<void> {
+    const fleet = this.#fleet;
+    const { context, members } = fleet;
+    const { onSent } = fleet;
+    await this.#untilCurrent();
+    const [caller, { id }] = [context.prng.pick(members), context.prng.pick(members)];
+    const count = context.plan.options.timeoutMs / 2 / this.#load.costMs;
+    const calls = Array.from({ length: count }, () => this.#propose(caller, this.#load.draw()));
+    const transfer = new Promise((resolve) => caller.loop.post(() => resolve(caller.replica.transferLeadership(id))));
+    // After a change of the leader, commands may cross a link again.
+    fleet.onSent = () => {};
+    // The target may be a non-voter, or too far behind.
+    if ((await transfer.catch(() => "failed")) !== "failed") {
+      context.note("transfer under load", id);
+      fleet.onSent = (from, { type }) => {
+        if (from === id && type === MessageType.MsgTimeoutNow)
+          context.fail("leaders", `replica ${id} gives up the leadership that it was asked to take`);
+      };
+    }
+    await Promise.all([...calls, context.clock.sleep(HELD_MS)]);
+    fleet.onSent = onSent;
+  }
+
   async #overload(): Promise<void> {
     const { context } = this.#fleet;
     const load = this.#load;
@@ -109,23 +134,6 @@ export class Overload {
     context.print(`share ${share().toFixed(2)}`);
     if (share() < MIN_SUCCESS)
       this.#failUnlessElection(`calls succeed at ${Math.round(100 * share())} % of what the slowest resource allows`);
-  }
-
-  /** The replica that was asked for keeps the leadership, however long its backlog is. */
-  async #transferLeadership(): Promise<void> {
-    const { context, members } = this.#fleet;
-    const [caller, { id }] = [context.prng.pick(members), context.prng.pick(members)];
-    const transfer = new Promise((resolve) => caller.loop.post(() => resolve(caller.replica.transferLeadership(id))));
-    // The target may be a non-voter, or too far behind.
-    if ((await transfer.catch(() => "failed")) !== "failed") {
-      context.note("transfer under load", id);
-      this.#fleet.onSent = (from, { type }) => {
-        if (from === id && type === MessageType.MsgTimeoutNow)
-          context.fail("leaders", `replica ${id} gives up the leadership that it was asked to take`);
-      };
-      await context.clock.sleep(HELD_MS);
-    }
-    this.#load.stop();
   }
 
   async #drainOrStopLeader(): Promise<void> {
