@@ -138,7 +138,7 @@ describe("replicate/snapshots", () => {
     await cluster.wait(200);
     const index = cluster.at(1).status()!.applied;
     const backup: Uint8Array[] = [];
-    for await (const chunk of cluster.at(1).backup()) {
+    for await (const chunk of cluster.at(1).backup({ local: true })) {
       backup.push(chunk);
       await cluster.say(1, "b");
     }

@@ -164,7 +164,7 @@ describe("replicate/node-folders", () => {
       machine: Object.assign(new Large(), { version: 2, snapshotVersion: 2 }),
     });
     flipBit(filesOf("format", ".state").at(-1)!);
-    await assert.rejects(collect(replica.backup()), { code: "Corrupt" });
+    await assert.rejects(collect(replica.backup({ local: true })), { code: "Corrupt" });
     await assert.rejects(replica.snapshot(), /only after the next command/);
   });
 
