@@ -20,8 +20,8 @@ export type State = Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array
 export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array = Uint8Array> = {
   /**
    * Applies a command synchronously. The caller of `propose` gets what it returns or throws. After a restart, the
-   * commands since the last snapshot are applied again. `index` grows with every command. The result is not copied, so
-   * it must share no object with the state that a later command changes.
+   * commands since the last snapshot are applied again. `index` grows with every command. The caller gets a copy of
+   * the result, except for instances of your own classes in it, which later commands must not change.
    */
   readonly apply: (command: Command, index: number) => Result;
   /**
@@ -106,7 +106,7 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
    * all replicas. Default: never.
    */
   readonly digestEvery?: number | undefined;
-  /** The timeout of each call. Default: 7,000. */
+  /** The timeout of each call that has none of its own. Default: 7,000. */
   readonly timeoutMs?: number | undefined;
   /** The heartbeat interval. A leader that is silent for ten to twenty intervals is replaced. Default: 100. */
   readonly heartbeatMs?: number | undefined;
@@ -145,7 +145,16 @@ export type LeaderChange = {
   readonly term: number;
 };
 
-export type CallOptions = { readonly signal?: AbortSignal | undefined };
+export type CallOptions = {
+  readonly signal?: AbortSignal | undefined;
+  /** Replaces the replica's `timeoutMs` for this call. The call may end up to one heartbeat later. */
+  readonly timeoutMs?: number | undefined;
+};
+
+export type BackupOptions = CallOptions & {
+  /** With true, the backup needs no quorum, but may lack acknowledged commands. It is meant for an outage. */
+  readonly local?: boolean | undefined;
+};
 
 export type AddMemberOptions = CallOptions & {
   /** With false, the member gets all commands, but does not vote until you call `promoteMember`. Default: true. */
@@ -242,16 +251,20 @@ export type Replica<Result, Command = Uint8Array> = {
   setUrls(urls: Readonly<Record<number, string>>): Promise<void>;
   /**
    * Resolves once that member is the leader. The transfer begins when the member responds and has caught up. An abort
-   * or a timeout prevents further attempts, but cannot recall one that has begun.
+   * or a timeout prevents further attempts, but cannot recall one that has begun. For 100 heartbeats, the new leader
+   * does not pass the leadership on because of its backlog, unless it applies nothing for ten heartbeats.
    */
   transferLeadership(id: number, options?: CallOptions): Promise<void>;
-  /** Saves a snapshot of all that this replica knows to be committed. It needs no quorum, and has no timeout. */
+  /**
+   * Saves a snapshot of all that this replica knows to be committed. It needs no quorum, and the replica's `timeoutMs`
+   * does not apply to it.
+   */
   snapshot(options?: CallOptions): Promise<SnapshotPoint>;
   /**
-   * Takes a snapshot, and yields it as the bytes for `restoreReplica`. Await `read()` first if the backup must have
-   * every acknowledged command.
+   * Yields the bytes for `restoreReplica`, with every command that was acknowledged before the call. It works like
+   * `read` and then `snapshot`, so a timeout applies only until the first chunk.
    */
-  backup(options?: CallOptions): AsyncIterable<Uint8Array>;
+  backup(options?: BackupOptions): AsyncIterable<Uint8Array>;
   /** Returns the replica's status, or undefined once the replica has ended. */
   status(): ReplicaStatus | undefined;
   /** Resolves when the replica has ended, whatever the reason, and never rejects. */

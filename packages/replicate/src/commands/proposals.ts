@@ -13,6 +13,7 @@ import type { Proposal, ProposalDone, RaftError } from "@quorate/raft";
 import { ReplicaError } from "../errors.ts";
 import type { Host } from "../ports.ts";
 import { type Conditions, encodeCommand } from "./command-codec.ts";
+import { copyResult, copyThrown } from "./copy-result.ts";
 import { Flights } from "./flights.ts";
 import type { Receipt } from "./forwarding.ts";
 import { SendWindow } from "./send-window.ts";
@@ -33,7 +34,7 @@ export type Request = {
   readonly conditions: Conditions | undefined;
   /** For a command of the leader task: the only term in which it may be appended. */
   readonly term: number | undefined;
-  readonly hasSignal: boolean;
+  readonly timeoutMs: number;
 };
 
 /** The leader that this replica knows. */
@@ -45,7 +46,7 @@ export type Leader = {
   readonly distanceMs: number;
 };
 
-type Waiter<Result> = Pick<Request, "term" | "hasSignal"> & {
+type Waiter<Result> = Pick<Request, "term" | "timeoutMs"> & {
   readonly sequence: number;
   readonly resolve: (result: Result) => void;
   readonly reject: (error: unknown) => void;
@@ -63,6 +64,7 @@ export type ProposalsOptions = {
   readonly runId: bigint;
   readonly host: Pick<Host, "now" | "nextTurn" | "limits">;
   readonly tickMs: number;
+  /** The replica's default, by which the window is sized. */
   readonly timeoutMs: number;
   readonly memberCount: () => number;
   /** Returns the bytes that this replica's disk allows the log to take now. */
@@ -138,8 +140,8 @@ export class Proposals<Result> {
     // This entry is a duplicate. If the caller is still waiting, the first copy was applied elsewhere and reached this
     // replica inside a snapshot, so its result is unknown.
     if (outcome === undefined) waiter?.reject(new ReplicaError("OutcomeUnknown", RESULT_MISSED));
-    else if ("value" in outcome) waiter?.resolve(outcome.value);
-    else waiter?.reject(outcome.thrown);
+    else if ("value" in outcome) waiter?.resolve(copyResult(outcome.value));
+    else waiter?.reject(copyThrown(outcome.thrown));
   }
 
   /** The replica pauses its applying, which has taken `ms` since the last pause. */
@@ -166,11 +168,11 @@ export class Proposals<Result> {
 
   /** Fails the commands that have timed out, and finds the lost ones. */
   tick(): void {
-    const { host, timeoutMs } = this.#options;
-    const nowMs = host.now();
-    while ((this.#waiting.oldest?.requestedAt ?? nowMs) + timeoutMs <= nowMs) {
-      this.#giveUp(this.#waiting.oldest!.sequence, "TimedOut", "there was no result in time");
-      this.#shedding.timedOut(nowMs);
+    const nowMs = this.#options.host.now();
+    for (const { sequence, requestedAt, timeoutMs } of this.#waiting.values()) {
+      if (nowMs < requestedAt + timeoutMs) continue;
+      this.#giveUp(sequence, "TimedOut", "there was no result in time");
+      this.#shedding.timedOut(timeoutMs, nowMs);
     }
     this.#flights.tick();
     this.#shedding.tick(this.#waiting.size + this.#flights.commands > 0, nowMs);
@@ -187,7 +189,7 @@ export class Proposals<Result> {
 
   #add(sequence: number, request: Request, resolve: (result: Result) => void, reject: (error: unknown) => void): void {
     const { runId, host } = this.#options;
-    const { command, conditions, term, hasSignal } = request;
+    const { command, conditions, term, timeoutMs } = request;
     const oldest = this.#waiting.oldest?.sequence ?? sequence;
     const data = encodeCommand({ id: { runId, sequence, oldest }, conditions, command }, this.#blocks);
     const requestedAt = host.now();
@@ -199,7 +201,7 @@ export class Proposals<Result> {
       requestedAt,
       data,
       term,
-      hasSignal,
+      timeoutMs,
       conditions,
       proposal: undefined,
       mayBeInLog: false,
@@ -240,7 +242,7 @@ export class Proposals<Result> {
   #takeTurn(waiter: Waiter<Result>, nowMs: number): boolean {
     const { sequence, conditions, requestedAt, mayBeInLog } = waiter;
     const waitedMs = nowMs - requestedAt;
-    if (!mayBeInLog && this.#shedding.refuses(waitedMs, waiter.hasSignal, nowMs)) {
+    if (!mayBeInLog && this.#shedding.refuses(waitedMs, waiter.timeoutMs, nowMs)) {
       this.#giveUp(sequence, "Busy", "the cluster is overloaded, and would not finish in time");
       return true;
     }

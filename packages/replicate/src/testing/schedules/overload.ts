@@ -17,6 +17,7 @@ const LEARNING_MS = 14_000;
 /** A short measurement can meet a replica that is still learning. So a low one is extended, and judged as a whole. */
 const MEASURED_MS = 10_000;
 const EXTENDED_MS = 30_000;
+const HELD_MS = 9_000;
 const SLOW_COMMAND_MS = 3_000;
 /** What a command may take beyond its wait for the scarce resource. */
 const SLACK_MS = 1_000;
@@ -49,6 +50,7 @@ export class Overload {
     await this.#withoutElection("single commands", () => this.#proposeOneByOne());
     if (this.#load.costMs === 0) return;
     await this.#withoutElection("a burst", () => this.#proposeBurst());
+    if (context.prng.chance(0.5)) await this.#transferDuringBurst();
     await this.#withoutElection("an overload", () => this.#overload());
     if (this.#repeatedBytes > MAX_REPEATED * this.#sentBytes)
       context.fail("load", `${this.#repeatedBytes} of ${this.#sentBytes} bytes of commands cross a link again`);
@@ -91,6 +93,30 @@ export class Overload {
     );
     const failures = (await Promise.all(calls)).filter((hasResult) => !hasResult).length;
     if (failures > 0) this.#failUnlessElection(`${failures} of a burst of ${count} commands fail, which all had time`);
+  }
+
+  /** The replica that was asked for keeps the leadership, however long its backlog is. */
+  async #transferDuringBurst(): Promise<void> {
+    const fleet = this.#fleet;
+    const { context, members } = fleet;
+    const { onSent } = fleet;
+    await this.#untilCurrent();
+    const [caller, { id }] = [context.prng.pick(members), context.prng.pick(members)];
+    const count = context.plan.options.timeoutMs / 2 / this.#load.costMs;
+    const calls = Array.from({ length: count }, () => this.#propose(caller, this.#load.draw()));
+    const transfer = new Promise((resolve) => caller.loop.post(() => resolve(caller.replica.transferLeadership(id))));
+    // After a change of the leader, commands may cross a link again.
+    fleet.onSent = () => {};
+    // The target may be a non-voter, or too far behind.
+    if ((await transfer.catch(() => "failed")) !== "failed") {
+      context.note("transfer under load", id);
+      fleet.onSent = (from, { type }) => {
+        if (from === id && type === MessageType.MsgTimeoutNow)
+          context.fail("leaders", `replica ${id} gives up the leadership that it was asked to take`);
+      };
+    }
+    await Promise.all([...calls, context.clock.sleep(HELD_MS)]);
+    fleet.onSent = onSent;
   }
 
   async #overload(): Promise<void> {
