@@ -38,12 +38,21 @@ describe("replicate/non-voters", () => {
     await assert.rejects(cluster.at(2).addMember(6, url(6), { voter: "false" }), { code: "BadOption" });
   });
 
-  it("are refused without blaming the release of a member that is down", async () => {
-    const { cluster, until } = await withNonVoter();
-    await cluster.world.kill(3);
-    await cluster.restart(2);
-    await cluster.wordsAt(2);
-    await assert.rejects(until(cluster.at(2).addMember(5, url(5), { voter: false })), /member 3 does not respond/);
+  for (const down of [3, 4])
+    it(`can be added after a restart of all others, while ${down === 3 ? "a voter" : "a non-voter"} is down`, async () => {
+      const { cluster, until } = await withNonVoter();
+      await cluster.join(4);
+      await cluster.wordsAt(4);
+      await cluster.wait(300);
+      for (const id of [1, 2, 3, 4]) await cluster.world.kill(id);
+      for (const id of [1, 2, 3]) if (id !== down) await cluster.start(id);
+      await until(cluster.at(2).addMember(5, url(5), { voter: false }));
+    });
+
+  it("are refused without blaming the release of a member that has never run", async () => {
+    const cluster = await Cluster.of([1, 2]);
+    const adding = cluster.at(2).addMember(5, url(5), { voter: false });
+    await assert.rejects(cluster.world.until(adding), /member 3 does not respond/);
   });
 
   it("do not make the removal of the last voter wait", async () => {
