@@ -47,21 +47,23 @@ export function secureContextOf(tls: Partial<TlsOptions>): ConnectionOptions & {
 /**
  * @param dialTimeoutMs a TCP connection that is not established within this time is aborted.
  * @param onUnreachable called once for each reason why a peer does not respond.
+ * @param keepAliveMsecs TCP probes a pooled connection after it has been unused for this long.
  */
 export function createDialer(
   tls: TlsOptions | undefined,
   dialTimeoutMs: number,
   onUnreachable: OnUnreachable = () => {},
   observer: DialObserver = {},
+  keepAliveMsecs = 1_000,
 ): Dialer {
-  const httpAgent = new http.Agent({ keepAlive: true });
+  const httpAgent = new http.Agent({ keepAlive: true, keepAliveMsecs });
   const causes = new DialCauses(onUnreachable, observer);
   let secure: SecureDials | undefined;
   return {
     open: (url, options, own) => {
       const isSecure = /^(https|unixs):/.test(url);
       // Set up TLS on first use, so that the system's CAs are not read unless a peer URL needs them.
-      if (isSecure) secure ??= new SecureDials(tls ?? {});
+      if (isSecure) secure ??= new SecureDials(tls ?? {}, keepAliveMsecs);
       const request =
         isSecure && secure !== undefined
           ? secure.open(url, options, own)
@@ -132,12 +134,12 @@ class SecureDials {
   #options: ConnectionOptions;
   #renewals = 0;
 
-  constructor(tls: Partial<TlsOptions>) {
+  constructor(tls: Partial<TlsOptions>, keepAliveMsecs: number) {
     this.#tls = tls;
     this.#credentials = tls.renewed?.dialling();
     this.#options = dialOptionsOf({ ...tls, ...this.#credentials }, this.#renewals);
     // Disable the session cache, because a resumed TLS session would not verify the server's certificate again.
-    this.agent = new HttpsAgent({ keepAlive: true, maxCachedSessions: 0, ...this.#options });
+    this.agent = new HttpsAgent({ keepAlive: true, keepAliveMsecs, maxCachedSessions: 0, ...this.#options });
   }
 
   open(url: string, options: http.RequestOptions, own: boolean): http.ClientRequest {

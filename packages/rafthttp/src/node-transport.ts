@@ -36,7 +36,8 @@ export class Transport {
     this.#options = options;
     this.#deps = deps;
     this.#limits = { ...DEFAULT_LIMITS, ...options.limits };
-    this.#dialer = deps.dialer ?? createDialer(options.tls, this.#limits.dialTimeoutMs);
+    const { dialTimeoutMs, keepAliveMs } = this.#limits;
+    this.#dialer = deps.dialer ?? createDialer(options.tls, dialTimeoutMs, undefined, undefined, keepAliveMs);
     this.#formatId = deps.formatId ?? idToHex;
     this.#handlerDeps = {
       identity: options.identity,

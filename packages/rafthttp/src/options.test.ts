@@ -17,6 +17,7 @@ describe("rafthttp/options", () => {
       redialMs: 100,
       dialTimeoutMs: 2000,
       probeMs: 4000,
+      keepAliveMs: 1_000,
       maxMessageBytes: 512 * 1024 * 1024,
       maxSnapshotMessageBytes: 64 * 1024 * 1024,
     });

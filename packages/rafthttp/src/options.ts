@@ -54,6 +54,8 @@ export type Limits = {
   readonly redialMs: number;
   readonly dialTimeoutMs: number;
   readonly probeMs: number;
+  /** TCP probes a pooled connection after it has been unused for this long. */
+  readonly keepAliveMs: number;
   /** Limit on the size of a message, whether it arrives on a stream or by POST. */
   readonly maxMessageBytes: number;
   /** Limit on the size of the MsgSnap at the start of a snapshot request. The default is the same as in etcd 3.6. */
@@ -73,6 +75,7 @@ export const DEFAULT_LIMITS: Limits = {
   redialMs: 100,
   dialTimeoutMs: 2_000,
   probeMs: 4_000,
+  keepAliveMs: 1_000,
   maxMessageBytes: 512 * 1024 * 1024,
   maxSnapshotMessageBytes: 64 * 1024 * 1024,
 };

@@ -12,6 +12,8 @@ import { type Certificates, certificateFiles, fixedCertificates } from "./node-c
 const PROTOCOL_VERSION = "3.5.30";
 /** The limit is higher than etcd's 64 MiB, because the message may have to hold the state machine's whole state. */
 const MAX_SNAPSHOT_MESSAGE_BYTES = 1 << 30;
+/** With Node's default of a second, TCP's probes of unused connections would be half of an idle replica's packets. */
+const KEEP_ALIVE_MS = 10_000;
 
 /** Certificates in PEM or, for `tlsFiles`, the paths of their files. */
 export type TransportTls = {
@@ -98,7 +100,7 @@ export async function openHttpTransport(
   const transport = new Transport(
     {
       identity: { id, clusterId, version: PROTOCOL_VERSION, urls: [url] },
-      limits: { maxSnapshotMessageBytes: MAX_SNAPSHOT_MESSAGE_BYTES },
+      limits: { maxSnapshotMessageBytes: MAX_SNAPSHOT_MESSAGE_BYTES, keepAliveMs: KEEP_ALIVE_MS },
       ...(secure === undefined ? {} : { tls: secure }),
     },
     { raft: receiver, logger, formatId: String, trace, ...snapshots, onRemoved: () => receiver.removed() },
