@@ -27,6 +27,8 @@ export type ReplicaErrorCode =
   | "Foreign"
   /** The storage was wiped, or is an old copy. This replica ends, because its vote could lose commands. */
   | "LostData"
+  /** This replica's state differs from that of a majority of the voters. Use another replica. */
+  | "Diverged"
   /** A command with this id was applied earlier, and its result was not kept. */
   | "AlreadyApplied"
   /** The log or a snapshot needs a newer version of the state machine; this replica ends. */

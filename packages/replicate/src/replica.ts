@@ -172,7 +172,10 @@ export type Divergence = {
 };
 
 export type PeerProgress = {
-  /** The time since this replica last accepted a message from the peer. Healthy peers send at every heartbeat. */
+  /**
+   * The time since this replica last accepted a message from the peer. Healthy peers send at every heartbeat. Between a
+   * non-voter and another follower, they send once a second while nothing changes.
+   */
   readonly silentMs: number;
   /** The applied index that the peer last reported. */
   readonly applied: number | undefined;

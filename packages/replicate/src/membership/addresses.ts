@@ -2,6 +2,9 @@
  * Chooses the URL at which each member is dialled. The log records a member's original URL, but a URL in the options
  * or from `setUrls` overrides it. Members can therefore move even while the cluster has no quorum. The new URL is not
  * written to the log. Replicas of release 0.3.0 would refuse such an entry, and the member lists would then diverge.
+ *
+ * A replica that has missed a move still exchanges messages over the connections that the moved member has opened. Only
+ * a snapshot would fail. So each member reports its own URL, which is compared with the one that is dialled.
  */
 import type { Logger } from "@quorate/base";
 import { bad } from "../check-options.ts";
@@ -22,6 +25,8 @@ export class Addresses {
   /** The peers that have been added to the transport. */
   readonly #dialled = new Set<bigint>();
   readonly #warned = new Set<bigint>();
+  /** The last warning about each member that is dialled at another URL than its own. */
+  readonly #mismatches = new Map<bigint, string>();
 
   constructor(deps: AddressesDeps) {
     this.#deps = deps;
@@ -34,7 +39,7 @@ export class Addresses {
 
   /** Changes all of these URLs, or throws and changes none. The connections to the other peers stay open. */
   set(urls: ReadonlyMap<bigint, string>): void {
-    const { id: self, members, transport } = this.#deps;
+    const { id: self, members, transport, configured, logger } = this.#deps;
     const given = new Map([...urls].filter(([id]) => id !== self && !members.removed.has(id)));
     const moved = [...given].filter(([id, url]) => url !== this.urlOf(id));
     for (const [id, url] of moved) {
@@ -42,12 +47,27 @@ export class Addresses {
       const holder = [self, ...members.urls.keys()].find((other) => !given.has(other) && this.urlOf(other) === url);
       if (holder !== undefined) throw bad(`member ${id} cannot have the URL ${url}, which member ${holder} has`);
     }
+    // The members of the options count too, because this replica may not have read its log yet.
+    for (const id of given.keys())
+      if (!members.urls.has(id) && !configured.has(id))
+        logger.warn(`setUrls got a URL for the id ${id}, which is not a member as far as this replica knows`);
     this.#configured = new Map([...this.#configured, ...given]);
     for (const [id] of moved) {
       this.#warned.delete(id);
       if (this.#dialled.delete(id)) transport.removePeer(id);
     }
     this.update();
+  }
+
+  /** Warns if a member is dialled at another URL than the one that it reports as its own. */
+  compare(id: bigint, reported: string): void {
+    const dialled = this.urlOf(id) ?? reported;
+    if (dialled === reported) return void this.#mismatches.delete(id);
+    const warning =
+      `member ${id} is at ${reported}, but this replica dials ${dialled}, where a snapshot may not reach it; ` +
+      "if it has moved, pass its new URL to setUrls, and put it into members";
+    if (this.#mismatches.get(id) !== warning) this.#deps.logger.warn(warning);
+    this.#mismatches.set(id, warning);
   }
 
   /** Brings the transport in line with the members. Call it whenever they have changed. */

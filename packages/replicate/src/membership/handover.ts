@@ -41,6 +41,11 @@ export class Handover {
     return this.#candidates(status, ELECTION_TICKS)[0];
   }
 
+  /** Like `successor`, but chooses among the given voters. */
+  successorAmong(status: Status, voters: readonly bigint[]): bigint | undefined {
+    return this.#candidates(status, ELECTION_TICKS).find((id) => voters.includes(id));
+  }
+
   /** Called at each tick in which this replica is no leader, or has caught up. */
   rest(): void {
     this.#samples.drain();

@@ -1,6 +1,6 @@
 /**
  * What a member does about the membership and the leadership without being asked: it promotes learners, hands over the
- * leadership when it lags or stops, and stays for a moment after its removal.
+ * leadership when it lags, is outvoted or stops, and stays for a moment after its removal.
  */
 import type { Node } from "@quorate/raft";
 import type { SizedLog } from "../loop/sized-log.ts";
@@ -15,6 +15,8 @@ import { Promotions } from "./promotions.ts";
 
 /** A removed member keeps running for this many ticks, so that the others learn that its removal is committed. */
 const LINGER_TICKS = 5;
+/** A leader accepts no commands during a transfer, so one that is outvoted leaves this many ticks between attempts. */
+const RETRY_TICKS = 4 * ELECTION_TICKS;
 
 /** The part of `RaftMember` that the duties need. */
 type Member = {
@@ -36,6 +38,7 @@ export class MemberDuties {
   readonly #tickMs: number;
   readonly #handover: Handover;
   readonly #promotions: Promotions;
+  #nextAttemptMs = Number.NEGATIVE_INFINITY;
 
   constructor(member: Member, host: Host, tickMs: number) {
     this.#member = member;
@@ -47,6 +50,7 @@ export class MemberDuties {
   }
 
   tick(): void {
+    this.#handOverIfOutvoted();
     this.#handOverIfBehind();
     this.#promoteLearner();
   }
@@ -75,6 +79,17 @@ export class MemberDuties {
     // Begin at once, without a new sign of life: this member must give up the leadership in any case.
     node.transferLeadership(successor);
     await transfers.to(successor, ELECTION_TICKS * this.#tickMs).catch(() => undefined);
+  }
+
+  /** A leader whose state a majority does not share sends no snapshots, and its task would act on that state. */
+  #handOverIfOutvoted(): void {
+    const { node, peers, transfers, isLeader } = this.#member;
+    const majority = isLeader && this.#host.now() >= this.#nextAttemptMs ? peers.divergences.outvotedBy() : [];
+    const status = majority.length > 0 ? node.status() : undefined;
+    const successor = status && this.#handover.successorAmong(status, majority);
+    if (successor === undefined) return;
+    this.#nextAttemptMs = this.#host.now() + RETRY_TICKS * this.#tickMs;
+    transfers.to(successor, ELECTION_TICKS * this.#tickMs).catch(() => undefined);
   }
 
   #promoteLearner(): void {

@@ -25,6 +25,7 @@ async function failuresAtRestart(typeOfUnapplied: EntryType): Promise<unknown[]>
     ...{ id: 1n, runId, version: 0, acceptsStreams: false, isFounding: false, storage, log, logger: silentLogger },
     lineage: {},
     members: () => members,
+    leader: () => 0n,
     appliedIndex: () => 1,
     host: { now: () => 0, nextTurn: () => {} },
     send: () => {},

@@ -314,6 +314,9 @@ export class RaftMember<L extends Loop = Loop> {
       storage,
       log,
       members: () => this.knownMembers,
+      url: firstMembers.get(id),
+      onUrl: (peer, url) => this.addresses.compare(peer, url),
+      leader: () => this.#leader,
       appliedIndex: () => this.appliedIndex,
       host,
       send: (message) => transport.send([message]),
@@ -333,7 +336,7 @@ export class RaftMember<L extends Loop = Loop> {
       peers: {
         send: (messages) => {
           for (const message of messages) mark(message);
-          transport.send(messages);
+          transport.send(messages.filter((message) => this.peers.maySend(message)));
         },
         sendSnapshot: (message) => this.#sendSnapshot(message),
         addPeer: () => this.addresses.update(),
@@ -386,6 +389,7 @@ export class RaftMember<L extends Loop = Loop> {
 
   #sendSnapshot(message: Message): void {
     const { application, transport } = this.#parts;
+    if (!this.peers.maySend(message)) return this.reportSnapshot(message.to, "failure");
     if (application.sendSnapshot === undefined) return transport.send([message]);
     application.sendSnapshot(message).catch((error: unknown) => {
       this.#options.logger.warn(`sending a snapshot to member ${message.to} failed: ${messageOf(error)}`);

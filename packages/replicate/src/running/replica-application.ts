@@ -15,6 +15,7 @@ import type { CommittedEntry } from "../loop/publisher.ts";
 import { ReadyLoop, type ReadyLoopDeps, type StartPoint } from "../loop/ready-loop.ts";
 import { ELECTION_TICKS } from "../loop/start-raft.ts";
 import { type Members, newMembers } from "../members.ts";
+import { outvotedError } from "../peers/divergence/majority.ts";
 import type { Host, ReplicaStorage, ReplicaTransport, StateStore } from "../ports.ts";
 import type { ReplicaOptions } from "../replica.ts";
 import type { StopRecord } from "../restart/stop-record.ts";
@@ -158,7 +159,14 @@ export class ReplicaApplication<Result, Command> implements Application<ReadyLoo
     return { index, confState, evidence, loading: this.runner.resume(data, index, stateBytes) };
   }
 
-  sendSnapshot(message: Message): Promise<void> {
+  /** Throws if this replica must give its state to nobody, because a majority has another. */
+  refuseIfOutvoted(): void {
+    const majority = this.#member().peers.divergences.outvotedBy();
+    if (majority.length > 0) throw outvotedError(this.#options.id, majority);
+  }
+
+  async sendSnapshot(message: Message): Promise<void> {
+    this.refuseIfOutvoted();
     const acceptsStreams = this.#member().peers.statusOf(message.to)?.acceptsStreams ?? false;
     return sendSnapshot(message, this.saved, this.#parts.transport, acceptsStreams);
   }
@@ -267,9 +275,12 @@ export class ReplicaApplication<Result, Command> implements Application<ReadyLoo
   }
 
   #publish(entries: readonly CommittedEntry[]): void {
+    const { divergences } = this.#member().peers;
     for (const { data, index } of entries) {
       const command = decodeCommand(data);
-      this.proposals.applied(command.id, this.runner.apply(command, index));
+      const outcome = this.runner.apply(command, index);
+      // The outcome on a state that a majority does not share would tell the caller something false.
+      this.proposals.applied(command.id, divergences.outvotedBy(index).length > 0 ? undefined : outcome);
     }
   }
 

@@ -100,6 +100,7 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
     checkCommand(bytes);
     if (options !== undefined) checkNames("propose", options, PROPOSE_OPTIONS);
     const signal = this.#admit(options);
+    this.#application.refuseIfOutvoted();
     const request = {
       command: bytes,
       conditions: options && conditionsOf(options),
@@ -120,6 +121,7 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
     });
     // A later command may have failed halfway since the read was confirmed.
     if (this.#application.runner.hasFailed) throw this.#stopped("this replica has ended");
+    this.#application.refuseIfOutvoted();
   }
 
   async addMember(id: number, url: string, options?: AddMemberOptions): Promise<void> {

@@ -18,6 +18,11 @@ describe("replicate/missed-moves", () => {
     const reports = () => lines.map((logged) => logged.filter((line) => line.includes("setUrls")));
     assert.deepEqual(reports()[1], []);
     assert.match(reports()[0]!.join("\n"), /^member 3 is at \S+0\.13:7000, but this replica dials \S+0\.3:7000.*$/);
+    // This is the check in the guide.
+    assert.deepEqual(
+      [1, 2, 3].map((id) => cluster.at(id).status()?.members[3]),
+      [url(3), url(13), url(13)],
+    );
     await cluster.at(1).setUrls(members);
     await cluster.wait(1_000);
     // A later start with the old list loses the move again.

@@ -1,9 +1,10 @@
 /** Replicas of this code beside those of earlier releases, with real files and sockets. */
 import assert from "node:assert/strict";
+import { cpSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { pathToFileURL } from "node:url";
-import { findInstalled, freePort, notInstalled, tempFolder } from "@quorate/testkit";
+import { findInstalled, freePort, notInstalled, tempFolder, waitUntil } from "@quorate/testkit";
 import * as current from "../library.ts";
 import { Sentence, Shelved, text } from "../testing/cluster.ts";
 
@@ -69,6 +70,36 @@ describe("replicate/node-releases", () => {
         assert.equal(await first.propose(text("f")), "a b c d e f");
         assert.equal(await second.propose(text("g")), "a b c d e f g");
       });
+
+      if (version >= "0.7.0")
+        it(`compares states and logs beside ${version}, with an only voter that is ${leader}`, { skip }, async (t) => {
+          const released = (await import(pathToFileURL(path!).href)) as typeof current;
+          const urls: Record<number, string> = {};
+          for (const id of [1, 2]) urls[id] = `http://127.0.0.1:${await freePort()}`;
+          const folderOf = (id: number | string) => join(root, `${version}-compared-${leader}-${id}`);
+          const start = async (id: number, machine = new Sentence()) => {
+            const library = (id === 1) === (leader === "old") ? released : current;
+            const ports = { storage: library.fileStorage(folderOf(id)), transport: library.httpTransport() };
+            const place = { id, members: id === 1 ? { 1: urls[1] } : urls, join: id === 2 };
+            const replica = await library.startReplica({ ...place, ...ports, machine, heartbeatMs: 20 });
+            t.after(() => replica.stop());
+            return replica;
+          };
+          let one = await start(1);
+          await one.addMember(2, urls[2], { voter: false });
+          await one.stop();
+          cpSync(folderOf(1), folderOf("copy"), { recursive: true });
+          one = await start(1);
+          const two = await start(2, Object.assign(new Sentence(), { apply: () => assert.fail() }));
+          await one.propose(text("a"));
+          const hasNoticed = () => [one, two].every((replica) => replica.status()!.diverged.length > 0) || undefined;
+          await waitUntil("both have noticed the difference", 30_000, hasNoticed);
+          if (leader === "old") return assert.rejects(two.read(), { code: "Diverged" });
+          await one.stop();
+          rmSync(folderOf(1), { recursive: true });
+          renameSync(folderOf("copy"), folderOf(1));
+          assert.match((await (await start(1)).ended).error.message, /replica 2 has committed entry/);
+        });
 
       // This is about releases that know neither quick restarts nor non-voters.
       if (leader === "new" || version >= "0.7.0") continue;

@@ -139,6 +139,7 @@ function viewOf(self: Started, knows: string | undefined, note: (what: string, d
     storage: { restored: { isNew: false, peerInfo, hardState: newHardState() }, savePeerInfo },
     log: self.sizedLog,
     members: () => members,
+    leader: () => 0n,
     appliedIndex: () => applied,
     host: { now: () => 0, nextTurn: () => {}, limits: LIMITS },
     send: (message) => message.to === 2n && note("reply", JSON.stringify(statusIn(message))),

@@ -12,6 +12,7 @@
  * The replica ENDS, with an error from explain.ts, if:
  * - wiped: it began empty, and the peer knows it by another storage id.
  * - old-copy: the peer holds a vote, an acknowledgement or a commit of this replica that its log lacks.
+ * - lost-commits: it is the only voter, and the peer has committed an entry that its log lacks. only-voter.ts finds it.
  * - not-restored: it is founding, and the peer was restored.
  * - outnumbered: most of its voters differ from it in their restore, and none of those is founding.
  * - must-join: it is founding, and the peer's cluster has begun without it as a voter.
@@ -73,7 +74,8 @@ export type End =
       readonly kind: "end";
       readonly reason: "wiped" | "not-restored" | "outnumbered" | "must-join" | "late-founder" | "cannot-follow";
     }
-  | { readonly kind: "end"; readonly reason: "old-copy"; readonly missing: string };
+  | { readonly kind: "end"; readonly reason: "old-copy"; readonly missing: string }
+  | { readonly kind: "end"; readonly reason: "lost-commits"; readonly index: number };
 
 export type Ignore = {
   readonly kind: "ignore";
@@ -154,8 +156,12 @@ function cannotFollow(self: Self, sender: PeerStatus | undefined, message: Messa
  * That holds even if the first members have been forgotten.
  */
 function isStrangerToOnlyVoter(self: Self, message: Message): boolean {
+  return !fitsMembers(self.members(), message) && isOnlyVoter(self);
+}
+
+/** Returns true if the whole log leaves this replica as the only voter. */
+export function isOnlyVoter(self: Self): boolean {
   const { id, log, members, appliedIndex, lineage } = self;
-  if (fitsMembers(members(), message)) return false;
   if (votersOf(members()).join() !== `${id}` || mayHaveOtherVoters(self)) return false;
   // A log that ends within the list of first members may lack the rest of that list.
   return lineage.own.firstMembers === `${id}` || log.term(appliedIndex()) > FOUNDING_TERM;

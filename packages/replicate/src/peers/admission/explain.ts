@@ -18,6 +18,12 @@ export function errorFor(end: End, self: Self, peer: Peer): ReplicaError {
       return lostData(`has lost its data: replica ${peer.id} knows it with another storage; put its storage`);
     case "old-copy":
       return lostData(`has lost data: ${end.missing}; put its newest data`);
+    case "lost-commits": {
+      const problem = `replica ${peer.id} has committed entry ${end.index}, which the log of this only voter lacks`;
+      const advice = `put its newest data back, or continue from replica ${peer.id} with recoverReplica`;
+      const toKeep = `To keep this copy instead, stop replica ${peer.id}, ${REPLACE_IT}`;
+      return new ReplicaError("LostData", `${replica} has lost data: ${problem}; ${advice}. ${toKeep}`);
+    }
     case "not-restored":
       return foreign(`restore ${replica} too, or start it with join: true`);
     case "outnumbered":

@@ -12,8 +12,8 @@ import { LIMITS, type Limits } from "../../limits.ts";
 export type Digest = { readonly index: number; readonly checksum: number };
 
 export class Digests {
-  /** For each peer whose state differs, the first index at which that was noticed. */
-  readonly differences: Map<bigint, number> = new Map();
+  /** For each peer whose state differs, its first digest that showed that. */
+  readonly differences: Map<bigint, Digest> = new Map();
   /** Ordered by index. */
   readonly recent: Digest[] = [];
   readonly #limits: Limits;
@@ -40,10 +40,10 @@ export class Digests {
     if (own?.index !== index) return false;
     const known = this.differences.get(peer);
     if (own.checksum === checksum) {
-      if (known !== undefined && index >= known) this.differences.delete(peer);
+      if (known !== undefined && index >= known.index) this.differences.delete(peer);
       return false;
     }
-    if (known === undefined) this.differences.set(peer, index);
+    if (known === undefined) this.differences.set(peer, { index, checksum });
     return known === undefined;
   }
 }

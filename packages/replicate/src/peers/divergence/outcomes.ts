@@ -34,6 +34,12 @@ export class Outcomes {
     this.#thrown = this.#thrown.slice(thrownIndexes / 2);
   }
 
+  /** Returns the outcome of an entry that has been applied, if it is still known. */
+  at(index: number): Difference["here"] | undefined {
+    if (index <= this.#after) return undefined;
+    return this.#thrown[this.#positionAfter(index - 1)] === index ? "thrown" : "applied";
+  }
+
   /** Replaces the record, because the state was replaced. After a snapshot, only later outcomes will be known. */
   restartAt(index: number, thrown: readonly number[] = []): void {
     this.#after = index;
