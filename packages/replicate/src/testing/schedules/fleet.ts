@@ -38,7 +38,7 @@ export class Fleet {
     this.name = name;
     this.founders = Array.from({ length: voters }, (_, i) => i + 1);
     this.ledger = new Ledger(context);
-    this.#losses = new Losses(context, this.sites);
+    this.#losses = new Losses(context, this.sites, this.ledger);
     this.network = new Network(context, {
       mayConnect: (from, to) => this.#losses.mayConnect(from, to),
       onSent: (from, message) => this.onSent(from, message),
@@ -62,7 +62,7 @@ export class Fleet {
       moved: () => this.moved,
       sites: () => this.sites.values(),
       placeOf: () => ({ cluster: this.name, join, members: membersOf(join ? this.sites.keys() : founders) }),
-      onLoss: (run) => this.#losses.started(run, ledger),
+      onLoss: (run) => this.#losses.started(run),
     });
     this.sites.set(id, site);
     return site;
