@@ -33,8 +33,9 @@ await rejects(new Database("cut").resume("token"), /is cut short/);
 END
 
 section "Back up"
-section "Move to new addresses"
+for n in 1 2 3; do block "Move to new addresses" $n; done
 all_have "$ANN" 2379 12379 22379
+section "Move to new addresses"
 
 for n in 1 2 3; do block "Replace a machine" $n; done
 all_have "$ANN" 32379
