@@ -37,10 +37,11 @@ async function withOutvoted({ leader = 1, version = undefined, ...options } = {}
 
 describe("replicate/outvoted", () => {
   for (const version of [undefined, 1])
-    it(`gives no read and no result, but votes, ${version ? "with" : "without"} a version`, async () => {
+    it(`gives no read, result or backup, but votes, ${version ? "with" : "without"} a version`, async () => {
       const cluster = await withOutvoted({ version });
       await assert.rejects(cluster.wordsAt(3), DIVERGED);
       await assert.rejects(cluster.say(3, "refused"), DIVERGED);
+      await assert.rejects(cluster.world.until(cluster.at(3).backup().next()), { code: "Diverged" });
       await cluster.world.kill(1);
       await cluster.restart(3);
       assert.equal(await cluster.say(2, "a"), "new a");
