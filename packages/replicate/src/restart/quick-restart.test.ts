@@ -122,11 +122,10 @@ describe("replicate/quick-restart", () => {
         addPeer: () => assert.fail("no route"),
       });
       await assert.rejects(startWith(machine, broken), /no route/);
-      if (usesOption) return assert.rejects(startWith(machine), /start with a new machine/);
-      const second = await startWith(new Shelved(shelf));
+      const second = await startWith(usesOption ? machine : new Shelved(shelf));
       await second.read();
       await second.stop();
-      assert.deepEqual(machine.words, ["a"]);
+      assert.deepEqual(machine.words, usesOption ? ["a", "b"] : ["a"]);
     });
 
   it("does not start, also without the option, on a log that ends before the stop", async () => {
@@ -249,7 +248,7 @@ describe("replicate/quick-restart", () => {
     };
 
     it("accepts a correct machine", async () => {
-      assert.ok((await run(() => ({}))).resumes > 0);
+      for (const changes of [{}, { digest: undefined }]) assert.ok((await run(() => changes)).resumes > 0);
     });
 
     it("finds a part of the state that suspend forgets", async () => {

@@ -158,7 +158,7 @@ describe("replicate/simulate", () => {
       });
 
     it("finds that the old machine misreads it", async () => {
-      await assert.rejects(upgrade({}), { code: "BadMachine", message: /old machine misreads.*snapshotVersion/ });
+      await assert.rejects(upgrade({ snapshotVersion: 1 }), { code: "BadMachine", message: /old machine misreads.*snapshotVersion/ });
     });
 
     it("finds a new machine that misreads the old format", async () => {
@@ -166,11 +166,11 @@ describe("replicate/simulate", () => {
         const { number = 1, tickets } = fromJson(bytes);
         Object.assign(this, { next: number, tickets });
       }
-      await assert.rejects(upgrade({ snapshotVersion: 2, restore }), /new machine gets another state/);
+      await assert.rejects(upgrade({ restore }), /new machine gets another state/);
     });
 
-    it("passes if the format is declared, or stays the same", async () => {
-      for (const changes of [{ snapshotVersion: 2 }, { snapshot: Tickets.prototype.snapshot }])
+    it("passes by default, or with the old number if the format stays the same", async () => {
+      for (const changes of [{}, { snapshotVersion: 1, snapshot: Tickets.prototype.snapshot }])
         assert.ok((await upgrade(changes)).applied >= 36);
     });
   });

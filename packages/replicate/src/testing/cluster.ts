@@ -48,6 +48,10 @@ export class Shelved extends Sentence implements QuickRestart {
     return super.apply(command);
   }
 
+  digest(): string {
+    return this.words.join();
+  }
+
   suspend(token: string): unknown {
     return this.#shelf.set(token, this.words);
   }

@@ -161,11 +161,39 @@ describe("replicate/node-folders", () => {
     // The slow heartbeat keeps the replica from electing itself, which would add an entry.
     const replica = await start("format", {
       heartbeatMs: 60_000,
-      machine: Object.assign(new Large(), { version: 2, snapshotVersion: 2 }),
+      machine: Object.assign(new Large(), { version: 2 }),
     });
     flipBit(filesOf("format", ".state").at(-1)!);
     await assert.rejects(collect(replica.backup()), { code: "Corrupt" });
     await assert.rejects(replica.snapshot(), /only after the next command/);
+  });
+
+  it("replaces an unreadable snapshot that the same version wrote under an older number", async () => {
+    const old = await start("same", { machine: Object.assign(new Large(), { version: 1, snapshotVersion: 0 }) });
+    await old.propose(text("a"));
+    const { index } = await old.snapshot();
+    await old.stop();
+    const replica = await start("same", { heartbeatMs: 60_000, machine: Object.assign(new Large(), { version: 1 }) });
+    flipBit(filesOf("same", ".state").at(-1)!);
+    await assert.rejects(collect(replica.backup()), { code: "Corrupt" });
+    assert.deepEqual(await replica.snapshot(), { index });
+  });
+
+  it("calls the function `machine` only once the folder is locked", async () => {
+    let calls = 0;
+    const machine = async () => {
+      calls++;
+      return new Sentence();
+    };
+    const recovery = { ...ALONE, cluster: "new", from: stored("twice"), machine };
+    const replica = await start("twice", { machine });
+    await replica.propose(text("a"));
+    await assert.rejects(start("twice", { machine }), { code: "Locked" });
+    await assert.rejects(current.recoverReplica({ ...recovery, storage: current.memoryStorage() }), { code: "Locked" });
+    assert.equal(calls, 1);
+    await replica.stop();
+    await assert.rejects(start("twice", { machine: () => ({}) }), { code: "BadOption", message: /no function/ });
+    assert.equal((await current.recoverReplica({ ...recovery, storage: current.memoryStorage() })).applied, 1);
   });
 
   it("becomes the leader while it is still checking its state", { timeout: 20_000 }, async () => {
@@ -254,7 +282,7 @@ describe("replicate/node-folders", () => {
   });
 
   const skip = RELEASE === undefined && notInstalled("release 0.4.0", "releases");
-  for (const snapshotVersion of [undefined, 2])
+  for (const snapshotVersion of [undefined, 1])
     it(`writes snapshots and backups that 0.4.0 understands, with snapshotVersion ${snapshotVersion}`, {
       skip,
     }, async () => {
@@ -268,8 +296,8 @@ describe("replicate/node-folders", () => {
       for (const place of [{}, restored]) {
         const run = (version: number) =>
           start(name, { ...place, machine: Object.assign(new Sentence(), { version }) }, released);
-        if (snapshotVersion) await assert.rejects(run(1), { code: "Outdated" });
-        assert.equal(await (await run(snapshotVersion ?? 1)).propose(text("b")), "a b");
+        if (snapshotVersion === undefined) await assert.rejects(run(1), { code: "Outdated" });
+        assert.equal(await (await run(snapshotVersion ?? 2)).propose(text("b")), "a b");
       }
     });
 });

@@ -24,12 +24,30 @@ sed 's/:now + 600000/random() % 1000/' database.mjs > wrong/database.mjs
 if node wrong/simulate.mjs 1 > wrong.log 2>&1; then false; fi
 logs wrong "replicas have diverged"
 node --input-type=module <<'END'
-import { rejects } from "node:assert/strict";
-import { statSync, truncateSync } from "node:fs";
+import { equal, notEqual, throws } from "node:assert/strict";
+import { createReadStream, statSync, truncateSync } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
 import { Database } from "./database.mjs";
-await new Database("cut").suspend("token");
+const [long, short, cut, upgraded] = Array.from({ length: 4 }, () => new Database("cut"));
+for (const seat of ["A1", "A2"]) long.apply({ name: "hold", seat, guest: "ann", now: 1 });
+long.apply({ name: "book", seat: "A1", guest: "ann", now: 2 });
+long.apply({ name: "expire", now: 700_000 });
+short.apply({ name: "hold", seat: "A1", guest: "ann", now: 5 });
+notEqual(short.digest(), long.digest());
+short.apply({ name: "book", seat: "A1", guest: "ann", now: 6 });
+equal(short.digest(), long.digest());
+
+// A snapshot of version 1 has no digest.
+const old = new DatabaseSync("cut/old.db");
+old.exec("CREATE TABLE seats (seat TEXT PRIMARY KEY, guest TEXT NOT NULL, until INTEGER) STRICT");
+old.exec("INSERT INTO seats VALUES ('A1', 'ann', NULL)");
+await upgraded.restoreStream(createReadStream("cut/old.db"));
+equal(upgraded.digest(), long.digest());
+
+await long.suspend("token");
 truncateSync("cut/token.db", statSync("cut/token.db").size - 1);
-await rejects(new Database("cut").resume("token"), /is cut short/);
+await cut.resume("token");
+throws(() => cut.digest(), /is cut short/);
 END
 
 section "Back up"
