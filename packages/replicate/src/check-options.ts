@@ -2,7 +2,7 @@
 import { type AllListed, isBytes, type OptionLists, parseMemberUrl, unknownOptionIn } from "@quorate/base";
 import type { Conditions } from "./commands/command-codec.ts";
 import { ReplicaError } from "./errors.ts";
-import type { CallOptions, ProposeOptions, QuickRestart, ReplicaOptions } from "./replica.ts";
+import type { CallOptions, ProposeOptions, QuickRestart, ReplicaOptions, StateMachine } from "./replica.ts";
 
 /** The limit on a command, which equals etcd's request limit. A large entry delays all the entries after it. */
 export const MAX_COMMAND_BYTES: number = 1.5 * 1024 * 1024;
@@ -65,19 +65,39 @@ export function checkCommand(command: unknown): asserts command is Uint8Array {
   }
 }
 
-export function checkOptions<Result, Command>(options: ReplicaOptions<Result, Command>): void {
+/** A machine that a function returns is checked later, in machine-option.ts. */
+export function checkOptions<Result, Command, Machine>(options: ReplicaOptions<Result, Command, Machine>): void {
   checkNames("startReplica", options, OPTIONS);
   checkPlace(options);
-  checkMachine(options);
+  const { machine } = options;
+  if (!isMaker(machine, "snapshot")) {
+    checkMachine(machine);
+    checkMachineOptions(options, machine);
+  }
+  checkCodec(options);
   if (typeof options.transport !== "function") throw bad("transport is missing: pass httpTransport()");
   for (const name of ["snapshotEvery", "snapshotEveryBytes", "digestEvery", "timeoutMs"] as const)
     checkNumber(name, options[name], Number.MAX_SAFE_INTEGER);
-  if (options.digestEvery) checkFunctions("the state machine", options.machine, ["digest"]);
   checkNumber("heartbeatMs", options.heartbeatMs);
   checkType("join", options.join, "boolean");
   checkType("onLeaderChange", options.onLeaderChange, "function");
   checkType("leaderTask", options.leaderTask, "function");
-  if (options.quickRestart !== undefined) checkQuickRestart(options.quickRestart, options.machine.version);
+}
+
+/** Returns true if the option makes its object. A class with static methods is a function too, but has `method`. */
+export function isMaker(option: unknown, method: string): option is (...args: never[]) => unknown {
+  return typeof option === "function" && !(method in option);
+}
+
+type AnyMachine = StateMachine<unknown, never, never>;
+
+/** Checks the options that need something of the machine. */
+export function checkMachineOptions(
+  { digestEvery, quickRestart }: Pick<ReplicaOptions<unknown, unknown, never>, "digestEvery" | "quickRestart">,
+  machine: AnyMachine,
+): void {
+  if (digestEvery) checkFunctions("the state machine", machine, ["digest"]);
+  if (quickRestart !== undefined && !isMaker(quickRestart, "resume")) checkQuickRestart(quickRestart, machine.version);
 }
 
 /** Without a version, any exception of `apply` counts as a rejection, so a half-applied command would go unnoticed. */
@@ -101,16 +121,17 @@ export function checkStorage({ storage, cluster }: Pick<Place, "storage" | "clus
   checkType("cluster", cluster, "string");
 }
 
-export function checkMachine<Result, Command>(
-  options: Pick<ReplicaOptions<Result, Command>, "machine" | "codec">,
-): void {
-  const { machine, codec } = options;
+export function checkMachine(machine: AnyMachine): void {
   const restore = machine?.restoreStream === undefined ? "restore" : "restoreStream";
   checkFunctions("the state machine", machine, ["apply", "snapshot", restore]);
   checkNumber("the version of the state machine", machine.version);
-  checkNumber("snapshotVersion", machine.snapshotVersion);
+  // With 0, a machine without a version may restore the snapshot.
+  if (machine.snapshotVersion !== 0) checkNumber("snapshotVersion", machine.snapshotVersion);
   if ((machine.snapshotVersion ?? 0) > (machine.version ?? 0))
     throw bad(`a state machine with snapshotVersion ${machine.snapshotVersion} needs at least that version`);
+}
+
+export function checkCodec<Result, Command>({ codec }: Pick<ReplicaOptions<Result, Command>, "codec">): void {
   if (codec === undefined) return;
   const hasResults = codec?.encodeResult !== undefined || codec?.decodeResult !== undefined;
   checkFunctions("the codec", codec, ["encode", "decode", ...(hasResults ? ["encodeResult", "decodeResult"] : [])]);

@@ -25,6 +25,7 @@ export type {
   Divergence,
   LeaderChange,
   LeaderTerm,
+  NewMachine,
   PeerProgress,
   ProposeOptions,
   QuickRestart,

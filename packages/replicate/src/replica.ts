@@ -35,7 +35,7 @@ export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array 
   readonly restoreStream?: (chunks: AsyncIterable<Bytes>) => Promise<unknown>;
   /**
    * Returns a summary of the state, such as a hash, that is equal for equal states. `simulate` uses it, and so do
-   * replicas with the option `digestEvery`.
+   * replicas with the option `digestEvery` or `quickRestart`.
    */
   readonly digest?: (() => string | Uint8Array) | undefined;
   /**
@@ -45,14 +45,15 @@ export type StateMachine<Result, Command = Uint8Array, Bytes extends Uint8Array 
   readonly version?: number | undefined;
   /**
    * The `version` in which the format of `snapshot` last changed. A replica with an older machine ends with `Outdated`
-   * instead of restoring such a snapshot. By default it restores the snapshot, and logs a warning.
+   * instead of restoring such a snapshot. Default: `version`. If you raise `version` and the format is unchanged, give
+   * the old number here, to allow a rollback. That of a machine without a version is 0.
    */
   readonly snapshotVersion?: number | undefined;
 };
 
 /**
  * Keeps a machine's own files across a clean stop. A token is a new string of letters and digits at each stop.
- * Raise the machine's `version` whenever the layout of its files changes, or you correct `apply`.
+ * The start compares the machine's `digest` with that at the stop. If `version` has changed, it rebuilds the state.
  */
 export type QuickRestart = {
   /**
@@ -62,7 +63,7 @@ export type QuickRestart = {
   readonly suspend: (token: string) => unknown;
   /**
    * Gives the empty machine the files of this token, and returns true. It must durably give up the token before they
-   * can change. Without such files, it returns false and leaves the machine empty. If it throws, the start fails.
+   * can change. Without such files, it returns false and leaves the machine empty. The replica votes meanwhile.
    */
   readonly resume: (token: string) => boolean | Promise<boolean>;
 };
@@ -71,8 +72,16 @@ export type QuickRestart = {
 export type Applied<Command> = Command &
   (Uint8Array extends Command ? OwnBytes | Exclude<Command, Uint8Array> : unknown);
 
+/**
+ * Returns a new, empty machine. It is called only once the storage is locked. If that machine resumes a wrong state, it
+ * is not used any more, and the function is called again.
+ */
+export type NewMachine<Result, Command = Uint8Array, Machine = unknown> = () =>
+  | (Machine & StateMachine<Result, Applied<Command>, OwnBytes>)
+  | Promise<Machine & StateMachine<Result, Applied<Command>, OwnBytes>>;
+
 /** The options of `startReplica`. An option that is `undefined` has its default. */
-export type ReplicaOptions<Result, Command = Uint8Array> = {
+export type ReplicaOptions<Result, Command = Uint8Array, Machine = unknown> = {
   /** This replica's id in `members`. */
   readonly id: number;
   /**
@@ -82,11 +91,15 @@ export type ReplicaOptions<Result, Command = Uint8Array> = {
   readonly members: Readonly<Record<number, string>>;
   /** True for a replica that was added to a running cluster. */
   readonly join?: boolean | undefined;
-  readonly machine: StateMachine<Result, Applied<Command>, OwnBytes>;
+  /** A function that returns a new, empty machine, or such a machine itself. */
+  readonly machine: NewMachine<Result, Command, Machine> | StateMachine<Result, Applied<Command>, OwnBytes>;
   /** Converts commands that are not bytes; see `jsonCodec`. */
   readonly codec?: Codec<Command, Result> | undefined;
-  /** With this, a start after a clean stop need not rebuild the state. The machine must have a `version`. */
-  readonly quickRestart?: QuickRestart | undefined;
+  /**
+   * With this, a start after a clean stop need not rebuild the state. The machine needs a `version` and a `digest`. A
+   * function is called with each machine that the option `machine` returns.
+   */
+  readonly quickRestart?: QuickRestart | ((machine: Machine) => QuickRestart) | undefined;
   readonly storage: OpenStorage;
   readonly transport: OpenTransport;
   /** Replicas of a cluster with another name are refused. Default: `replicate`. */
@@ -213,6 +226,10 @@ export type ReplicaStatus = {
   readonly digestError?: string | undefined;
   /** The last exception of the leader task in this term. It is cleared after five minutes. */
   readonly leaderTaskError: string | undefined;
+  /** True if this start has kept the state of a clean stop, through the option `quickRestart`. */
+  readonly resumed: boolean;
+  /** Why this start has not resumed. Undefined if it has. */
+  readonly rebuildReason: string | undefined;
   /** When this replica's certificate or its CA expires, in milliseconds like `Date.now()`. Undefined without TLS. */
   readonly certificateExpiresAt: number | undefined;
 };

@@ -34,6 +34,10 @@ export class FileMachine {
     writeFileSync(this.#path, bytes);
   }
 
+  digest(): Uint8Array {
+    return this.snapshot();
+  }
+
   async suspend(token: string): Promise<void> {
     await sync(this.#path);
     renameSync(this.#path, join(this.#folder, token));

@@ -10,12 +10,15 @@ const { values } = parseArgs({
   options: { id: flag, port: flag, cluster: flag, "data-dir": flag, "snapshot-count": flag },
 });
 
-const machine = new FileMachine(`${values["data-dir"]}-work`);
+let machine: FileMachine;
 const replica = await startReplica({
   id: Number(values.id),
   members: Object.fromEntries(values.cluster.split(",").map((url, i) => [i + 1, url])),
-  machine,
-  quickRestart: machine,
+  machine() {
+    machine = new FileMachine(`${values["data-dir"]}-work`);
+    return machine;
+  },
+  quickRestart: (own) => own,
   codec: jsonCodec<Pair>(),
   storage: fileStorage(values["data-dir"]),
   transport: httpTransport(),

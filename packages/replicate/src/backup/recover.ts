@@ -9,12 +9,13 @@
  */
 import { EMPTY_BYTES, type Logger, messageOf, silentLogger, toHex } from "@quorate/base";
 import { type Entry, EntryType } from "@quorate/proto";
-import { bad, checkMachine, checkNames, checkStorage } from "../check-options.ts";
+import { bad, checkCodec, checkMachine, checkNames, checkStorage, isMaker } from "../check-options.ts";
 import { decodeCommand } from "../commands/command-codec.ts";
 import { MachineRunner } from "../commands/machine-runner.ts";
 import type { Outcome } from "../commands/proposals.ts";
 import { DEFAULT_CLUSTER, identityOf } from "../identity.ts";
 import { SLICE_MS } from "../loop/apply-queue.ts";
+import { machineOf } from "../machine-option.ts";
 import { newMembers } from "../members.ts";
 import type { LogEnd, RecoverOptions, RecoveryReport, StoredReplica } from "../offline.ts";
 import { lastRunOf } from "../peers/peer-store.ts";
@@ -34,11 +35,12 @@ export async function recover<Result, Command>(
   host: Host,
 ): Promise<RecoveryReport> {
   checkNames("recoverReplica", options, NEW_REPLICA_OPTIONS, ["from", "machine", "codec"]);
-  const { from, machine, codec } = options;
+  const { from, codec } = options;
   checkStored("recoverReplica's from", from);
   const cluster = from.cluster ?? DEFAULT_CLUSTER;
   checkNewReplica(options, cluster);
-  checkMachine(options);
+  if (!isMaker(options.machine, "snapshot")) checkMachine(options.machine);
+  checkCodec(options);
   if (Object.keys(options.members).length > 1)
     throw bad("members must list only the recovered replica; add the others with addMember once it runs");
   const logger = options.logger ?? silentLogger;
@@ -48,10 +50,11 @@ export async function recover<Result, Command>(
     else if (counts.rejected++ === 0)
       logger.info(`the first rejected command is ${index}: ${messageOf(outcome.thrown)}`);
   };
-  const runner = new MachineRunner({ machine, codec, members: newMembers(), host, onOutcome, logger });
   const point = await createReplica(options, host, (states) =>
     withSurvivor(from, logger, async (old, { index, term }) => {
       checkSurvivor(old.restored, codec !== undefined, logger);
+      const machine = await machineOf(options);
+      const runner = new MachineRunner({ machine, codec, members: newMembers(), host, onOutcome, logger });
       await replay(old, runner, host);
       const snapshot = decodeReplicaSnapshot(await runner.snapshot(index, states));
       const highestTerm = Math.max(term, old.restored.hardState.term);

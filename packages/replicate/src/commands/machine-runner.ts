@@ -34,6 +34,13 @@ export function checkedDigest(digest: unknown): string | Uint8Array {
   throw new ReplicaError("BadMachine", `digest() gives a string or a Uint8Array, not ${nameOf(digest)}`);
 }
 
+function formatAdvice(own: number): string {
+  return (
+    ". Upgrade this replica. If the snapshot's format has not changed, the newer machine needs the old number, " +
+    `snapshotVersion: ${own}, to allow a rollback; that takes effect with its next snapshot`
+  );
+}
+
 export class MachineRunner<Result, Command> {
   readonly #deps: MachineRunnerDeps<Result, Command>;
   readonly #sessions: Sessions;
@@ -63,6 +70,12 @@ export class MachineRunner<Result, Command> {
   /** The highest version that any applied command has required. */
   get commandVersion(): number {
     return this.#commandVersion;
+  }
+
+  /** The lowest version of the machine that can read this machine's snapshots. */
+  get snapshotVersion(): number {
+    const { snapshotVersion, version } = this.#deps.machine;
+    return snapshotVersion ?? version ?? 0;
   }
 
   get restoreId(): string | undefined {
@@ -112,7 +125,7 @@ export class MachineRunner<Result, Command> {
     await this.#loadIds(idLists);
   }
 
-  /** Like `restore`, for the result of `withoutState` and a machine that already has the state at that index. */
+  /** Like `restore`, for the result of `withoutState`. The machine gets its state from its own files. */
   async resume(data: Uint8Array, index: number, stateBytes: number): Promise<void> {
     this.#stateBytes = stateBytes;
     await this.#loadIds(this.#loadHead(data, index).idLists);
@@ -129,7 +142,7 @@ export class MachineRunner<Result, Command> {
       members: encodeMembers(members),
       sessions: this.#sessions.list(),
       commandVersion: this.#commandVersion,
-      version: Math.max(this.#commandVersion, machine.snapshotVersion ?? 0),
+      version: Math.max(this.#commandVersion, this.snapshotVersion),
       writerVersion: machine.version,
     };
     const ids = this.#ids.list();
@@ -148,7 +161,8 @@ export class MachineRunner<Result, Command> {
     const { state, idLists, ...head } = decodeReplicaSnapshot(data);
     replaceMembers(this.#deps.members, decodeMembers(head.members));
     this.#restoreId = head.restoreId;
-    this.#require(head.version, `the snapshot at index ${index}`);
+    this.#require(head.commandVersion, `the snapshot at index ${index}`);
+    this.#require(head.version, `the snapshot at index ${index}`, formatAdvice);
     this.#commandVersion = head.commandVersion;
     this.#warnIfNewer(head.writerVersion ?? 0, index);
     this.#sessions.replace(head.sessions);
@@ -163,10 +177,11 @@ export class MachineRunner<Result, Command> {
     }
   }
 
-  #require(version: number, what: string): void {
+  #require(version: number, what: string, adviceFor?: (own: number) => string): void {
     const own = this.#deps.machine.version ?? 0;
-    if (version > own)
-      throw new ReplicaError("Outdated", `${what} needs version ${version} of the state machine; this one has ${own}`);
+    if (version <= own) return;
+    const problem = `${what} needs version ${version} of the state machine; this one has ${own}`;
+    throw new ReplicaError("Outdated", problem + (adviceFor?.(own) ?? ""));
   }
 
   #warnIfNewer(writerVersion: number, index: number): void {
@@ -174,7 +189,7 @@ export class MachineRunner<Result, Command> {
     if (writerVersion <= own) return;
     this.#deps.logger.warn(
       `version ${own} of the state machine restores the snapshot at index ${index}, which version ${writerVersion} wrote; ` +
-        "if the format has changed, the state will be wrong, and the newer machine must declare snapshotVersion",
+        "if the format has changed, the state will be wrong, and the newer machine must raise snapshotVersion",
     );
   }
 

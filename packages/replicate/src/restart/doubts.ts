@@ -4,6 +4,7 @@
  */
 import { lastRunOf } from "../peers/peer-store.ts";
 import type { Restored } from "../ports.ts";
+import type { StateMachine } from "../replica.ts";
 import type { StopRecord } from "./stop-record.ts";
 
 /** A replica that has stopped applying commands. */
@@ -35,11 +36,17 @@ export function lossAtStart({ storageId, index }: StopRecord, restored: Restored
   return isLost ? `it stopped at entry ${index}, but its log ends at ${end}` : undefined;
 }
 
-export function doubtAtStart(record: StopRecord, restored: Restored, version: number | undefined): string | undefined {
+export function doubtAtStart(
+  record: StopRecord,
+  restored: Restored,
+  { version, digest }: Pick<StateMachine<unknown>, "version" | "digest">,
+): string | undefined {
   const { index, term } = record;
   const { storageId, hasDiverged } = lastRunOf(restored);
   if (record.storageId !== storageId) return "the record of its stop belongs to another storage";
   if (record.version !== version) return `the machine's version has changed from ${record.version} to ${version}`;
+  if (digest === undefined) return "the machine has no digest(), with which a resume is checked";
+  if (record.digest === undefined) return "the record of its stop has no digest";
   if (hasDiverged) return DIVERGED;
   const { snapshot, entries, hardState } = restored;
   const start = snapshot?.metadata.index ?? 0;

@@ -1,15 +1,17 @@
 /**
- * What a clean stop saves for the next start, format 1: all that the library knows at the last applied index, except
+ * What a clean stop saves for the next start, format 2: all that the library knows at the last applied index, except
  * for the machine's state.
  *
  *   | length u32, big endian | header, JSON | a snapshot's data without the state (../snapshots/replica-snapshot.ts) |
+ *
+ * Release 0.7.0 wrote format 1, which lacks the digest. Such a record cannot be resumed, but can still prove a loss.
  */
 import { concatBytes } from "@quorate/base";
 import { fromJson, toJson } from "../json.ts";
 import type { Evidence } from "../peers/divergence/divergences.ts";
 import { splitLength, withLength } from "../snapshots/snapshot-data.ts";
 
-const FORMAT = 1;
+const FORMAT = 2;
 
 type Header = {
   /** The machine has set its files aside under this token. */
@@ -22,6 +24,8 @@ type Header = {
   readonly voters: readonly string[];
   readonly learners: readonly string[];
   readonly version: number;
+  /** The checksum of the machine's digest at that entry, if it has one. */
+  readonly digest: number | undefined;
   /** The size of the state in the newest snapshot. */
   readonly stateBytes: number;
   readonly evidence: Evidence;
@@ -36,6 +40,6 @@ export function encodeStopRecord({ data, ...header }: StopRecord): Uint8Array {
 export function decodeStopRecord(bytes: Uint8Array): StopRecord {
   const [head, data] = splitLength(bytes);
   const { format, ...header } = fromJson(head) as Header & { readonly format: number };
-  if (format !== FORMAT) throw new RangeError("it was written by a newer release of quorate");
+  if (format !== FORMAT && format !== 1) throw new RangeError("it was written by a newer release of quorate");
   return { ...header, data };
 }

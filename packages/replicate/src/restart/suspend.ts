@@ -6,15 +6,17 @@ import { type Logger, messageOf, toHex } from "@quorate/base";
 import type { MachineRunner } from "../commands/machine-runner.ts";
 import type { ReadyLoop } from "../loop/ready-loop.ts";
 import type { Host, StopRecordStore } from "../ports.ts";
-import type { QuickRestart } from "../replica.ts";
+import type { QuickRestart, StateMachine } from "../replica.ts";
 import type { RaftMember } from "../running/raft-member.ts";
 import { doubtAtStop } from "./doubts.ts";
+import { digestOf } from "./resume.ts";
 import { encodeStopRecord } from "./stop-record.ts";
 
 export type SuspendDeps = {
   readonly member: RaftMember<ReadyLoop>;
   readonly runner: Pick<MachineRunner<unknown, unknown>, "stateBytes" | "withoutState">;
   readonly quickRestart: QuickRestart;
+  readonly machine: Pick<StateMachine<unknown>, "digest">;
   readonly version: number;
   readonly digestError: string | undefined;
   readonly store: StopRecordStore;
@@ -41,6 +43,7 @@ async function setAside(deps: SuspendDeps): Promise<undefined> {
   const { member, runner, quickRestart, version, store, host } = deps;
   const { voters, learners } = member.loop.confState;
   const token = toHex(host.newRandomId()) + toHex(host.newRandomId());
+  const digest = digestOf(deps.machine);
   await inTime(deps, async () => quickRestart.suspend(token));
   const record = encodeStopRecord({
     token,
@@ -50,6 +53,7 @@ async function setAside(deps: SuspendDeps): Promise<undefined> {
     voters: voters.map(String),
     learners: learners.map(String),
     version,
+    digest,
     stateBytes: runner.stateBytes,
     evidence: member.peers.divergences.evidence(),
     data: await runner.withoutState(),

@@ -13,7 +13,13 @@ const ROLES = {
 
 type MemberStatus = Omit<
   ReplicaStatus,
-  "snapshot" | "snapshotError" | "digestError" | "leaderTaskError" | "certificateExpiresAt"
+  | "snapshot"
+  | "snapshotError"
+  | "digestError"
+  | "leaderTaskError"
+  | "resumed"
+  | "rebuildReason"
+  | "certificateExpiresAt"
 >;
 
 /** Returns undefined once the member has ended. */

@@ -5,7 +5,8 @@ import { isEmpty } from "../loop/start-raft.ts";
 import { restoreMarkOf } from "../peers/peer-store.ts";
 import type { Host, ReplicaStorage, ReplicaTransport } from "../ports.ts";
 import type { Replica, ReplicaOptions } from "../replica.ts";
-import { withResumed } from "../restart/resume.ts";
+import { NotResumed, Restart } from "../restart/resume.ts";
+import type { StopRecord } from "../restart/stop-record.ts";
 import { StateClaims } from "../snapshots/state-claims.ts";
 import { checkingTransfers } from "../snapshots/transfer-checks.ts";
 import { withSpace } from "../storage/disk-space.ts";
@@ -13,17 +14,30 @@ import { checkState, isUnreadable, openIntact } from "../storage/intact-storage.
 import { receiverFor } from "./receiver.ts";
 import { RunningReplica } from "./running-replica.ts";
 
-/**
- * Resolves once the state is restored and others can reach the replica. If it throws, nothing is left running.
- *
- * Checking a large state takes seconds, so the replica votes and appends meanwhile, for which it needs only its log. If
- * the check fails, the machine is still untouched, and the replica starts again from an older snapshot.
- */
-export async function openReplica<Result, Command = Uint8Array>(
-  options: ReplicaOptions<Result, Command>,
+/** Resolves once the state is restored and others can reach the replica. If it throws, nothing is left running. */
+export async function openReplica<Result, Command = Uint8Array, Machine = unknown>(
+  options: ReplicaOptions<Result, Command, Machine>,
   host: Host,
 ): Promise<Replica<Result, Command>> {
   checkOptions(options);
+  const restart = new Restart(options);
+  try {
+    return await openChecking(options, restart, host);
+  } catch (error) {
+    if (!(error instanceof NotResumed)) throw error;
+    return openChecking(options, restart, host);
+  }
+}
+
+/**
+ * Checking a large state takes seconds, so the replica votes and appends meanwhile, for which it needs only its log. If
+ * the check fails, the machine is still untouched, and the replica starts again from an older snapshot.
+ */
+async function openChecking<Result, Command, Machine>(
+  options: ReplicaOptions<Result, Command, Machine>,
+  restart: Restart<Result, Command, Machine>,
+  host: Host,
+): Promise<Replica<Result, Command>> {
   const identity = identityOf(options);
   const storage = await openIntact(options.storage, identity, async () => undefined);
   let damage: unknown;
@@ -33,10 +47,10 @@ export async function openReplica<Result, Command = Uint8Array>(
       throw error;
     });
   try {
-    return await startOn(options, { host, storage, check });
+    return await startOn(options, restart, { host, storage, check });
   } catch (error) {
     if (error !== damage || !isUnreadable(error)) throw error;
-    return startOn(options, { host, storage: await openIntact(options.storage, identity), check: undefined });
+    return startOn(options, restart, { host, storage: await openIntact(options.storage, identity), check: undefined });
   }
 }
 
@@ -46,12 +60,15 @@ type Opened = {
   readonly check: (() => Promise<void>) | undefined;
 };
 
-async function startOn<Result, Command>(
-  options: ReplicaOptions<Result, Command>,
+async function startOn<Result, Command, Machine>(
+  options: ReplicaOptions<Result, Command, Machine>,
+  restart: Restart<Result, Command, Machine>,
   { host, storage, check }: Opened,
 ): Promise<Replica<Result, Command>> {
   let transport: ReplicaTransport | undefined;
   let running: RunningReplica<Result, Command> | undefined;
+  let record: StopRecord | undefined;
+  const resumed = Promise.withResolvers<void>();
   try {
     if (isEmpty(storage.restored) && restoreMarkOf(storage.restored) !== undefined)
       throw bad(`the restore or recovery of replica ${options.id} did not finish; repeat it`);
@@ -61,15 +78,24 @@ async function startOn<Result, Command>(
     const onFailed = (index: number, error: unknown): void => running?.reportFailedTransfer(index, error);
     const checked = checkingTransfers(claims?.extend(receiver) ?? receiver, withSpace(storage).space, onFailed);
     transport = await options.transport(identityOf(options), checked);
-    // This comes after all that commonly fails, because a program may then try again with the same, empty machine.
-    const parts = { host, storage, transport, states: claims?.own, check };
-    running = await withResumed(options, storage, (resumed) => new RunningReplica(options, parts, resumed));
+    // This comes after all that commonly fails, so that such a failure makes no machine and keeps the record.
+    const withMachine = await restart.options();
+    record = await restart.takeRecord(storage);
+    const parts = { host, storage, transport, states: claims?.own, check, rebuildReason: restart.rebuildReason };
+    running = new RunningReplica(withMachine, parts, record && { record, checked: resumed.promise });
   } catch (error) {
     await transport?.close();
     await storage.close();
     throw error;
   }
-  await running.member.restored();
+  const { member } = running;
+  if (record !== undefined)
+    await restart.resume(record).then(resumed.resolve, (error: Error) => {
+      // The member ends first, because it would log the rejection as a fatal error.
+      member.end({ reason: "failed", error });
+      resumed.reject(error);
+    });
+  await member.restored();
   running.leadership.start();
   return running;
 }

@@ -14,9 +14,9 @@ import { ReplicaError } from "../errors.ts";
 import type { CommittedEntry } from "../loop/publisher.ts";
 import { ReadyLoop, type ReadyLoopDeps, type StartPoint } from "../loop/ready-loop.ts";
 import { ELECTION_TICKS } from "../loop/start-raft.ts";
+import type { OptionsWithMachine } from "../machine-option.ts";
 import { type Members, newMembers } from "../members.ts";
 import type { Host, ReplicaStorage, ReplicaTransport, StateStore } from "../ports.ts";
-import type { ReplicaOptions } from "../replica.ts";
 import type { StopRecord } from "../restart/stop-record.ts";
 import { suspend } from "../restart/suspend.ts";
 import { decodeReplicaSnapshot } from "../snapshots/replica-snapshot.ts";
@@ -39,7 +39,12 @@ export type ReplicaParts = {
   readonly states: StateStore | undefined;
   /** Checks the state of the stored snapshot, before the machine gets it. */
   readonly check: (() => Promise<void>) | undefined;
+  /** Why this start does not resume the state of a clean stop. */
+  readonly rebuildReason: string | undefined;
 };
+
+/** The record of the last stop. `checked` resolves once the machine has that state. */
+export type Resuming = { readonly record: StopRecord; readonly checked: Promise<void> };
 
 type LeaderTask = (term: number, signal: AbortSignal) => unknown;
 
@@ -50,8 +55,7 @@ type Wiring = {
   /** The member is built after its application, so this must not be called before the member's constructor returns. */
   readonly member: () => RaftMember<ReadyLoop>;
   readonly leaderTask: LeaderTask | undefined;
-  /** The record of the last stop, if the machine already has that state. */
-  readonly resumed: StopRecord | undefined;
+  readonly resuming: Resuming | undefined;
 };
 
 export class ReplicaApplication<Result, Command> implements Application<ReadyLoop> {
@@ -61,21 +65,21 @@ export class ReplicaApplication<Result, Command> implements Application<ReadyLoo
   readonly runner: MachineRunner<Result, Command>;
   readonly proposals: Proposals<Result>;
   readonly leadership: Leadership;
-  readonly #options: ReplicaOptions<Result, Command>;
+  readonly #options: OptionsWithMachine<Result, Command>;
   readonly #parts: ReplicaParts;
   readonly #member: Wiring["member"];
   /** The index of the snapshot with which the storage was opened. */
   readonly #storedIndex: number | undefined;
-  /** It can be large, so it is dropped once it is loaded. */
-  #resumed: StopRecord | undefined;
+  /** Set until the machine has resumed. The record can be large, so it is dropped then. */
+  #resuming: Resuming | undefined;
   #digestError: string | undefined;
 
-  constructor(options: ReplicaOptions<Result, Command>, parts: ReplicaParts, wiring: Wiring) {
+  constructor(options: OptionsWithMachine<Result, Command>, parts: ReplicaParts, wiring: Wiring) {
     const { machine, codec } = options;
     this.#options = options;
     this.#parts = parts;
     this.#member = wiring.member;
-    this.#resumed = wiring.resumed;
+    this.#resuming = wiring.resuming;
     this.#storedIndex = parts.storage.restored.snapshot?.metadata.index;
     this.version = machine.version ?? 0;
     this.usesCodec = codec !== undefined;
@@ -138,7 +142,8 @@ export class ReplicaApplication<Result, Command> implements Application<ReadyLoo
     }
     // A second snapshot at the same index repairs a state file that has become unreadable. The snapshot on disk
     // stays, so the state must have the format that it names, and needs a file even if it is small.
-    if ((this.#options.machine.snapshotVersion ?? 0) > decodeReplicaSnapshot(newest.data ?? EMPTY_BYTES).version)
+    const { version, writerVersion } = decodeReplicaSnapshot(newest.data ?? EMPTY_BYTES);
+    if (this.runner.snapshotVersion > version && this.version !== writerVersion)
       throw new ReplicaError("Refused", "a snapshot of an older format can be replaced only after the next command");
     return this.runner.snapshot(index, forAnySize(states));
   }
@@ -150,12 +155,14 @@ export class ReplicaApplication<Result, Command> implements Application<ReadyLoo
   }
 
   resume(): Loaded | undefined {
-    const record = this.#resumed;
-    this.#resumed = undefined;
-    if (record === undefined) return undefined;
+    if (this.#resuming === undefined) return undefined;
+    const { record, checked } = this.#resuming;
     const { data, index, stateBytes, voters, learners, evidence } = record;
     const confState = newConfState({ voters: voters.map(BigInt), learners: learners.map(BigInt) });
-    return { index, confState, evidence, loading: this.runner.resume(data, index, stateBytes) };
+    const loading = Promise.all([this.runner.resume(data, index, stateBytes), checked]).then(() => {
+      this.#resuming = undefined;
+    });
+    return { index, confState, evidence, loading };
   }
 
   sendSnapshot(message: Message): Promise<void> {
@@ -186,10 +193,11 @@ export class ReplicaApplication<Result, Command> implements Application<ReadyLoo
   }
 
   async suspend(onOverdue: (call: Promise<void>) => void): Promise<void> {
-    const { quickRestart, logger } = this.#options;
+    const { quickRestart, machine, logger } = this.#options;
     const { storage, host } = this.#parts;
     const store = storage.stopRecord;
-    if (quickRestart === undefined || store === undefined) return;
+    // A resume that has failed gives its own reason for the rebuild.
+    if (quickRestart === undefined || store === undefined || this.#resuming !== undefined) return;
     // The leader task may still read the machine's files.
     await this.leadership.taskSettled();
     const { runner, version, digestError } = this;
@@ -197,6 +205,7 @@ export class ReplicaApplication<Result, Command> implements Application<ReadyLoo
       member: this.#member(),
       runner,
       quickRestart,
+      machine,
       version,
       digestError,
       store,

@@ -20,6 +20,7 @@ import { ReplicaError } from "../errors.ts";
 import { DEFAULT_CLUSTER } from "../identity.ts";
 import type { ReadError } from "../loop/linearizable-reads.ts";
 import type { ReadyLoop } from "../loop/ready-loop.ts";
+import type { OptionsWithMachine } from "../machine-option.ts";
 import type { Members } from "../members.ts";
 import type {
   AddMemberOptions,
@@ -31,12 +32,11 @@ import type {
   ReplicaStatus,
   SnapshotPoint,
 } from "../replica.ts";
-import type { StopRecord } from "../restart/stop-record.ts";
 import { aborted, awaitChange, stopped } from "./call-errors.ts";
 import type { Leadership } from "./leadership.ts";
 import { memberStatus } from "./member-status.ts";
 import { RaftMember } from "./raft-member.ts";
-import { ReplicaApplication, type ReplicaParts } from "./replica-application.ts";
+import { ReplicaApplication, type ReplicaParts, type Resuming } from "./replica-application.ts";
 
 const DEFAULTS = { timeoutMs: 7_000, heartbeatMs: 100 };
 const PROPOSE_OPTIONS = ["signal", "id", "version"] as const;
@@ -48,12 +48,12 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
   readonly ended: Promise<ReplicaEnd>;
   readonly member: RaftMember<ReadyLoop>;
   readonly leadership: Leadership;
-  readonly #options: ReplicaOptions<Result, Command>;
+  readonly #options: OptionsWithMachine<Result, Command>;
   readonly #parts: ReplicaParts;
   readonly #application: ReplicaApplication<Result, Command>;
   readonly #timeoutMs: number;
 
-  constructor(options: ReplicaOptions<Result, Command>, parts: ReplicaParts, resumed: StopRecord | undefined) {
+  constructor(options: OptionsWithMachine<Result, Command>, parts: ReplicaParts, resuming: Resuming | undefined) {
     const { leaderTask } = options;
     const snapshotEvery = options.snapshotEvery ?? parts.host.limits.snapshotEntries;
     const timeoutMs = options.timeoutMs ?? DEFAULTS.timeoutMs;
@@ -66,7 +66,7 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
       runId,
       tickMs,
       timeoutMs,
-      resumed,
+      resuming,
       member: () => this.member,
       leaderTask: leaderTask && ((term, signal) => this.#runLeaderTask(term, signal, leaderTask)),
     });
@@ -176,6 +176,8 @@ export class RunningReplica<Result, Command> implements Replica<Result, Command>
       snapshotError: problem,
       digestError: this.#application.digestError,
       leaderTaskError: this.leadership.taskError,
+      resumed: this.#parts.rebuildReason === undefined,
+      rebuildReason: this.#parts.rebuildReason,
       certificateExpiresAt: this.#parts.transport.certificateExpiresAt?.(),
     };
   }

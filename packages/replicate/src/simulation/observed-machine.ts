@@ -19,7 +19,7 @@ const BAD_RESTORE = "a restore does not replace the whole state of a machine tha
 const MISREAD_FILES = "resume() misreads the files of the old version; raise the machine's version";
 const BAD_RESUME = "resume() does not give the state that the machine had at the call of suspend()";
 const MISREAD = {
-  old: "the old machine misreads a snapshot of the new one, which must declare a snapshotVersion above the old version",
+  old: "the old machine misreads a snapshot of the new one, which needs a version and snapshotVersion above the old version",
   new: "the new machine gets another state from a snapshot of the old one than from the same commands",
 };
 /** The number of recent results that are checked for changes after each command. */
@@ -101,6 +101,11 @@ export class ObservedMachine<Command> implements StateMachine<unknown> {
         observations.fail(`apply() threw something other than a Rejection for ${observations.commandAt(index)}`, error);
       throw error;
     }
+  }
+
+  /** The replica needs this to resume. `#resume` compares the user's states, and can say more about a difference. */
+  digest(): string {
+    return `${this.#index}`;
   }
 
   /** Takes and verifies a snapshot. It pauses after the first chunk, so that commands are applied in the meantime. */

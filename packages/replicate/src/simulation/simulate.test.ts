@@ -158,7 +158,10 @@ describe("replicate/simulate", () => {
       });
 
     it("finds that the old machine misreads it", async () => {
-      await assert.rejects(upgrade({ snapshotVersion: 1 }), { code: "BadMachine", message: /old machine misreads.*snapshotVersion/ });
+      await assert.rejects(upgrade({ snapshotVersion: 1 }), {
+        code: "BadMachine",
+        message: /old machine misreads.*snapshotVersion/,
+      });
     });
 
     it("finds a new machine that misreads the old format", async () => {

@@ -2,6 +2,7 @@
 import { hasCode, Prng } from "@quorate/base";
 import {
   bad,
+  checkCodec,
   checkCommand,
   checkFunctions,
   checkMachine,
@@ -102,7 +103,8 @@ function programOf<Command, Machine extends object>(
   const create = (): Subject<Applied<Command>> => {
     // The type of an old machine may lack the new commands, which it is never given.
     const machine = options.machine() as Machine & Subject<Applied<Command>>["machine"];
-    checkMachine<unknown, Command>({ machine, codec: options.codec });
+    checkMachine(machine);
+    checkCodec<unknown, Command>(options);
     if (used.has(machine)) throw bad("machine must return a new state machine at each call");
     used.add(machine);
     const quickRestart = options.quickRestart?.(machine);

@@ -13,13 +13,21 @@ const WITHIN_MS = 60_000;
 
 /** It is only compiled. */
 const TYPES = `
-import { jsonCodec, type Logger, simulate, type SimulationOptions, type StateMachine, StorageError } from "quorate/replicate";
+import { jsonCodec, type Logger, simulate, type ReplicaOptions, type SimulationOptions, startReplica, type StateMachine, StorageError } from "quorate/replicate";
 type Command = { kind: "sell"; seats: number[] } | { kind: "count" };
 declare const machine: () => StateMachine<number, Command>;
 await simulate({ seed: 1, machine, codec: jsonCodec<Command>(), command: (n) => (n(2) ? { kind: "sell", seats: [1] } : { kind: "count" }) });
 declare const adder: () => StateMachine<number, number[]>;
 await simulate({ seed: 1, machine: adder, command: () => [1, 2], codec: { encode: (c) => Uint8Array.from(c), decode: (b) => [...b] } });
 export const generic = <C,>(options: SimulationOptions<C>) => simulate(options);
+declare const place: Pick<ReplicaOptions<unknown>, "id" | "members" | "storage" | "transport">;
+declare const kept: () => Promise<StateMachine<number> & { suspend(): void; resume(): boolean }>;
+const rest = { snapshot: () => new Uint8Array(), restore() {} };
+export const results: number[] = [
+  await (await startReplica({ ...place, machine: kept, quickRestart: (own) => own })).propose(new Uint8Array()),
+  await (await startReplica({ ...place, machine: () => ({ ...rest, apply: (c) => c.length }) })).propose(new Uint8Array()),
+  await (await startReplica({ ...place, machine: { ...rest, apply: (c) => c.length } })).propose(new Uint8Array()),
+];
 export const logger: Logger = console;
 export const isCorrupt = (error: unknown) => error instanceof StorageError && error.code === "Corrupt";
 `;
@@ -46,7 +54,7 @@ class Bank {
     }
     const fixed = `\${${7000} + member}`;
     // Frequent snapshots make the replicas restore, which the default would not do in a short test.
-    const bank = program("bank.mjs").replace("  machine,", "  machine, snapshotEvery: 100,");
+    const bank = program("bank.mjs").replace("  codec:", "  snapshotEvery: 100, codec:");
     assert.ok(bank.includes(fixed) && bank.includes("snapshotEvery"));
     writeFileSync(join(this.folder, "bank.mjs"), bank.replace(fixed, `\${[${peerPorts}][member - 1]}`));
   }

@@ -70,6 +70,25 @@ describe("replicate/node-releases", () => {
         assert.equal(await second.propose(text("g")), "a b c d e f g");
       });
 
+      if (leader === "old" && version === "0.7.0")
+        it(`rebuilds after a clean stop of ${version}, and the other way round`, { skip }, async () => {
+          const released = (await import(pathToFileURL(path!).href)) as typeof current;
+          const shelf = new Map<string, string[]>();
+          const resumes: boolean[] = [];
+          for (const library of [released, released, current, current, released]) {
+            const machine = new Shelved(shelf);
+            const ports = {
+              storage: library.fileStorage(join(root, "stops")),
+              transport: library.memoryNetwork().transport,
+            };
+            const options = { id: 1, members: { 1: "http://one:1" }, heartbeatMs: 10, timeoutMs: 60_000, ...ports };
+            await using replica = await library.startReplica({ ...options, machine, quickRestart: machine });
+            await replica.propose(text("a"));
+            assert.equal(machine.words.length, resumes.push(machine.hasResumed));
+          }
+          assert.deepEqual(resumes, [false, true, false, true, false]);
+        });
+
       // This is about releases that know neither quick restarts nor non-voters.
       if (leader === "new" || version >= "0.7.0") continue;
       it(`restarts quickly, moves and keeps a non-voter beside ${version}`, { skip }, async (t) => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { pipeline, Readable } from "node:stream";
@@ -18,6 +18,14 @@ import {
   unpackReleased,
 } from "@quorate/testkit";
 import { fileStorage, httpTransport, type ReplicaOptions, startReplica } from "../library.ts";
+
+/** These programs assert a default that has changed since, so they run with that one assertion replaced. */
+const CHANGED_DEFAULTS: Record<string, [before: string, now: string]> = {
+  // The record of its stops has no digest, so both replicas rebuild their state.
+  "0.7.0": ["assert.equal(rebuilt, 0)", "assert.equal(rebuilt, 2)"],
+  // The simulation finds a misread snapshot only if the new machine keeps the old number.
+  "60cdd75": ["{ snapshotVersion: undefined }", "{ snapshotVersion: 1 }"],
+};
 
 describe("replicate/node-start-replica", () => {
   const root = tempFolder();
@@ -168,7 +176,8 @@ describe("replicate/node-start-replica", () => {
       const folder = join(root, `program-${version}`);
       mkdirSync(join(folder, "node_modules"), { recursive: true });
       symlinkSync(join(import.meta.dirname, "../../../.."), join(folder, "node_modules/quorate"), "junction");
-      copyFileSync(releasedProgram(version), join(folder, "program.mjs"));
+      const [before, now] = CHANGED_DEFAULTS[version] ?? ["", ""];
+      writeFileSync(join(folder, "program.mjs"), readFileSync(releasedProgram(version), "utf8").replace(before, now));
       const args = ["program.mjs", unpackReleased("replica", version, folder)];
       const { stdout, stderr } = spawnSync(process.execPath, args, { cwd: folder, encoding: "utf8" });
       assert.deepEqual([stdout, stderr], [`the program of ${version} runs on its stored data\n`, ""]);

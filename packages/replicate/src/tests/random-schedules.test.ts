@@ -24,6 +24,7 @@ const COMMON_EVENTS = [
 const RARE_EVENTS = [
   "overlapping transfers",
   "broken transfer",
+  "wrong resume",
   "handover",
   "adding a non-voter",
   "promoting a member",

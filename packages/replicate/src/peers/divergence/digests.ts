@@ -11,6 +11,10 @@ import { LIMITS, type Limits } from "../../limits.ts";
 /** The checksum of what the machine's `digest` returned after the entry at `index`. */
 export type Digest = { readonly index: number; readonly checksum: number };
 
+export function checksumOf(digest: string | Uint8Array): number {
+  return crc32c(typeof digest === "string" ? toJson(digest) : digest);
+}
+
 export class Digests {
   /** For each peer whose state differs, the first index at which that was noticed. */
   readonly differences: Map<bigint, number> = new Map();
@@ -23,7 +27,7 @@ export class Digests {
   }
 
   add(index: number, digest: string | Uint8Array): void {
-    const checksum = crc32c(typeof digest === "string" ? toJson(digest) : digest);
+    const checksum = checksumOf(digest);
     if (this.recent.push({ index, checksum }) > this.#limits.digests) this.recent.shift();
   }
 

@@ -46,6 +46,8 @@ export class Journal {
   isRestoring = false;
   isSuspended = false;
   hasResumed = false;
+  /** The files that `resume` has found had lost their end. */
+  hasWrongFiles = false;
   /** A command's result, and the message of its rejection, is its position in the state. */
   readonly machine: StateMachine<number, Command>;
   readonly #deps: JournalDeps;
@@ -54,7 +56,6 @@ export class Journal {
     this.#deps = deps;
     this.machine = {
       version: deps.version,
-      snapshotVersion: deps.version > 1 ? 2 : undefined,
       apply: (command, index) => this.#apply(command, index),
       snapshot: () => this.#snapshot(),
       digest: () => this.state.join(),
@@ -82,12 +83,14 @@ export class Journal {
       },
       resume: async (token) => {
         const state = shelf.get(token);
+        await this.#pause(context.plan.restoreMs);
         await step();
         if (state === undefined) return false;
         shelf.delete(token);
-        this.state = state;
+        this.hasWrongFiles = state.length > 0 && context.goesWrong(context.plan.cutRate);
+        this.state = this.hasWrongFiles ? state.slice(0, context.prng.below(state.length)) : state;
         await step();
-        context.note("resume");
+        context.note(this.hasWrongFiles ? "wrong resume" : "resume");
         this.hasResumed = true;
         return true;
       },

@@ -80,6 +80,8 @@ export type Plan = {
   readonly scarcity: Scarcity;
   /** How often a replica starts with the option `quickRestart`. */
   readonly quickRate: number;
+  /** How often the files that a machine has set aside lose their end. */
+  readonly cutRate: number;
 };
 
 export function drawPlan(prng: Prng): Plan {
@@ -98,8 +100,8 @@ export function drawPlan(prng: Prng): Plan {
   };
 }
 
-function withOptionalParts(plan: Omit<Plan, "scarcity" | "quickRate">, prng: Prng): Omit<Plan, "scarcity"> {
-  if (prng.chance(0.5)) return { ...plan, quickRate: 0 };
+function withOptionalParts(plan: Omit<Plan, "scarcity" | "quickRate" | "cutRate">, prng: Prng): Omit<Plan, "scarcity"> {
+  if (prng.chance(0.5)) return { ...plan, quickRate: 0, cutRate: 0 };
   const times = <T>(kind: T, counts: readonly number[]): T[] => new Array<T>(prng.pick(counts)).fill(kind);
   const quickRate = prng.pick([0, 0.8, 1, 1]);
   const calls = prng.chance(0.5) ? OPTIONAL_CALLS.flatMap((call) => times(call, [1, 1, 3])) : [];
@@ -110,10 +112,11 @@ function withOptionalParts(plan: Omit<Plan, "scarcity" | "quickRate">, prng: Prn
     calls: [...plan.calls, ...calls],
     faults: [...plan.faults, ...stops, ...times<Fault>("move", [0, 0, 1, 2])],
     limits: { ...plan.limits, suspendMs: prng.pick([300, 3_000]) },
+    cutRate: prng.pick([0, 0.1, 0.5]),
   };
 }
 
-function drawFaults(prng: Prng): Omit<Plan, "scarcity" | "quickRate"> {
+function drawFaults(prng: Prng): Omit<Plan, "scarcity" | "quickRate" | "cutRate"> {
   const weighted = <T>(kinds: readonly T[]): T[] =>
     kinds.flatMap((kind) => new Array<T>(prng.pick([0, 0, 1, 1, 4])).fill(kind));
   const changesMembers = prng.chance(0.6);

@@ -4,7 +4,7 @@ import { hasCode, type Logger, messageOf, silentLogger } from "@quorate/base";
 import { MemoryDisk } from "@quorate/testkit";
 import { jsonCodec } from "../../codec.ts";
 import type { Host, OpenStorage } from "../../ports.ts";
-import type { LeaderTerm, Replica, ReplicaEnd, ReplicaOptions } from "../../replica.ts";
+import type { LeaderTerm, QuickRestart, Replica, ReplicaEnd, ReplicaOptions } from "../../replica.ts";
 import { openReplica } from "../../running/open-replica.ts";
 import { openFolder, readFolder } from "../../storage/folder.ts";
 import { EventLoop } from "./clock.ts";
@@ -33,7 +33,8 @@ import { audited } from "./snapshot-audit.ts";
 export type Run = {
   readonly id: number;
   readonly loop: EventLoop;
-  readonly journal: Journal;
+  /** It is replaced if the library asks for a second machine. */
+  journal: Journal;
   readonly startedMs: number;
   /** The files that the process found at its start. */
   readonly files: readonly string[];
@@ -111,12 +112,13 @@ export class Site {
       run.isMisconfigured
         ? context.fail("states", `replica ${id} applies a command, although it began with other first members`)
         : (run.remains ?? ledger.apply(id, run.journal, command, index));
+    const newJournal = (): Journal => new Journal({ context, loop, version, speed: this.#speed, onApply });
     const run: Run = {
       id,
       loop,
       startedMs: loop.now(),
       files: filesOn(this.disk),
-      journal: new Journal({ context, loop, version, speed: this.#speed, onApply }),
+      journal: newJournal(),
       isStopping: false,
       isMisconfigured: wrongMembers !== undefined,
     };
@@ -124,14 +126,12 @@ export class Site {
     this.disk.capacityBytes = this.#diskBytes;
     this.disk.onFull = (path, missing) => this.#diskIsFull(run, path, missing);
     context.note("start", `${id} with version ${version}`);
-    const { quickRate } = context.plan;
     const options: ReplicaOptions<number, Command> = {
       id,
       ...placeOf(id),
       members: this.#withMoves(wrongMembers ?? placeOf(id).members),
-      quickRestart: quickRate > 0 && context.prng.chance(quickRate) ? run.journal.quickRestart(this.#shelf) : undefined,
       ...context.plan.options,
-      machine: run.journal.machine,
+      ...this.#machineOptions(run, newJournal),
       codec: jsonCodec(),
       storage: this.#watchedStorage(run),
       transport: (self, receiver) => {
@@ -236,6 +236,21 @@ export class Site {
     };
   }
 
+  #machineOptions(
+    run: Run,
+    newJournal: () => Journal,
+  ): Pick<ReplicaOptions<number, Command>, "machine" | "quickRestart"> {
+    const { prng, plan } = this.#deps.context;
+    const quickRestart = (): QuickRestart => run.journal.quickRestart(this.#shelf);
+    if (plan.quickRate === 0 || !prng.chance(plan.quickRate)) return { machine: run.journal.machine };
+    if (prng.chance(0.5)) return { machine: run.journal.machine, quickRestart: quickRestart() };
+    const machine = (): Journal["machine"] => {
+      run.journal = newJournal();
+      return run.journal.machine;
+    };
+    return { machine, quickRestart };
+  }
+
   #withMoves(members: Readonly<Record<number, string>>): Record<number, string> {
     const moved = this.#deps.moved();
     return Object.fromEntries(Object.entries(members).map(([id, url]) => [id, moved[Number(id)] ?? url]));
@@ -312,6 +327,7 @@ export class Site {
     const { context, ledger } = this.#deps;
     context.note(`ended with ${(error as { code?: string }).code}`, `${this.id}: ${error.message}`);
     if (error.message.includes(INJECTED)) return;
+    if (this.run?.journal.hasWrongFiles && hasCode(error, "BadMachine")) return;
     if (this.run?.hasFilledDisk) return this.resizeDisk(this.#diskBytes * context.prng.pick([1, 1.5]));
     if (hasCode(error, "Outdated") && this.run?.journal.machine.version === 1) this.version = 2;
     else if (ledger.members.removed.has(BigInt(this.id)) && /was removed|join: true/.test(error.message))
