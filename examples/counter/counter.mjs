@@ -5,16 +5,19 @@ import { fileStorage, httpTransport, jsonCodec, startReplica } from "quorate/rep
 const [id, port] = process.argv.slice(2).map(Number);
 const peerPorts = (process.env.PEER_PORTS ?? "7001,7002,7003").split(",");
 const url = (member) => `http://127.0.0.1:${peerPorts[member - 1]}`;
-let count = 0;
+let count;
 
 const replica = await startReplica({
   id,
   members: { 1: url(1), 2: url(2), 3: url(3) },
-  machine: {
-    apply: (command) => (count += command.add),
-    // Snapshots let the library shorten its log, and bring a replica up to date.
-    snapshot: () => Buffer.from(String(count)),
-    restore: (bytes) => (count = Number(Buffer.from(bytes).toString())),
+  machine() {
+    count = 0;
+    return {
+      apply: (command) => (count += command.add),
+      // Snapshots let the library shorten its log, and bring a replica up to date.
+      snapshot: () => Buffer.from(String(count)),
+      restore: (bytes) => (count = Number(Buffer.from(bytes).toString())),
+    };
   },
   codec: jsonCodec(),
   storage: fileStorage(`counter-${id}`),

@@ -1,6 +1,6 @@
 // The state machine: seat reservations in SQLite. Replace the schema and the statements with your own.
 // The file is only a working copy. A start takes over that of a clean stop, or the library fills an empty one.
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { createReadStream, existsSync, mkdirSync, mkdtempSync, statSync } from "node:fs";
 import { open as openFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -9,6 +9,14 @@ import { Rejection } from "quorate/replicate";
 
 const SCHEMA = `CREATE TABLE seats (seat TEXT PRIMARY KEY, guest TEXT NOT NULL, until INTEGER) STRICT;
   CREATE INDEX holds ON seats (until)`;
+// Equal databases can have different bytes, so the digest is the sum of the rows' hashes, which triggers keep current.
+// A snapshot of version 1 lacks the sum, and gets it when it is restored.
+const hashOf = (row) => `row_hash(json_array(${row}.seat, ${row}.guest, ${row}.until))`;
+const DIGEST = `CREATE TABLE IF NOT EXISTS digest AS SELECT coalesce(sum(${hashOf("seats")}), 0) AS sum FROM seats;
+  CREATE TRIGGER IF NOT EXISTS inserted AFTER INSERT ON seats BEGIN UPDATE digest SET sum = sum + ${hashOf("new")}; END;
+  CREATE TRIGGER IF NOT EXISTS deleted AFTER DELETE ON seats BEGIN UPDATE digest SET sum = sum - ${hashOf("old")}; END;
+  CREATE TRIGGER IF NOT EXISTS updated AFTER UPDATE ON seats
+    BEGIN UPDATE digest SET sum = sum - ${hashOf("old")} + ${hashOf("new")}; END`;
 // Never call random() or datetime('now') here. Each statement is atomic; put several into one transaction.
 const STATEMENTS = new Map([
   ["hold", "INSERT INTO seats VALUES (:seat, :guest, :now + 600000)"],
@@ -16,11 +24,11 @@ const STATEMENTS = new Map([
   ["expire", "DELETE FROM seats WHERE until <= :now"],
 ]);
 const SQLITE_CONSTRAINT = 19;
-// This also throws for an empty file, which has no table.
-const SIZE = "SELECT page_count * page_size AS bytes, (SELECT 1 FROM seats) FROM pragma_page_count, pragma_page_size";
+const SUM_AND_SIZE = `SELECT CAST(sum AS TEXT) AS sum, page_count * page_size AS bytes
+  FROM digest, pragma_page_count, pragma_page_size`;
 
 export class Database {
-  version = 1;
+  version = 2;
   #db;
   #files = 0;
   #parent;
@@ -31,6 +39,7 @@ export class Database {
     this.folder = mkdtempSync(join(parent, "copy-"));
     this.#db = open(this.#newPath());
     this.#db.exec(SCHEMA);
+    this.#db.exec(DIGEST);
   }
 
   apply({ name, seat = null, guest = null, now }) {
@@ -69,6 +78,7 @@ export class Database {
     const path = this.#newPath();
     await writeFile(path, chunks);
     await this.#switchTo(path);
+    this.#db.exec(DIGEST);
   }
 
   async suspend(token) {
@@ -91,12 +101,14 @@ export class Database {
     return true;
   }
 
-  // Equal databases can have different bytes, so this hashes the rows. It blocks while it reads them all.
+  // The sum is near the start of the file, and would survive the loss of its end. So this checks the size too.
   digest() {
-    const hash = createHash("sha256");
-    const rows = this.#db.prepare("SELECT * FROM seats ORDER BY seat");
-    for (const row of rows.iterate()) hash.update(JSON.stringify(row));
-    return hash.digest("hex");
+    const [{ sum, bytes }] = this.query(SUM_AND_SIZE);
+    const path = this.#db.location();
+    // While SQLite's own log has pages, the file may still lack them. After a resume, that log is empty.
+    const isComplete = !statSync(`${path}-wal`, { throwIfNoEntry: false })?.size;
+    if (isComplete && statSync(path).size !== bytes) throw new Error(`${path} is cut short`);
+    return sum;
   }
 
   async close() {
@@ -106,8 +118,6 @@ export class Database {
 
   async #switchTo(path) {
     const [old, next] = [this.#db.location(), open(path)];
-    const { bytes } = next.prepare(SIZE).get();
-    if (statSync(path).size !== bytes) throw new Error(`${path} is cut short`);
     this.#db.close();
     this.#db = next;
     await remove(old);
@@ -121,7 +131,9 @@ export class Database {
 function open(path) {
   const db = new DatabaseSync(path);
   // A working copy need not survive a crash. In WAL mode, a snapshot's reader does not block the commands.
-  db.exec("PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL");
+  // Without recursive triggers, the digest would miss the rows that a REPLACE deletes.
+  db.exec("PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL; PRAGMA recursive_triggers = ON");
+  db.function("row_hash", { deterministic: true }, (row) => BigInt(hash("sha256", row, "buffer").readInt32BE()));
   return db;
 }
 

@@ -18,8 +18,16 @@ const logger = { debug() {}, info() {}, warn: console.warn, error: console.error
 const place = { ...stored(cluster), members, logger };
 const codec = replicate.jsonCodec();
 const work = `work/${cluster}-${id}`;
+let machine;
 
-async function expireHolds(machine, { signal, propose }) {
+// The library calls this once it has locked the storage, and again if a kept database turns out to be wrong.
+async function newMachine() {
+  await machine?.close();
+  machine = new Database(work);
+  return machine;
+}
+
+async function expireHolds({ signal, propose }) {
   for (;;) {
     const now = Date.now();
     const due = machine.query("SELECT 1 FROM seats WHERE until <= ? LIMIT 1", now);
@@ -28,7 +36,7 @@ async function expireHolds(machine, { signal, propose }) {
   }
 }
 
-function api(replica, machine) {
+function api(replica) {
   const write = (name, { seat, guest, id }) => replica.propose({ name, seat, guest, now: Date.now() }, { id });
   const routes = {
     "POST /hold": (query) => write("hold", query),
@@ -55,22 +63,22 @@ function api(replica, machine) {
   });
 }
 
-async function serve(machine) {
+async function serve() {
   const replica = await replicate.startReplica({
     ...place,
     join: action === "join",
-    machine,
-    quickRestart: machine,
+    machine: newMachine,
+    quickRestart: (database) => database,
     codec,
     transport: replicate.httpTransport({ tlsFiles, allowHttp }),
     digestEvery: 10_000,
-    leaderTask: (leader) => expireHolds(machine, leader),
+    leaderTask: expireHolds,
   });
   for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => replica.stop());
   // This process now has the storage's lock, so any other working copy is left over.
   const copies = readdirSync(work).map((name) => join(work, name));
   for (const copy of copies) if (copy !== machine.folder) await rm(copy, { recursive: true, force: true });
-  const server = api(replica, machine);
+  const server = api(replica);
   server.listen(Number(argument), "127.0.0.1", () => console.log(`replica ${id} is listening`));
   const end = await replica.ended;
   server.close();
@@ -83,15 +91,14 @@ const actions = {
   join: serve,
   restore: () => replicate.restoreReplica({ ...place, backup: createReadStream(argument) }),
   inspect: () => replicate.inspectReplica(stored(cluster)),
-  recover: (machine) => replicate.recoverReplica({ ...place, from: stored(argument), machine, codec }),
+  recover: () => replicate.recoverReplica({ ...place, from: stored(argument), machine: newMachine, codec }),
 };
-const database = new Database(work);
 try {
   if (!Object.hasOwn(actions, action) || (action !== "inspect" && !argument)) throw new Error(`usage: ${USAGE}`);
-  console.log(await actions[action](database));
+  console.log(await actions[action]());
 } catch (error) {
   console.error(error.message);
   process.exitCode = 1;
 }
-await database.close();
+await machine?.close();
 process.exit();
