@@ -26,6 +26,7 @@ export type {
   Divergence,
   LeaderChange,
   LeaderTerm,
+  NewMachine,
   PeerProgress,
   ProposeOptions,
   QuickRestart,

@@ -38,6 +38,13 @@ function sizeOf(parts: readonly Uint8Array[]): number {
   return parts.reduce((sum, part) => sum + part.length, 0);
 }
 
+function formatAdvice(own: number): string {
+  return (
+    ". Upgrade this replica. If the snapshot's format has not changed, the newer machine needs the old number, " +
+    `snapshotVersion: ${own}, to allow a rollback; that takes effect with its next snapshot`
+  );
+}
+
 export class MachineRunner<Result, Command> {
   readonly #deps: MachineRunnerDeps<Result, Command>;
   readonly #sessions: Sessions;
@@ -76,6 +83,12 @@ export class MachineRunner<Result, Command> {
   /** The highest version that any applied command has required. */
   get commandVersion(): number {
     return this.#commandVersion;
+  }
+
+  /** The lowest version of the machine that can read this machine's snapshots. */
+  get snapshotVersion(): number {
+    const { snapshotVersion, version } = this.#deps.machine;
+    return snapshotVersion ?? version ?? 0;
   }
 
   get restoreId(): string | undefined {
@@ -125,7 +138,7 @@ export class MachineRunner<Result, Command> {
     await this.#loadIds(idLists);
   }
 
-  /** Like `restore`, for the result of `withoutState` and a machine that already has the state at that index. */
+  /** Like `restore`, for the result of `withoutState`. The machine gets its state from its own files. */
   async resume(data: Uint8Array, index: number, stateBytes: number): Promise<void> {
     this.#stateBytes = stateBytes;
     await this.#loadIds(this.#loadHead(data, index).idLists);
@@ -142,7 +155,7 @@ export class MachineRunner<Result, Command> {
       members: encodeMembers(members),
       sessions: this.#sessions.list(),
       commandVersion: this.#commandVersion,
-      version: Math.max(this.#commandVersion, machine.snapshotVersion ?? 0),
+      version: Math.max(this.#commandVersion, this.snapshotVersion),
       writerVersion: machine.version,
     };
     const [ids, idsLength] = [this.#ids.list(), this.#ids.length];
@@ -169,7 +182,8 @@ export class MachineRunner<Result, Command> {
     const { state, idLists, ...head } = decodeReplicaSnapshot(data);
     replaceMembers(this.#deps.members, decodeMembers(head.members));
     this.#restoreId = head.restoreId;
-    this.#require(head.version, `the snapshot at index ${index}`);
+    this.#require(head.commandVersion, `the snapshot at index ${index}`);
+    this.#require(head.version, `the snapshot at index ${index}`, formatAdvice);
     this.#commandVersion = head.commandVersion;
     this.#warnIfNewer(head.writerVersion ?? 0, index);
     this.#sessions.replace(head.sessions);
@@ -186,10 +200,11 @@ export class MachineRunner<Result, Command> {
     this.#measureIds(idLists, this.#ids.length);
   }
 
-  #require(version: number, what: string): void {
+  #require(version: number, what: string, adviceFor?: (own: number) => string): void {
     const own = this.#deps.machine.version ?? 0;
-    if (version > own)
-      throw new ReplicaError("Outdated", `${what} needs version ${version} of the state machine; this one has ${own}`);
+    if (version <= own) return;
+    const problem = `${what} needs version ${version} of the state machine; this one has ${own}`;
+    throw new ReplicaError("Outdated", problem + (adviceFor?.(own) ?? ""));
   }
 
   #warnIfNewer(writerVersion: number, index: number): void {
@@ -197,7 +212,7 @@ export class MachineRunner<Result, Command> {
     if (writerVersion <= own) return;
     this.#deps.logger.warn(
       `version ${own} of the state machine restores the snapshot at index ${index}, which version ${writerVersion} wrote; ` +
-        "if the format has changed, the state will be wrong, and the newer machine must declare snapshotVersion",
+        "if the format has changed, the state will be wrong, and the newer machine must raise snapshotVersion",
     );
   }
 
