@@ -114,5 +114,6 @@ function checkOwner(folder: string, { id, clusterId }: Identity, metadata: Uint8
   if (found.nodeId === id && found.clusterId === clusterId) return;
   const wanted = found.clusterId === clusterId ? "" : ` of cluster ${clusterId.toString(16)}`;
   const whose = `member ${found.nodeId} of cluster ${found.clusterId.toString(16)}`;
-  throw new ReplicaError("Foreign", `${folder} is the data of ${whose}, not of member ${id}${wanted}`);
+  const advice = wanted && "; give the cluster name with which it was made, or use an empty folder";
+  throw new ReplicaError("Foreign", `${folder} is the data of ${whose}, not of member ${id}${wanted}${advice}`);
 }

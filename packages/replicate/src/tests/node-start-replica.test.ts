@@ -71,7 +71,7 @@ describe("replicate/node-start-replica", () => {
     });
     await assert.rejects(startReplica({ ...given, cluster: "other" }), {
       message: new RegExp(
-        `^${folder} is the data of member 1 of cluster [0-9a-f]+, not of member 1 of cluster [0-9a-f]+$`,
+        `^${folder} is the data of member 1 of cluster [0-9a-f]+, not of member 1 of cluster [0-9a-f]+; give the cluster name`,
       ),
     });
     await (await startReplica(given)).stop();

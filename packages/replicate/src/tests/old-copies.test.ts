@@ -148,3 +148,46 @@ describe("replicate/old-copies", () => {
     assert.equal(await cluster.say(4, "b"), "a b");
   });
 });
+
+describe("replicate/old-copies: a majority that has lost commands", () => {
+  /** Only replica 1 has "b c d", because 2 was down and 3 has returned to a copy. */
+  async function lose(terms: string) {
+    const cluster = await Cluster.of([1, 2, 3]);
+    const { world } = cluster;
+    await cluster.lead(1);
+    await cluster.say(1, "a");
+    await cluster.wait(200);
+    await world.kill(2);
+    const old = await copyOf(world.disks.get(3)!);
+    if (terms === "the same term") await cluster.restart(1);
+    for (const word of "bcd") await cluster.say(1, word);
+    await world.kill(3);
+    world.disks.set(3, old);
+    return cluster;
+  }
+
+  for (const terms of ["a later term", "the same term"])
+    for (const [meanwhile, absence] of [
+      ["", "down"],
+      ["uvwxyz", "down"],
+      ["uvwxyz", "cut off"],
+    ])
+      it(`ends the replica that has them, which was ${absence} during "${meanwhile}" in ${terms}`, async () => {
+        const cluster = await lose(terms);
+        const { world } = cluster;
+        if (absence === "down") await world.kill(1);
+        else world.filter = (m) => (m.from === 1n || m.to === 1n ? undefined : m);
+        for (const id of [2, 3]) await cluster.start(id);
+        for (const word of meanwhile) await cluster.say(2, word);
+        const kept = await cluster.wordsAt(2);
+        await cluster.lead(2);
+        world.filter = (m) => (absence === "cut off" && m.from + m.to === 4n ? undefined : m);
+        if (absence === "down") await cluster.start(1);
+        await cluster.wait(4_000);
+        assert.equal(cluster.at(1).status(), undefined, "it keeps running");
+        const { error } = await cluster.ended(1);
+        assert.equal(error.code, "LostData");
+        assert.match(error.message, /replica 1 has committed entry \d+, which its leader 2 lacks.*recoverReplica/);
+        assert.equal(await cluster.say(2, "!"), `${kept} !`);
+      });
+});

@@ -9,12 +9,10 @@
  * until that peer has checked this start. All that the peer has committed by then must have been in the log at the
  * start. If the copy has run before, its log may have grown then, so the peer's last entry is compared too.
  */
-import { crc32c, EMPTY_BYTES } from "@quorate/base";
-import { EntryType, type Message, MessageType } from "@quorate/proto";
-import type { SizedLog } from "../../loop/sized-log.ts";
-import type { CommitPoint, PeerStatus } from "../status.ts";
+import { type Message, MessageType } from "@quorate/proto";
+import type { PeerStatus } from "../status.ts";
+import { differsAt } from "./commit-points.ts";
 import { isOnlyVoter, type Self } from "./decide.ts";
-import type { LogHolder } from "./lost-data.ts";
 
 /** A replica gets these only if it has other voters. */
 const FROM_VOTERS: readonly MessageType[] = [
@@ -23,12 +21,6 @@ const FROM_VOTERS: readonly MessageType[] = [
   MessageType.MsgSnap,
   MessageType.MsgVoteResp,
 ];
-
-export function commitPointOf({ log, appliedIndex }: LogHolder): CommitPoint {
-  const known = Math.max(log.initialState().hardState.commit, appliedIndex(), log.firstIndex() - 1);
-  const index = Math.min(known, log.lastIndex());
-  return { index, term: log.term(index), checksum: checksumAt(log, index) };
-}
 
 /** A peer has committed the entry at `index`, which this replica lacks. */
 export type Loss = { readonly peer: bigint; readonly index: number };
@@ -78,29 +70,16 @@ export class OnlyVoterCheck {
   /** Compares what the peers have reported, once this replica leads or its log shows that it is the only voter. */
   findLoss(isLeader: boolean): Loss | undefined {
     if (this.#hasOtherVoters || this.#unchecked.size === 0 || !(isLeader || isOnlyVoter(this.#self))) return undefined;
-    const { lineage, members } = this.#self;
+    const { lineage, members, log } = this.#self;
     for (const [peer, { startCheck, applied, firstMembers }] of this.#unchecked) {
       // Releases before 0.8.0 report only their applied index.
-      const index = Math.max(applied, startCheck?.committed?.index ?? 0);
+      const point = startCheck?.committed;
+      const index = Math.max(applied, point?.index ?? 0);
       // A peer that does not know the same first members may have the entries of another cluster.
       const counts = firstMembers === lineage.own.firstMembers && !members().removed.has(peer);
-      if (counts && (index > this.#startIndex || this.#differsAt(startCheck?.committed))) return { peer, index };
+      if (counts && (index > this.#startIndex || (point !== undefined && differsAt(log, point)))) return { peer, index };
       this.clear(peer);
     }
     return undefined;
   }
-
-  #differsAt(point: CommitPoint | undefined): boolean {
-    const { log } = this.#self;
-    if (point === undefined || point.index < log.firstIndex() - 1) return false;
-    if (log.term(point.index) !== point.term) return true;
-    const own = checksumAt(log, point.index);
-    return own !== undefined && point.checksum !== undefined && own !== point.checksum;
-  }
-}
-
-/** Changes of the members have no checksum, because each first member writes the URLs from its own options. */
-function checksumAt(log: SizedLog, index: number): number | undefined {
-  const [entry] = index < log.firstIndex() ? [] : log.entries(index, index + 1, Number.POSITIVE_INFINITY);
-  return entry?.type === EntryType.EntryNormal ? crc32c(entry.data ?? EMPTY_BYTES) : undefined;
 }
