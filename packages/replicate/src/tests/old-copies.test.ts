@@ -150,14 +150,16 @@ describe("replicate/old-copies", () => {
 });
 
 describe("replicate/old-copies: a majority that has lost commands", () => {
-  /** Only replica 1 has "b c d", because 2 was down and 3 has returned to a copy. */
+  const without = (id: bigint) => (m) => (m.from === id || m.to === id ? undefined : m);
+
+  /** Only replica 1 has "b c d", because 2 was cut off and 3 has returned to a copy. */
   async function lose(terms: string) {
     const cluster = await Cluster.of([1, 2, 3]);
     const { world } = cluster;
     await cluster.lead(1);
     await cluster.say(1, "a");
     await cluster.wait(200);
-    await world.kill(2);
+    world.filter = without(2n);
     const old = await copyOf(world.disks.get(3)!);
     if (terms === "the same term") await cluster.restart(1);
     for (const word of "bcd") await cluster.say(1, word);
@@ -176,15 +178,16 @@ describe("replicate/old-copies: a majority that has lost commands", () => {
         const cluster = await lose(terms);
         const { world } = cluster;
         if (absence === "down") await world.kill(1);
-        else world.filter = (m) => (m.from === 1n || m.to === 1n ? undefined : m);
-        for (const id of [2, 3]) await cluster.start(id);
+        world.filter = without(1n);
+        await cluster.start(3);
         for (const word of meanwhile) await cluster.say(2, word);
         const kept = await cluster.wordsAt(2);
         await cluster.lead(2);
+        // Replica 1 would otherwise end 3, whose acknowledgements it remembers.
         world.filter = (m) => (absence === "cut off" && m.from + m.to === 4n ? undefined : m);
         if (absence === "down") await cluster.start(1);
         await cluster.wait(4_000);
-        assert.equal(cluster.at(1).status(), undefined, "it keeps running");
+        assert.ok(cluster.at(1).status() === undefined, "it keeps running");
         const { error } = await cluster.ended(1);
         assert.equal(error.code, "LostData");
         assert.match(error.message, /replica 1 has committed entry \d+, which its leader 2 lacks.*recoverReplica/);
