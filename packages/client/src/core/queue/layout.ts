@@ -38,7 +38,7 @@ type Range = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
 const FORMAT = 2;
 const DIGITS = 16;
 /** ":" sorts directly after the digits. */
-const AFTER_DIGITS = ":";
+export const AFTER_DIGITS = ":";
 const JOB_NAME = /^\d{16}-\w+-\d+(?:=(.+))?$/s;
 
 export class Layout {
