@@ -16,6 +16,12 @@ import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope } f
 import { Leased } from "./session.ts";
 
 const NO_LEASE: PropertyDescriptor = { enumerable: false, get: () => refuseSharedLease("job.lease") };
+/** The worker must know whether the user has seen the lease, because it reuses the lease otherwise. */
+const OWN_LEASE: PropertyDescriptor = {
+  get(this: Job): bigint {
+    return this.core.ownLease!.show();
+  },
+};
 
 /** A job that was taken from a queue. No other consumer gets the job until it is released or `signal` fires. */
 export class Job extends Leased {
@@ -41,7 +47,7 @@ export class Job extends Leased {
     this.attempt = claim.attempt;
     const compare: MaybeAbsolute<Compare> = { ...claim.guard, isAbsolute: true };
     this.guard = { compare };
-    if (claim.isLeaseShared) Object.defineProperty(this, "lease", NO_LEASE);
+    Object.defineProperty(this, "lease", claim.ownLease ? OWN_LEASE : NO_LEASE);
   }
 
   /** @internal */
@@ -95,7 +101,7 @@ export class Job extends Leased {
   }
 
   override detach(): void {
-    if (this.#claim.isLeaseShared) refuseSharedLease("job.detach()");
+    if (!this.#claim.ownLease) refuseSharedLease("job.detach()");
     super.detach();
   }
 
@@ -104,7 +110,7 @@ export class Job extends Leased {
   }
 
   override toJSON(): object {
-    return { ...(this.#claim.isLeaseShared ? { ...this, guard: undefined } : super.toJSON()), value: this.text() };
+    return { ...(this.#claim.ownLease ? super.toJSON() : { ...this, guard: undefined }), value: this.text() };
   }
 
   /** Delays or fails the job. After an error other than `LockLost` the job stays claimed, so this can be retried. */

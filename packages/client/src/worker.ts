@@ -27,7 +27,10 @@ export type WorkOptions = {
   readonly timeoutMs?: number | undefined;
   /** If the worker dies, its jobs return to the queue after this many seconds. Default: 10. */
   readonly ttl?: number | undefined;
-  /** All jobs use one lease, which is much faster. `job.lease` and `job.detach` then throw. Default: false. */
+  /**
+   * All jobs use one lease, and `job.lease` and `job.detach` throw. That saves two writes for a job that arrives at an
+   * idle worker, fails, or is acknowledged by its handler. Default: false.
+   */
   readonly sharedLease?: boolean | undefined;
   /** Closes the worker. */
   readonly signal?: AbortSignal | undefined;

@@ -158,6 +158,11 @@ export class LeaseSession {
     return this.#end === undefined;
   }
 
+  /** Whether the session would outlast half of the TTL without a renewal. That holds unless a renewal is overdue. */
+  get isFresh(): boolean {
+    return this.#end === undefined && this.#trustedUntilMs - this.#rpc.host.now() > this.ttl * MS * FRESH_PART;
+  }
+
   /** Waits until the session ends, and then fails with the reason. */
   readonly ended: Operation<never> = (done) => {
     if (this.#end === undefined) return this.#waiters.next(done);

@@ -80,32 +80,36 @@ forEachTarget("client/queue-workers", (target) => {
     assert.ok((await index()) - before <= 203);
   });
 
-  it("acknowledges jobs under NOSPACE, and takes no more", async (t) => {
-    const { queue } = await open(t);
-    const alarm = (action) =>
-      server.member().client.ok(MaintenanceService.alarm, { action, memberID: 1n, alarm: AlarmType.NOSPACE });
-    t.after(() => alarm(AlarmAction.DEACTIVATE));
-    await pushAll(queue, 6);
-    const [finishers, errors] = [[], []];
-    const onError = (error, job) => errors.push(`${error.reason} ${job?.id}`);
-    queue.work((job) => new Promise((finish) => finishers.push([finish, job.attempt])), {
-      ...SHARED,
-      concurrency: 3,
-      onError,
+  for (const mode of [LONG, SHARED])
+    it(`acknowledges jobs under NOSPACE, and takes no more, with ${mode === SHARED ? "a shared lease" : "separate leases"}`, async (t) => {
+      const { queue } = await open(t);
+      const alarm = (action) =>
+        server.member().client.ok(MaintenanceService.alarm, { action, memberID: 1n, alarm: AlarmType.NOSPACE });
+      t.after(() => alarm(AlarmAction.DEACTIVATE));
+      await pushAll(queue, 6);
+      const [finishers, errors] = [[], []];
+      const onError = (error, job) => errors.push(`${error.reason} ${job?.id}`);
+      queue.work((job) => new Promise((finish) => finishers.push([finish, job.attempt])), {
+        ...mode,
+        concurrency: 3,
+        onError,
+      });
+      await eventually("three run", () => finishers.length === 3);
+      await alarm(AlarmAction.ACTIVATE);
+      for (const [finish] of finishers.splice(0)) finish();
+      await counted(queue, "running", 0);
+      await eventually("it reports the alarm", () => errors.length);
+      assert.deepEqual(
+        [[...new Set(errors)], (await queue.counts()).waiting, finishers],
+        [["NoSpace undefined"], 3, []],
+      );
+      await alarm(AlarmAction.DEACTIVATE);
+      await eventually("the others run", () => finishers.length === 3);
+      assert.deepEqual(
+        finishers.map(([, attempt]) => attempt),
+        [1, 1, 1],
+      );
     });
-    await eventually("three run", () => finishers.length === 3);
-    await alarm(AlarmAction.ACTIVATE);
-    for (const [finish] of finishers.splice(0)) finish();
-    await counted(queue, "running", 0);
-    await eventually("it reports the alarm", () => errors.length);
-    assert.deepEqual([[...new Set(errors)], (await queue.counts()).waiting, finishers], [["NoSpace undefined"], 3, []]);
-    await alarm(AlarmAction.DEACTIVATE);
-    await eventually("the others run", () => finishers.length === 3);
-    assert.deepEqual(
-      finishers.map(([, attempt]) => attempt),
-      [1, 1, 1],
-    );
-  });
 
   for (const mode of [LONG, SHARED]) {
     describe(mode === SHARED ? "with a shared lease" : "with a lease for each job", { concurrency: true }, () => {

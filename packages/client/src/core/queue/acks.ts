@@ -1,7 +1,7 @@
 /**
- * Batches the job acknowledgements of a consumer's workers. If the jobs share one lease, the same request also claims
- * the workers' next jobs. There is no batching timer: acknowledgements are combined only if they arrive while a request
- * is in flight.
+ * Batches the job acknowledgements of a consumer's workers. The same request also claims the workers' next jobs, on the
+ * shared lease or on the leases of the finished jobs. There is no batching timer: acknowledgements are combined only if
+ * they arrive while a request is in flight.
  */
 import { DONE, type Operation, operationOf, type Result, type Task } from "../task.ts";
 import type { Claim } from "./claim.ts";
@@ -25,7 +25,7 @@ export class Acks {
   #pendingRequests = 0;
 
   /**
-   * @param front returns the local copy of the queue, or undefined if acknowledgements must not claim further jobs.
+   * @param front returns the local copy of the queue, or undefined if it has not been read yet.
    * @param onEnd is called after each request, because jobs that were reserved for it may be available again.
    */
   constructor(claimer: Claimer, front: () => Front | undefined, onEnd: () => void) {
@@ -72,7 +72,7 @@ export class Acks {
     // If our claim on a finished job has expired, that job may be free to claim again. In that case claim no new jobs,
     // because one transaction cannot both delete and claim the same job.
     const mayClaim = front && !claimer.mustCheckOrder(front) && !acks.some(({ name }) => front.isFree(name));
-    const requests = mayClaim ? claimer.plan(front, batch.filter(isWaiting).length) : [];
+    const requests = mayClaim ? claimer.plan(front, batch.filter(isWaiting).length, acks) : [];
     if (requests.length + acks.length === 1) return yield* acks[0]!.ack();
     const nextReceiver = (): ((claim: Claim) => void) | undefined => {
       const finished = batch.find(isWaiting);

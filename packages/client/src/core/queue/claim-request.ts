@@ -3,6 +3,7 @@ import { bytesFromLatin1 } from "@quorate/base";
 import type { Compare, KeyValue, RequestOp, TxnRequest, TxnResponse } from "@quorate/proto";
 import { createdAt, firstKey, hasValue, modifiedAt, putOp, rangeOp, together, txnAt, txnOp } from "../requests.ts";
 import type { LeaseSession } from "../session.ts";
+import type { ClaimLease } from "./claim-lease.ts";
 import type { FreeJob } from "./front.ts";
 import { DUE, type Layout, type Note } from "./layout.ts";
 
@@ -16,6 +17,8 @@ export type ClaimRequest = {
   readonly lease: LeaseSession;
   /** The value to store in the claim's key. It is unique to this request. */
   readonly mark: string;
+  /** It is set if `lease` is lent by a finished job, which the same transaction acknowledges. */
+  readonly lender: ClaimLease | undefined;
 };
 
 /** A successful claim. `row` holds the job's value, and is undefined if someone has deleted a delayed job's value. */
@@ -25,8 +28,12 @@ export function claimOp(layout: Layout, request: ClaimRequest, at = 0): RequestO
   const job = request.jobs[at]!;
   const { name, note } = job;
   const claim = layout.key("claims", name);
+  const compare = [...isUnchanged(layout, job), createdAt(claim, 0)];
+  // The new claim must replace the lender's. Otherwise a revoked lease would fail the whole transaction, and a claim
+  // that a restore has brought back would stay for as long as the lease is passed on.
+  if (request.lender !== undefined) compare.push(request.lender.guard);
   return txnOp({
-    compare: [...isUnchanged(layout, job), createdAt(claim, 0)],
+    compare,
     success: [
       rangeOp({ key: layout.key(wasDelayed(job) ? "delayed" : "jobs", name) }),
       putOp({ key: claim, value: bytesFromLatin1(request.mark), lease: request.lease.id }),

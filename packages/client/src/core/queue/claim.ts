@@ -14,8 +14,9 @@ import {
 import { ClientError, clusterChanged, outcomeUnknown } from "../errors.ts";
 import { createdAt, firstKey, hasValue, putOp, rangeOp, together } from "../requests.ts";
 import { IDEMPOTENT, persistentCall } from "../rpc.ts";
-import { REVOKE_TIMEOUT_MS, revokeLease } from "../session.ts";
+import { REVOKE_TIMEOUT_MS } from "../session.ts";
 import { attempt, type Operation, operationOf, perform, type Result, race, type Task } from "../task.ts";
+import { ClaimLease } from "./claim-lease.ts";
 import { type Claimed, wasDelayed } from "./claim-request.ts";
 import { ClaimSession } from "./claim-session.ts";
 import { delayFrom } from "./clock.ts";
@@ -23,7 +24,7 @@ import { Flag } from "./flag.ts";
 import type { JobQueue } from "./job-queue.ts";
 import { DUE, type Folder, type Note } from "./layout.ts";
 
-type Taken = Pick<Claim, "job" | "token" | "isLeaseShared"> & Pick<Claimed, "request" | "free">;
+type Taken = Pick<Claim, "job" | "token"> & Pick<Claimed, "request" | "free"> & { readonly isLeaseShared: boolean };
 
 /** What to do with an unfinished job. It is retried after `delayMs`, or marked as failed if `delayMs` is absent. */
 export type Move = { readonly note: Note; readonly delayMs?: number };
@@ -47,7 +48,8 @@ export class Claim {
   readonly token: number;
   readonly session: ClaimSession;
   readonly isSuspect: boolean;
-  readonly isLeaseShared: boolean;
+  /** It is undefined if the running jobs share a lease. */
+  readonly ownLease: ClaimLease | undefined;
   /**
    * A comparison that holds only while this claim exists. It compares the claim's unique value, because the lease may
    * be shared with other claims, and a restored cluster reuses revisions.
@@ -93,11 +95,11 @@ export class Claim {
     this.attempt = free.note.attempts + 1;
     this.lastError = free.note.error;
     this.token = token;
-    this.isLeaseShared = isLeaseShared;
     this.isSuspect = free.isSuspect;
     this.session = new ClaimSession(request.lease, () => this.#delete(), onGivenUp);
     this.#mark = bytesFromLatin1(request.mark);
     this.guard = hasValue(queue.layout.key("claims", free.name), this.#mark);
+    this.ownLease = isLeaseShared ? undefined : new ClaimLease(queue.rpc, request.lease, this.guard);
     this.#wasDelayed = wasDelayed(free);
     this.#delayedAt = this.#wasDelayed ? job.createRevision : undefined;
   }
@@ -108,6 +110,11 @@ export class Claim {
 
   get isMoved(): boolean {
     return this.#applied.move === "yes";
+  }
+
+  /** Whether the acknowledgement may claim the next job on this job's lease. */
+  get canLend(): boolean {
+    return this.#endings === 0 && this.ownLease?.canBeLent === true;
   }
 
   get #isOver(): boolean {
@@ -170,7 +177,7 @@ export class Claim {
 
   *#delete(): Task<unknown> {
     const { rpc, layout } = this.queue;
-    if (!this.isLeaseShared) return yield* revokeLease(rpc, this.session.id, REVOKE_TIMEOUT_MS);
+    if (this.ownLease !== undefined) return yield* this.ownLease.revoke();
     if (this.#isOver) return;
     const txn = { compare: [this.guard], success: layout.deleteFrom(this.name, "claims"), failure: [] };
     return yield* perform(rpc.call(KVService.txn, txn, { ...IDEMPOTENT, timeoutMs: REVOKE_TIMEOUT_MS }));

@@ -106,15 +106,22 @@ export class Claimer {
     return this.#deps.keepsOrder && !front.isCurrentAt(this.#orderMs);
   }
 
-  /** Builds up to `count` claim requests, and reserves the oldest free jobs for them. The caller must send them. */
-  plan(front: Front, count: number): ClaimRequest[] {
+  /**
+   * Builds up to `count` claim requests, and reserves the oldest free jobs for them. The caller must send them.
+   * @param acks the jobs that the same transaction acknowledges. Unless the lease is shared, the requests use the
+   *   leases of these jobs, because the spare leases belong to the consumer's main loop.
+   */
+  plan(front: Front, count: number, acks?: readonly Claim[]): ClaimRequest[] {
     const { leases, noSuspect } = this.#deps;
+    const lenders = leases.isShared ? undefined : acks?.filter(({ canLend }) => canLend);
     const wanted = this.isWithdrawing ? 0 : Math.min(count, this.maxClaims);
     const depth = this.#contestedBatches > 0 ? Math.min(JOBS_PER_REQUEST, this.maxOps) : 1;
     const free = front.peek(Math.min(wanted * depth, 2 * this.maxOps), noSuspect.isRaised);
     const requests = free.slice(0, wanted).flatMap((job, i) => {
-      const lease = leases.at(i);
-      return lease === undefined ? [] : { lease, jobs: [job], mark: `${lease.id.toString(36)}-${this.#nextMark++}` };
+      const lender = lenders?.[i]?.ownLease;
+      const lease = lenders === undefined ? leases.at(i) : lender?.lend();
+      if (lease === undefined) return [];
+      return { lease, lender, jobs: [job], mark: `${lease.id.toString(36)}-${this.#nextMark++}` };
     });
     // Distribute the remaining jobs round-robin as fallbacks. If other consumers take the oldest jobs first, these
     // requests together still get the next oldest jobs.
@@ -144,6 +151,10 @@ export class Claimer {
     front.dropWaiters(batch.places);
     this.#contestedBatches--;
     const token = result.value.header!.revision;
+    // If a lender had lost its claim, the request has failed although its jobs may still be free.
+    for (const [i, { guard }] of batch.acks.entries())
+      if (!txnAt(result.value, requests.length + i)!.succeeded)
+        front.setReserved(requests.find(({ lender }) => lender?.guard === guard)?.jobs ?? [], false);
     const claimed = requests.flatMap((request, i) => this.#read(front, request, txnAt(result.value, i)) ?? []);
     if (claimed.length === 0) return false;
     this.#measure(claimed, sentMs);
@@ -205,11 +216,12 @@ export class Claimer {
     if (!receive) return false;
     const taken = { request, free, job: row ?? newKeyValue(), token, isLeaseShared: leases.isShared };
     const claim = new Claim(queue, taken, (reason) => {
-      if (!leases.isShared) request.lease.stop(reason);
+      claim.ownLease?.stop(reason);
       this.marks.delete(request.mark);
       if (this.held.get(name) === claim) this.held.delete(name);
       if (this.held.size === 0) onChange();
     });
+    request.lender?.endLoan(true);
     leases.use(request.lease);
     this.held.get(name)?.verify();
     this.held.set(name, claim);
@@ -219,7 +231,8 @@ export class Claimer {
   }
 
   /** Cleans up after a claim request that has delivered no job. */
-  #forget({ mark, jobs }: ClaimRequest): void {
+  #forget({ mark, jobs, lender }: ClaimRequest): void {
+    lender?.endLoan(false);
     this.marks.delete(mark);
     if (jobs[0]!.isSuspect) this.#deps.noSuspect.raise();
   }
@@ -250,11 +263,12 @@ export class Claimer {
 
   /**
    * Undoes one claim request, and makes sure that the request fails if it reaches the cluster later. If the request has
-   * its own lease, that lease is revoked. With a shared lease, the keys that the request compares are rewritten.
+   * its own lease, that lease is revoked. With a shared or lent lease, the keys that it compares are rewritten.
    */
   *#undo(request: ClaimRequest, mayArriveLate: boolean, reports: boolean): Task<void> {
     const { queue, leases, onError } = this.#deps;
-    const txn = withdrawal(queue.layout, request, leases.isShared && mayArriveLate);
+    const ownsLease = !leases.isShared && request.lender === undefined;
+    const txn = withdrawal(queue.layout, request, !ownsLease && mayArriveLate);
     const write = (): Task<unknown> => perform(queue.rpc.call(KVService.txn, txn, IDEMPOTENT));
     const isRetryable = (error: ClientError): boolean => {
       if (reports && isRecoverable(error)) onError(error);
@@ -262,6 +276,6 @@ export class Claimer {
     };
     leases.use(request.lease);
     yield* attempt(operationOf(persist(queue.rpc.host, write, isRetryable)));
-    if (!leases.isShared) yield* leases.revoke([request.lease]);
+    if (ownsLease) yield* leases.revoke([request.lease]);
   }
 }

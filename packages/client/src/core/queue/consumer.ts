@@ -100,7 +100,7 @@ export class Consumer {
     });
     this.acks = new Acks(
       this.claimer,
-      () => (plan.sharedLease ? this.#front : undefined),
+      () => this.#front,
       () => this.#wakeCalls(),
     );
     const waitList = new WaitList(queue.rpc.host);
