@@ -30,6 +30,7 @@ type BullMq = {
 const BULLMQ = ["bullmq@6.9.0", "ioredis@5"];
 const VALUE = "v".repeat(256);
 const AT_ONCE = [1, 64];
+const PRODUCERS = 8;
 /** A member reaches its full speed after about 4,000 requests of a kind. */
 const WARM_UP_JOBS = 5_000;
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
@@ -47,7 +48,7 @@ const [rounds, limitMs] = [Number(values.rounds), Number(values.seconds) * 1_000
 if (!(rounds >= 1 && limitMs > 0)) throw new Error("--rounds and --seconds must be positive");
 if (values.redis === "") throw new Error("install redis-server, or name it with --redis");
 
-async function quorate(endpoint: string, name: string, sharedLease = true, root = ROOT): Promise<Subject> {
+async function quorate(endpoint: string, name: string, sharedLease = false, root = ROOT): Promise<Subject> {
   // This is the bundle that users install.
   const { connect } = (await import(pathToFileURL(join(root, "dist/client.js")).href)) as typeof Library;
   const db = await connect({ endpoints: [endpoint] });
@@ -76,16 +77,33 @@ async function warmUp(subject: Subject): Promise<void> {
   await subject.close();
 }
 
+/** Each lane pushes one job at a time until the time is up. */
+async function pushInLanes(lanes: readonly Subject[]): Promise<{ pushed: number; pushRate: number }> {
+  const startMs = performance.now();
+  let pushed = 0;
+  const run = async (subject: Subject): Promise<void> => {
+    for (; performance.now() - startMs < limitMs; pushed++) await subject.push();
+  };
+  await Promise.all(lanes.map(run));
+  return { pushed, pushRate: (pushed * 1_000) / (performance.now() - startMs) };
+}
+
+/** Several clients push to one queue, each on a connection of its own. Returns their total rate. */
+async function measureProducers(open: () => Subject | Promise<Subject>): Promise<number[]> {
+  const producers = await Promise.all(Array.from({ length: PRODUCERS }, async () => open()));
+  // BullMQ connects at the first push.
+  await Promise.all(producers.map((producer) => producer.push()));
+  const { pushRate } = await pushInLanes(producers);
+  await Promise.all(producers.map((producer) => producer.close()));
+  return [pushRate];
+}
+
 /** Pushes until the time is up, and then works until it is up again or the queue is empty. Returns both rates. */
 async function measure(subject: Subject, atOnce: number): Promise<number[]> {
-  let [pushed, worked, startMs] = [0, 0, performance.now()];
+  const { pushed, pushRate } = await pushInLanes(Array.from({ length: atOnce }, () => subject));
+  const startMs = performance.now();
   const elapsedMs = (): number => performance.now() - startMs;
-  const lane = async (): Promise<void> => {
-    for (; elapsedMs() < limitMs; pushed++) await subject.push();
-  };
-  await Promise.all(Array.from({ length: atOnce }, lane));
-  const pushRate = (pushed * 1_000) / elapsedMs();
-  startMs = performance.now();
+  let worked = 0;
   const worker = await workUntil(subject, atOnce, () => ++worked === pushed || elapsedMs() >= limitMs);
   const workRate = (worked * 1_000) / elapsedMs();
   await worker.close();
@@ -147,6 +165,10 @@ async function compareAges(server: string, program?: readonly string[]): Promise
   }
 }
 
+function labelOf(rootIndex: number): string {
+  return rootIndex === 0 ? "" : "baseline: ";
+}
+
 function print(...lines: readonly string[]): void {
   process.stdout.write(`${lines.join("\n")}\n`);
 }
@@ -169,7 +191,7 @@ try {
     roots.map(
       (root, i) => (name: string) => quorate(clusters[i]!.clientUrls[0]!, `${name}-${sharedLease}`, sharedLease, root),
     );
-  const opens = [(name: string) => bullMq(library, port, name), ...sides(true), ...sides(false)];
+  const opens = [(name: string) => bullMq(library, port, name), ...sides(false), ...sides(true)];
   for (const open of opens) await warmUp(await open("warm-up"));
   print(`Node.js ${process.versions.node}, ${BULLMQ[0]}, Redis ${version}, ${rounds} rounds`);
   print("| jobs per second | Quorate | BullMQ | ratio |", "|---|---|---|---|");
@@ -178,12 +200,16 @@ try {
       opens.map((open) => async (round) => measure(await open(`queue-${atOnce}-${round}`), atOnce)),
     );
     for (const i of roots.keys()) {
-      const label = i === 0 ? "" : "baseline: ";
+      const label = labelOf(i);
       print(rowOf(`${label}push, ${atOnce} at a time`, 0, ours[i], theirs));
       print(rowOf(`${label}work, ${atOnce} at a time`, 1, ours[i], theirs));
-      print(rowOf(`${label}the same without \`sharedLease\``, 1, ours[roots.length + i], theirs));
+      print(rowOf(`${label}the same with \`sharedLease\``, 1, ours[roots.length + i], theirs));
     }
   }
+  const [theirs, ...ours] = await takeTurns(
+    opens.slice(0, 1 + roots.length).map((open) => (round) => measureProducers(() => open(`producers-${round}`))),
+  );
+  for (const [i, rates] of ours.entries()) print(rowOf(`${labelOf(i)}push, ${PRODUCERS} producers`, 0, rates, theirs));
 } finally {
   await redis.stop("SIGKILL");
   for (const cluster of clusters) await cluster.stop();
