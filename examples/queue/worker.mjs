@@ -15,7 +15,6 @@ const worker = db.queue("queues/mails").work(sendMail, {
   backoff: 1000,
   concurrency: 10,
   timeoutMs: 30_000,
-  sharedLease: true,
   onError: (error, job) => console.error(job ? `attempt ${job.attempt} failed: ${error.message}` : error),
 });
 
