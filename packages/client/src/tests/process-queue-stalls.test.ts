@@ -224,6 +224,19 @@ describe("client/queue-stalls", () => {
     assert.deepEqual([runs, (await queue.get(id)).state], [[1, 2, 3, 4, 5], "failed"]);
   });
 
+  it("deletes a claim that a restore has brought back on a lease that the next job has", async (t) => {
+    const { queue } = await open(t);
+    const [id, next] = await pushAll(queue, ["finished", "endless"]);
+    const saved = new AbortController();
+    queue.work((job) => fired(job.id === id ? saved.signal : job.signal), LONG);
+    await counted(queue, "running", 1);
+    await cluster.save();
+    saved.abort();
+    await eventually("the next job runs", async () => (await queue.get(next)).state === "running");
+    await cluster.restore();
+    await eventually("it is done again", async () => !(await queue.get(id)));
+  });
+
   it("deletes a claim that a restore has brought back on its shared lease", async (t) => {
     const { queue } = await open(t);
     const [id] = await pushAll(queue, ["finished", "endless"]);

@@ -1,7 +1,8 @@
 /**
  * What the client's workers promise: a job is always in one state, and leaves the queue only together with its effect,
  * which happens once. Attempts are counted, no delay ends early, an ID has one job, and no ID or lease is left behind.
- * A value is written once for each folder, and a guard holds only during its own claim.
+ * A value is written once for each folder, and a guard holds only during its own claim. A lease that the user has read
+ * holds no later claim.
  * The profile checks that each job ends, and that the other keys go away.
  */
 import { latin1FromBytes } from "@quorate/base";
@@ -27,6 +28,7 @@ export function checkWorkers(run: CheckContext, leases: LeaseCheckOptions): void
   }
   checkAttempts(run);
   checkGuards(run);
+  checkJobLeases(run);
   checkDelays(run, leases);
   checkClockLeases(run);
 }
@@ -73,6 +75,13 @@ function checkGuards({ replay, findings }: CheckContext): void {
   for (const { key, revision, entry } of changesUnder(replay, DONE_PREFIX))
     if (!isMarkedDone(replay.model, key.slice(DONE_PREFIX.length), revision))
       findings.add("old guard holds", `${key} was written by a handler that had lost its job`, [], entry.committed);
+}
+
+function checkJobLeases({ history, replay, findings }: CheckContext): void {
+  const tokens = new Map(callsOf(history, "readLease").map(({ lease, token }) => [lease, token]));
+  for (const { key, kv, revision, entry } of changesUnder(replay, `${PREFIX}claims/`))
+    if (kv !== undefined && revision > (tokens.get(kv.lease) ?? revision))
+      findings.add("old lease reused", `${key} has a lease that an earlier job has shown`, [], entry.committed);
 }
 
 function checkAttempts({ history, findings }: CheckContext): void {

@@ -34,6 +34,8 @@ type Kinds = {
   readonly submit: { readonly value: string; readonly delayMs: number; readonly isStored: boolean | undefined };
   /** A worker has called its handler. */
   readonly run: { readonly value: string; readonly attempt: number; readonly postpones: boolean };
+  /** The user has read the lease of the job that was claimed at the revision `token`. */
+  readonly readLease: { readonly lease: bigint; readonly token: number };
   /** A worker has a free slot, and nothing holds it up. Its watch has reported all changes up to `revision`. */
   readonly idle: { readonly revision: number; readonly sinceMs: number };
   /** The process of a worker or a producer has ended without cleaning up. */

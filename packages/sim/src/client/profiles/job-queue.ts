@@ -36,10 +36,19 @@ type Busy = { producers: number; consumers: number };
 
 export function queueTurns(): CreateTurn {
   const busy: Busy = { producers: 0, consumers: 0 };
-  return (ctx) => (random) => (ctx.client.clientId % 2 === 1 ? produce : consume)(ctx, random, busy);
+  return (ctx) => {
+    // A producer keeps its handle, with which it guesses positions, until its process restarts.
+    let queue: JobQueue | undefined;
+    const queueOf = (core: Rpc): JobQueue => {
+      if (queue?.rpc !== core) queue = new JobQueue(core, QUEUE_NAME);
+      return queue;
+    };
+    return (random) =>
+      ctx.client.clientId % 2 === 1 ? produce(ctx, random, busy, queueOf) : consume(ctx, random, busy);
+  };
 }
 
-function* produce(ctx: ClientContext, random: Prng, busy: Busy): Script {
+function* produce(ctx: ClientContext, random: Prng, busy: Busy, queueOf: (core: Rpc) => JobQueue): Script {
   const { client, world } = ctx;
   seekToken(ctx, random);
   if (random.chance(0.3)) return yield* sideRequest(ctx, random);
@@ -59,7 +68,7 @@ function* produce(ctx: ClientContext, random: Prng, busy: Busy): Script {
     // Each consumer reads the queue for a job, and one takes and acknowledges it.
     client.calls += 4;
     const [input, called] = [ctx.inputs.values.next(), world.history.now()];
-    const newStep = () => new JobQueue(core, QUEUE_NAME).pushStep();
+    const newStep = () => queueOf(core).pushStep();
     const result = rethrowBug(yield* attempt(batches.submit("", { input, timeoutMs: core.timeoutMs }, newStep)));
     const id = result.error === undefined ? result.value : undefined;
     recordCall(ctx, called, { kind: "push", value: latin1FromBytes(input), id, error: result.error?.code });

@@ -2,7 +2,8 @@
  * Profile "worker": clients with odd numbers push jobs in transactions, some with an ID or a delay, and the others run
  * workers. A handler writes its effect together with the acknowledgement, throws, postpones or fails its job, hangs, is
  * cut off, or kills its process. That of a plain job writes with the guard, and leaves the acknowledgement to the
- * worker. Some runs have hundreds of those. The workers end only when nothing but failed jobs is left.
+ * worker. Some runs have hundreds of those. A job's lease may be read during the job or afterwards. The workers end only
+ * when nothing but failed jobs is left.
  */
 import { bytesFromLatin1, concatBytes, latin1FromBytes, type Prng } from "@quorate/base";
 import {
@@ -49,6 +50,7 @@ const TIMEOUT_MS = 3_000;
 /** A worker reports these while it waits for the cluster or for a login. */
 const OUTAGES: readonly string[] = ["Unavailable", "Timeout", "Overloaded", "Unauthenticated"];
 const IDS = 12;
+const READ_LEASE_CHANCE = 0.3;
 const PLAIN_JOB = "plain";
 /** It kills two processes, and then hangs as a suspect. */
 const DEADLY_JOB = "deadly";
@@ -135,7 +137,7 @@ function* runProcess(ctx: ClientContext, random: Prng, busy: Busy): Script<End> 
   };
   const worker: QueueWorker = new QueueWorker(new JobQueue(probe, WORKER.queue), new Consumers(() => ignore), {
     concurrency,
-    sharedLease: random.chance(0.6),
+    sharedLease: random.chance(0.4),
     attempts: WORKER.attempts,
     backoffMs: () => WORKER.backoffMs,
     timeoutMs: TIMEOUT_MS,
@@ -197,7 +199,9 @@ function* handle(ctx: ClientContext, random: Prng, claim: Claim, crash: () => vo
   const dice = ctx.isStopping() ? Number.POSITIVE_INFINITY : random.below(value.startsWith(BULK_JOB) ? 2_000 : 100);
   const postpones = dice >= 44 && dice < 50 && !value.startsWith(DEADLY_JOB);
   recordCall(ctx, history.now(), { kind: "run", value, attempt: claim.attempt, postpones });
-  yield* sleep(ctx, random.below(MAX_WORK_MS));
+  const workMs = random.below(MAX_WORK_MS);
+  if (random.chance(READ_LEASE_CHANCE)) readLeaseAfter(ctx, claim, random.below(2 * workMs + 1));
+  yield* sleep(ctx, workMs);
   if (value.startsWith(DEADLY_JOB) && !ctx.isStopping()) {
     if (claim.attempt < WORKER.attempts) crash();
     else yield* sleep(ctx, TIMEOUT_MS);
@@ -217,6 +221,12 @@ function* handle(ctx: ClientContext, random: Prng, claim: Claim, crash: () => vo
   if (isPlain) return yield* markDone(claim);
   const { error } = yield* commit(claim.queue.rpc, [{ request: { kind: "requestPut", value: effect } }, ackOp(claim)]);
   return error && { cause: error };
+}
+
+function readLeaseAfter(ctx: ClientContext, { ownLease, token }: Claim, ms: number): void {
+  if (ownLease === undefined) return;
+  const { world } = ctx;
+  world.after(ms, () => recordCall(ctx, world.history.now(), { kind: "readLease", lease: ownLease.show(), token }));
 }
 
 /** The value tells the checker which claim has written it. */
