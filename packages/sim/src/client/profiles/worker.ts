@@ -2,8 +2,8 @@
  * Profile "worker": clients with odd numbers push jobs in transactions, some with an ID or a delay, and the others run
  * workers. A handler writes its effect together with the acknowledgement, throws, postpones or fails its job, hangs, is
  * cut off, or kills its process. That of a plain job writes with the guard, and leaves the acknowledgement to the
- * worker. Some runs have hundreds of those. A job's lease may be read during the job or afterwards. The workers end only
- * when nothing but failed jobs is left.
+ * worker. Some runs have hundreds of those. A job's lease may be read during the job or afterwards. The workers end
+ * only when nothing but failed jobs is left.
  */
 import { bytesFromLatin1, concatBytes, latin1FromBytes, type Prng } from "@quorate/base";
 import {
