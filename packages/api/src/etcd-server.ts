@@ -27,6 +27,8 @@ export type ReadPace = {
   readonly sliceUnits: number;
   /** The size from which a read's unfinished response counts as large. */
   readonly largeBytes?: number;
+  /** The size from which a response is sent in parts, and that of such a part. */
+  readonly partBytes?: number;
 };
 
 /** The limits and options that apply to requests. Sizes are in bytes, times in milliseconds. */

@@ -164,6 +164,22 @@ export interface BackendSnapshot extends BackendReader {
   close(): void;
 }
 
+/** A request to copy many rows into one buffer. */
+export type RowCopy = {
+  readonly bucket: BucketName;
+  /** The keys of the rows, one after the other. All have the same length. */
+  readonly keys: Uint8Array;
+  /** For each row, its offset in the buffer and its length. */
+  readonly spans: Uint32Array;
+  readonly byteLength: number;
+};
+
+export type CopiedRows = {
+  readonly bytes: Uint8Array;
+  /** For each row, 1 if it was copied. The caller reads the others itself. */
+  readonly isCopied: Uint8Array;
+};
+
 /**
  * The interface through which the state machine stores its rows. Changes are buffered, and reads see them at once. No
  * call blocks. Nothing is durable before the next commit; after a crash, the WAL restores what was lost.
@@ -171,6 +187,11 @@ export interface BackendSnapshot extends BackendReader {
 export interface Backend extends BackendReader {
   /** Like `get`, but saves a copy. The value is valid only until the next call of any backend on this thread. */
   borrow?(bucket: BucketName, key: Uint8Array): Uint8Array | undefined;
+  /**
+   * Copies committed rows on another thread. Returns false if that is not possible now. Otherwise `done` is called in a
+   * later turn, with undefined if the thread has failed.
+   */
+  copyRows?(request: RowCopy, done: (copied: CopiedRows | undefined) => void): boolean;
   /** Buffers a copy of a row, so the caller may reuse both arrays. */
   put(bucket: BucketName, key: Uint8Array, value: Uint8Array): void;
   /** Buffers the removal of a row, which need not exist. Keeps no reference to `key`. */

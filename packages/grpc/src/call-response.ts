@@ -33,6 +33,7 @@ export abstract class CallResponse<Res, Call> {
   /** Compresses the responses to compressed requests. */
   protected gzipResponses: GzipResponses<Exchange> | undefined = undefined;
   #trailers: readonly HeaderField[] = NO_FIELDS;
+  #slicedStatus: Status = OK;
 
   constructor(head: RequestHead<unknown>, method: MethodOf<Call>, stream: Stream<Exchange>, context: CallContext) {
     this.head = head;
@@ -94,9 +95,18 @@ export abstract class CallResponse<Res, Call> {
     const hasCapacity = sender.slice(this.stream, bytes);
     this.sliceBytesLeft -= bytes.length;
     if (this.sliceBytesLeft > 0) return hasCapacity;
-    this.mayFinish(StatusCode.OK);
-    this.#end(trailersOf(OK, this.#trailers));
+    this.mayFinish(this.#slicedStatus.code);
+    this.#end(trailersOf(this.#slicedStatus, this.#trailers));
     return false;
+  }
+
+  /**
+   * Makes the last slice end the call with an error. Returns true unless the call has finished. `fail` would end it at
+   * once, but after half a message, clients report a broken stream instead of the status.
+   */
+  failSliced(code: StatusCode, message: string): boolean {
+    this.#slicedStatus = { code, message };
+    return !this.finished;
   }
 
   /**

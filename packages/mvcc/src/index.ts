@@ -8,6 +8,7 @@ export { CheckpointPolicy } from "./checkpoint/checkpoint-policy.ts";
 export { SAMPLED_KEYS, verifyReceivedIndex } from "./checkpoint/checkpoint-verification.ts";
 export { HistorySample } from "./compaction/history-sample.ts";
 export { hasFewOldRevisions } from "./compaction/old-revisions.ts";
+export type { RangeScope, RowPin, RowPins } from "./compaction/row-pins.ts";
 export { newStoreCounts, type StoreCounts } from "./counts.ts";
 export type { Deletion } from "./deletion.ts";
 export { MvccError, type MvccErrorCode } from "./errors.ts";
@@ -25,7 +26,15 @@ export { RangeRun, type RowSink, readableRevision } from "./range/range-run.ts";
 export { type RangeUsage, storedBytes } from "./range/range-usage.ts";
 export { Selection } from "./range/selection.ts";
 export { openStore, Restore } from "./restore.ts";
-export { decodeRevision, encodeRevision, isTombstone, type Revision } from "./rows/revision.ts";
+export {
+  decodeRevision,
+  encodeRevision,
+  isTombstone,
+  REVISION_BYTES,
+  type Revision,
+  writeRevision,
+} from "./rows/revision.ts";
+export { cacheBytes, RANGE_CACHE_BYTES } from "./rows/row-reader.ts";
 export { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT, raiseRevision } from "./rows/schema.ts";
 export type { Store } from "./store.ts";
 export type { CommitListener } from "./store-state.ts";

@@ -7,6 +7,7 @@
  */
 import { assert, type Backend, type RowScan } from "@quorate/base";
 import { ReadHolds } from "./compaction/read-holds.ts";
+import { RowPins } from "./compaction/row-pins.ts";
 import { newStoreCounts, type StoreCounts } from "./counts.ts";
 import { emptyIndexes, type Indexes } from "./indexes/indexes.ts";
 import { type LeaseAttachments, noLeases, setLeaseOfBytes } from "./indexes/lease-attachments.ts";
@@ -80,7 +81,9 @@ export class Restore {
     // means a tombstone, so give every put at least version 1.
     const version = isTombstone(key) ? 0 : Math.max(1, head.version);
     const { keyStart, keyEnd, created, lease } = head;
-    this.#indexes.keys.restoreBytes(row, keyStart, keyEnd, this.#lastMain, subOf(key), created, version);
+    const { keys } = this.#indexes;
+    if (keys.restoreBytes(row, keyStart, keyEnd, this.#lastMain, subOf(key), created, version))
+      keys.setRowLength(row.length);
     setLeaseOfBytes(this.#leases, row, keyStart, keyEnd, lease);
   }
 
@@ -105,6 +108,7 @@ export class Restore {
       writing: false,
       holds: 0,
       reads: new ReadHolds(),
+      pins: new RowPins(),
       listener: undefined,
       usages: undefined,
     };

@@ -2,6 +2,7 @@
 import type { Backend, Slab } from "@quorate/base";
 import type { Change } from "./change.ts";
 import type { ReadHolds } from "./compaction/read-holds.ts";
+import type { RowPins } from "./compaction/row-pins.ts";
 import type { StoreCounts } from "./counts.ts";
 import type { Indexes } from "./indexes/indexes.ts";
 import type { LeaseAttachments } from "./indexes/lease-attachments.ts";
@@ -43,6 +44,8 @@ export type StoreState = {
   holds: number;
   /** Reads in progress, for which later compactions wait. */
   readonly reads: ReadHolds;
+  /** Responses that are still being sent, for which compactions keep rows. */
+  readonly pins: RowPins;
   listener: CommitListener | undefined;
   /**
    * The trackers that count the keys and bytes in a key range, or undefined for none. They are notified before each

@@ -7,6 +7,7 @@
 import { assert, type Backend } from "@quorate/base";
 import type { ChangeFilter } from "./change.ts";
 import { Compaction } from "./compaction/compaction.ts";
+import type { RowPins } from "./compaction/row-pins.ts";
 import { compacted, futureRev } from "./errors.ts";
 import type { Indexes } from "./indexes/indexes.ts";
 import type { TreeIndex } from "./indexes/tree-index.ts";
@@ -66,6 +67,10 @@ export class Store implements ReadView {
 
   get rows(): RowReader {
     return this.#state.rows;
+  }
+
+  get pins(): RowPins {
+    return this.#state.pins;
   }
 
   /** Registers the store's only commit listener, which is the WatchableStore. */

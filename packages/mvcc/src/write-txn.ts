@@ -6,7 +6,7 @@
  * There is no rollback, so the caller must finish all checks before making the first change.
  */
 import { assert, bytesFromLatin1, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
-import { decodeKeyValue, type KeyValue } from "@quorate/proto";
+import { decodeKeyValue, type KeyValue, sizeKeyValue } from "@quorate/proto";
 import { endless } from "./budget.ts";
 import type { Change, ChangeFilter } from "./change.ts";
 import { Deletion } from "./deletion.ts";
@@ -127,6 +127,7 @@ export class WriteTxn implements ReadView {
     const sub = this.#count++;
     const { created, version } = index.put(name, main, sub);
     const kv = { key: put.key, createRevision: created, modRevision: main, version, value, lease };
+    index.setRowLength(sizeKeyValue(kv));
     this.#store({ main, sub, tombstone: false }, name, kv);
     leases.setLease(name, lease);
     // `ignoreLease` keeps the lease from the previous row. An imported row may name a lease that does not exist, and
@@ -153,6 +154,7 @@ export class WriteTxn implements ReadView {
     const record = index.putBytes(bytes, keyStart, keyEnd, main, sub);
     const { previousMain, previousSub } = record;
     const row = encodePlainRow(bytes, put, main, record, changes === undefined ? undefined : slab);
+    index.setRowLength(row.length);
     putEncodedRow(this.#state, main, sub, row);
     setLeaseOfBytes(leases, bytes, keyStart, keyEnd, put.lease);
     if (changes !== undefined) {

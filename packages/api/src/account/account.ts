@@ -46,6 +46,8 @@ export class Account {
   rowsScanned = 0;
   /** The response bytes that are not part of `outcome`. The load counters update this field. */
   bytesSent = 0;
+  /** The keys at which the rate limits begin or stop to charge for rows. */
+  keyBounds: readonly string[] | undefined = undefined;
   /** The keys that the revocation of a lease deleted. */
   revoked: RevokedKeys | undefined = undefined;
 

@@ -94,6 +94,10 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
     this.inner.respondSliced(byteLength, ownsSlices);
   }
 
+  failSliced(code: StatusCode, message: string): boolean {
+    return this.inner.failSliced(code, message);
+  }
+
   writeSlice(bytes: Uint8Array): boolean {
     return this.inner.writeSlice(bytes);
   }

@@ -111,6 +111,11 @@ export interface Call<Req, Res> {
    */
   writeSlice(bytes: Uint8Array): boolean;
   /**
+   * Fails a call whose sliced response has begun. Returns true if the error can only follow a whole message, as in
+   * gRPC. The service must then still write the remaining slices, which need only be valid protobuf.
+   */
+  failSliced(code: StatusCode, message: string): boolean;
+  /**
    * Sends one response of a stream, even if buffers are full. Returns false if the caller should wait for `onDrain`.
    */
   write(response: Res): boolean;

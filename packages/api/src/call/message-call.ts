@@ -133,6 +133,11 @@ export class MessageCall implements Call<unknown, unknown> {
     return false;
   }
 
+  failSliced(code: StatusCode, message: string): boolean {
+    this.fail(code, message);
+    return false;
+  }
+
   write(response: unknown): boolean {
     return this.writeBytes(this.#method.definition.encodeResponse(response));
   }

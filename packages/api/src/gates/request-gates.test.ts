@@ -138,6 +138,7 @@ describe("api/gates/request-gates", () => {
 
   for (const [name, method, request] of [
     ["range", KVService.range, list("/")],
+    ["range whose rows are read late", KVService.range, { ...list("/"), key: ascii("!") }],
     ["sorted range", KVService.range, { ...list("/"), sortOrder: proto.SortOrder.DESCEND }],
     ["range stream", KVService.rangeStream, list("/")],
     ["watch", WatchService.watch, watch("/")],
@@ -147,6 +148,7 @@ describe("api/gates/request-gates", () => {
         const { lab, owner, root, send } = await start(t, { ...rate({ bytesPerSecond: 10_000 }), ...TEAM_A });
         const watching = name === "watch" ? lab.send(method, request, root) : undefined;
         const success = [putOp("/a", 20_000), putOp("/a/1", ownBytes), putOp("/a0", 200_000), putOp("/b/", 20_000)];
+        success.push(putOp("!first", 140_000));
         assert.equal(await send(root, KVService.txn, proto.newTxnRequest({ success })), "");
         lab.services.afterStep();
         await (watching?.until(2) ?? send(root, method, request));

@@ -3,7 +3,7 @@
  * they are. The output equals the generated codec's byte for byte, and no intermediate objects are made.
  */
 import { assert, Slab, unreachable } from "@quorate/base";
-import type { DeleteRangeOutcome, OpOutcome, PutOutcome, RangeOutcome, TxnOutcome } from "@quorate/machine";
+import type { DeleteRangeOutcome, OpOutcome, PutOutcome, RangeOutcome, RowBatch, TxnOutcome } from "@quorate/machine";
 import { sizeNumber, Writer } from "@quorate/proto";
 import { HeaderEncoder, type HeaderSource } from "../call/header.ts";
 import { PartsWriter } from "./parts-writer.ts";
@@ -29,7 +29,7 @@ const REVISION = 24;
 const OP_TAGS: Readonly<Record<OpOutcome["kind"], number>> = { range: 10, put: 18, deleteRange: 26, txn: 34 };
 
 /** A message of `byteLength` bytes in parts. */
-export type ResponseParts = { readonly byteLength: number; readonly parts: Uint8Array[] };
+export type ResponseParts = { readonly byteLength: number; readonly parts: (Uint8Array | RowBatch)[] };
 
 export class KvEncoder {
   readonly #header: HeaderEncoder;
@@ -48,8 +48,8 @@ export class KvEncoder {
   }
 
   /**
-   * Encodes a long response as a list of buffers. A long read has already encoded its rows (`packed`), and the list
-   * includes those buffers without copying them. Returns undefined if the outcome has no packed rows.
+   * Encodes a long response as a list of parts. A long read has already made the parts for its rows (`packed`), and
+   * the list includes them as they are. Returns undefined if the outcome has no packed rows.
    */
   parts(outcome: RangeOutcome | TxnOutcome): ResponseParts | undefined {
     const packed = packedBytes(outcome);
@@ -139,7 +139,7 @@ function packedBytes(outcome: OpOutcome): number {
 }
 
 /** The encoded size of a field with a one-byte tag and a payload of `length` bytes. */
-function sizeField(length: number): number {
+export function sizeField(length: number): number {
   return 1 + sizeNumber(length) + length;
 }
 

@@ -47,12 +47,13 @@ import type { MethodDefinition, MethodRegistry } from "../gates/method-registry.
 import { METHODS } from "../methods.ts";
 import { dropEmptyEnd, dropEmptyEnds } from "./empty-range-end.ts";
 import { KvEncoder, sizeRead } from "./encoding.ts";
-import { ResponseRows, respondInParts } from "./long-response.ts";
+import { respondInParts } from "./long-response.ts";
 import { awaitPhysicalCompaction } from "./physical-compaction.ts";
 import { decodePut, PlainPut } from "./plain-put.ts";
 import { decodeTxn, PlainTxn } from "./plain-txn.ts";
 import { RangeStreams } from "./range-stream.ts";
 import { KvReads, mayRange, type Reading } from "./reads.ts";
+import { ResponseRows } from "./response-rows.ts";
 
 type RangeCall = Call<RangeRequest, RangeOutcome>;
 type PutCall = Call<PlainPut | PutRequest, PutOutcome>;
@@ -62,14 +63,12 @@ export class KvService {
   readonly #server: EtcdServer;
   readonly #encoder: KvEncoder;
   readonly #reads: KvReads;
-  readonly #host: ReadHost;
 
   /** @param pace overrides the pace of long reads. */
   constructor(server: EtcdServer, pace?: ReadPace) {
     this.#server = server;
     this.#encoder = new KvEncoder(server);
     this.#reads = new KvReads(server, pace);
-    this.#host = { budget: this.#reads.budget, newBuffer: () => new ResponseRows(this.#reads.recordGrowth) };
   }
 
   register(registry: MethodRegistry): void {
@@ -106,7 +105,7 @@ export class KvService {
     if (!mayRange(this.#server, request, call)) return;
     if (request.rangeEnd === undefined && this.#reads.hasBudget) return this.#readKey(request, call);
     const server = this.#server;
-    const host = this.#host;
+    const host = this.#hostOf(call);
     const respond = (outcome: RangeOutcome): void => this.#respond(call, outcome, () => this.#readRange(request, call));
     this.#reads.add(call, function* (store) {
       if (mayRange(server, request, call)) respond(yield* readingRange(store, request, host));
@@ -144,7 +143,12 @@ export class KvService {
     const parts = this.#encoder.parts(outcome);
     if (parts === undefined) return call.respond(outcome);
     call.account?.settle(outcome);
-    respondInParts(call, parts);
+    respondInParts(this.#server, this.#reads, call, parts);
+  }
+
+  #hostOf({ account }: RangeCall | TxnCall): ReadHost {
+    const { budget, partBytes, recordGrowth: onPart } = this.#reads;
+    return { budget, newBuffer: () => new ResponseRows({ partBytes, onPart, bounds: account?.keyBounds }) };
   }
 
   #put(request: PlainPut | PutRequest, call: PutCall): void {
@@ -188,7 +192,7 @@ export class KvService {
   #readTxn(request: TxnRequest, call: TxnCall): void {
     if (call.isFinished) return failCall(call, "Timeout");
     if (!this.#mayTxn(request, call)) return;
-    const host = this.#host;
+    const host = this.#hostOf(call);
     const respond = (outcome: TxnOutcome): void => this.#respond(call, outcome, () => this.#readTxn(request, call));
     const isPermitted = (): boolean => this.#mayTxn(request, call);
     const reading: Reading = function* (store) {

@@ -1,118 +1,138 @@
 /**
- * Builds and sends responses that are too long for one turn of the event loop. Rows are encoded into buffers, called
- * parts, as they are read. The parts are sent at the client's pace, and each part is released once it is sent. So
- * memory holds at most one copy of the response.
+ * Sends a long response in parts (response-rows.ts), at the client's pace. The rows of a batch are read shortly before
+ * it is sent, so a response takes little memory however long it is and however slowly it is read.
+ *
+ *     batch --the backend's thread copies its rows--> --a read encodes it (row-batch.ts)--> bytes --> client
+ *
+ * Meanwhile the response holds nothing that a compaction or a defragmentation waits for. Its pins keep the rows that a
+ * compaction removes. If they are lost, or a snapshot replaces the store, the call fails, and the client reads again.
  */
-import { EMPTY_BYTES, freeBytes, StatusCode } from "@quorate/base";
-import type { PackedRows, RowBuffer } from "@quorate/machine";
-import { Writer } from "@quorate/proto";
+import { type CopiedRows, StatusCode } from "@quorate/base";
+import type { RowBatch, Work } from "@quorate/machine";
+import type { RangeScope, RowPin, RowPins, Store } from "@quorate/mvcc";
 import type { Call } from "../call/call.ts";
-import { beginRow, encodeRows, type ResponseParts } from "./encoding.ts";
+import { failRead } from "../call/checks.ts";
+import { failCall } from "../call/statuses.ts";
+import type { EtcdServer } from "../etcd-server.ts";
+import type { ResponseParts } from "./encoding.ts";
+import type { KvReads } from "./reads.ts";
+import { copyRequestOf, encodeBatch, fillerOf } from "./row-batch.ts";
 
-/** When the collected rows reach either of these limits, they are encoded into one part. */
-const PART_BYTES = 128 * 1024;
-const PART_ROWS = 1_000;
 /** The longest message that etcd sends. */
 const MAX_MESSAGE_BYTES = 2 ** 31 - 1;
+/** This many parts are prepared while the client reads an earlier one. */
+const PARTS_AHEAD = 2;
+/** All pins together may keep the bytes of this many parts, which is 128 MiB. */
+const KEPT_PARTS = 1_024;
 
-/** Collects the rows of a range. A short result stays a list of rows, and a long result is encoded into parts. */
-export class ResponseRows implements RowBuffer {
-  readonly #parts: Uint8Array[] = [];
-  #rows: Uint8Array[] = [];
-  #rowBytes = 0;
-  #partBytes = 0;
-  /**
-   * Once the result is long, rows are written directly into this buffer, and `#rows` stays empty. A part is a copy of
-   * the buffer's used bytes, because only an array that covers its whole buffer is freed as soon as it is sent.
-   */
-  #open: Writer | undefined = undefined;
-  readonly #onPart: ((bytes: number) => void) | undefined;
-
-  /** @param onPart receives the size of each new part. */
-  constructor(onPart?: (bytes: number) => void) {
-    this.#onPart = onPart;
-  }
-
-  get borrowsRows(): boolean {
-    return this.#open !== undefined;
-  }
-
-  get rows(): readonly Uint8Array[] {
-    return this.#rows;
-  }
-
-  /**
-   * The rows that are already encoded. Reading this finishes the current buffer, so read it only after the last row.
-   */
-  get packed(): PackedRows | undefined {
-    this.#closePart();
-    if (this.#open !== undefined) freeBytes(this.#open.bytes);
-    return this.#partBytes === 0 ? undefined : { parts: this.#parts, byteLength: this.#partBytes };
-  }
-
-  push(row: Uint8Array): void {
-    const w = this.reserve(row.length);
-    if (w !== undefined) {
-      w.bytes.set(row, w.pos);
-      w.pos += row.length;
-      return;
-    }
-    // The row is longer than the buffer, so it becomes a part of its own.
-    if (this.#open !== undefined) return this.#addPart(encodeRows([row]));
-    this.#rows.push(row);
-    this.#rowBytes += row.length;
-    if (this.#rowBytes >= PART_BYTES || this.#rows.length >= PART_ROWS) this.#packRows();
-  }
-
-  /**
-   * Returns a writer that puts a row of `length` bytes directly into the encoded response. Returns undefined while the
-   * response is still short, or if the row is longer than a part. The caller must then use `push`.
-   */
-  reserve(length: number): Writer | undefined {
-    const w = this.#open;
-    if (w === undefined || beginRow(w, length)) return w;
-    this.#closePart();
-    return beginRow(w, length) ? w : undefined;
-  }
-
-  #packRows(): void {
-    this.#addPart(encodeRows(this.#rows));
-    this.#rows = [];
-    this.#open = new Writer(new Uint8Array(PART_BYTES));
-  }
-
-  #closePart(): void {
-    const w = this.#open;
-    if (w === undefined || w.pos === 0) return;
-    this.#addPart(w.bytes.slice(0, w.pos));
-    w.pos = 0;
-  }
-
-  #addPart(part: Uint8Array): void {
-    this.#parts.push(part);
-    this.#partBytes += part.length;
-    this.#onPart?.(part.length);
-  }
-}
-
-/** Responds with `parts`, and takes ownership of them. */
-export function respondInParts<Req, Res>(call: Call<Req, Res>, { byteLength, parts }: ResponseParts): void {
+/** Responds with `parts`, and takes ownership of them. Call it within the read that has made them. */
+export function respondInParts<Req, Res>(
+  server: EtcdServer,
+  reads: KvReads,
+  call: Call<Req, Res>,
+  { byteLength, parts }: ResponseParts,
+): void {
   if (byteLength > MAX_MESSAGE_BYTES) {
     const message = `grpc: trying to send message larger than max (${byteLength} vs. ${MAX_MESSAGE_BYTES})`;
     return call.fail(StatusCode.ResourceExhausted, message);
   }
-  let next = 0;
-  const send = (): void => {
-    while (next < parts.length) {
-      const part = parts[next]!;
-      parts[next++] = EMPTY_BYTES;
-      if (!call.writeSlice(part)) return;
+  new LongResponse(server, reads, call as Call<unknown, unknown>, parts).start(byteLength);
+}
+
+class LongResponse {
+  readonly #server: EtcdServer;
+  readonly #reads: KvReads;
+  readonly #call: Call<unknown, unknown>;
+  /** A batch is replaced by its bytes when they are ready, and each part is dropped when it is sent. */
+  readonly #parts: (Uint8Array | RowBatch | undefined)[];
+  readonly #storePins: RowPins;
+  /** One pin for each range that has batches. */
+  readonly #pins = new Map<RangeScope, RowPin>();
+  /** For a single batch, the way to the thread and back takes longer than it saves. */
+  readonly #usesThread: boolean;
+  #sent = 0;
+  #prepared = 0;
+  #hasCapacity = true;
+  /** A response that has failed may still have to be completed, with filler in the place of its rows. */
+  #state: "sending" | "filling" | "over" = "sending";
+
+  constructor(server: EtcdServer, reads: KvReads, call: Call<unknown, unknown>, parts: ResponseParts["parts"]) {
+    this.#server = server;
+    this.#reads = reads;
+    this.#call = call;
+    this.#parts = parts;
+    this.#storePins = server.machine.parts.store.pins;
+    const batches = parts.filter(isBatch);
+    this.#usesThread = batches.length > 1;
+    for (const { scope, firstKey } of batches)
+      if (!this.#pins.has(scope))
+        this.#pins.set(scope, this.#storePins.add(scope, firstKey, KEPT_PARTS * reads.partBytes));
+  }
+
+  start(byteLength: number): void {
+    const call = this.#call;
+    call.onDrain = () => {
+      this.#hasCapacity = true;
+      this.#send();
+    };
+    call.onCancel = () => this.#stop("over");
+    call.respondSliced(byteLength, true);
+    this.#send();
+  }
+
+  #send(): void {
+    const parts = this.#parts;
+    while (this.#hasCapacity && this.#state !== "over") {
+      const part = parts[this.#sent];
+      if (part === undefined || (isBatch(part) && this.#state === "sending")) break;
+      parts[this.#sent++] = undefined;
+      this.#hasCapacity = this.#call.writeSlice(isBatch(part) ? fillerOf(part) : part);
     }
+    if (this.#call.isFinished) this.#stop("over");
+    const end = Math.min(parts.length, this.#sent + PARTS_AHEAD);
+    while (this.#state === "sending" && this.#prepared < end) this.#prepare(this.#prepared++);
+  }
+
+  #prepare(at: number): void {
+    const batch = this.#parts[at];
+    if (batch === undefined || !isBatch(batch)) return;
+    const encode = (copied?: CopiedRows): void =>
+      this.#reads.addRows(this.#call, (store) => this.#encode(at, batch, store, copied));
+    const { backend } = this.#server.machine.parts.store;
+    if (!this.#usesThread || batch.isCached || backend.copyRows?.(copyRequestOf(batch), encode) !== true) encode();
+  }
+
+  *#encode(at: number, batch: RowBatch, store: Store, copied: CopiedRows | undefined): Work<void> {
+    const pin = this.#pins.get(batch.scope);
+    if (pin === undefined) return;
+    const failing = { fail: this.#fail };
+    try {
+      const bytes = yield* encodeBatch(batch, { store, pin, copied }, this.#reads.budget);
+      if (bytes === undefined) return failCall(failing, "RowsGone");
+      if (this.#state !== "sending") return;
+      this.#parts[at] = bytes;
+      // Batches can be encoded out of order. Once the earlier ones are ready too, their keys are not needed.
+      if (!this.#parts.slice(this.#sent, at).some(isBatch)) pin.from = batch.firstKey;
+    } catch (error) {
+      return failRead(this.#server, failing, error);
+    }
+    this.#send();
+  }
+
+  readonly #fail = (code: StatusCode, message: string): void => {
+    if (this.#state !== "sending") return;
+    this.#stop(this.#call.failSliced(code, message) ? "filling" : "over");
+    this.#send();
   };
-  call.onDrain = send;
-  call.onCancel = () => {
-    parts.length = 0;
-  };
-  call.respondSliced(byteLength, true);
-  send();
+
+  #stop(state: "filling" | "over"): void {
+    this.#state = state;
+    for (const pin of this.#pins.values()) this.#storePins.release(pin);
+    this.#pins.clear();
+    if (state === "over") this.#parts.length = 0;
+  }
+}
+
+function isBatch(part: Uint8Array | RowBatch | undefined): part is RowBatch {
+  return part !== undefined && !(part instanceof Uint8Array);
 }

@@ -1,8 +1,9 @@
-/** Writes a message around parts that are already encoded, without copying them. */
+/** Writes a message around the parts that hold its rows, without copying them. */
+import type { RowBatch } from "@quorate/machine";
 import { Writer } from "@quorate/proto";
 
 export class PartsWriter extends Writer {
-  readonly #parts: Uint8Array[] = [];
+  readonly #parts: (Uint8Array | RowBatch)[] = [];
   #start = 0;
 
   /** @param length the size of the message, not counting the inserted parts. */
@@ -10,14 +11,14 @@ export class PartsWriter extends Writer {
     super(new Uint8Array(length));
   }
 
-  /** Inserts encoded parts at the current position. */
-  insert(parts: readonly Uint8Array[]): void {
+  /** Inserts parts at the current position. */
+  insert(parts: readonly (Uint8Array | RowBatch)[]): void {
     this.#cut();
     for (const part of parts) this.#parts.push(part);
   }
 
   /** The whole message in order. */
-  finish(): Uint8Array[] {
+  finish(): (Uint8Array | RowBatch)[] {
     this.#cut();
     return this.#parts;
   }

@@ -143,8 +143,11 @@ describe("api/kv-reads", () => {
     { ...HOST, address: "192.0.2.2" },
   ];
 
+  /** The response to a keys-only range is built in memory. With long keys, it is large. */
+  const keys = (more = {}) => range({ keysOnly: true, ...more });
+
   /** Starts a list on each of `origins`, and returns for each a promise of the turns that it took. */
-  const turnsOfLists = (lab, origins, request = range()) =>
+  const turnsOfLists = (lab, origins, request = keys()) =>
     origins.map(async (origin) => {
       const { messages } = lab.net.send(Methods.range, request, { origin });
       let turns = 0;
@@ -155,8 +158,7 @@ describe("api/kv-reads", () => {
   const largeLab = (t) => {
     const lab = new Lab(t, 1);
     const txn = lab.server.machine.parts.store.write();
-    const value = new Uint8Array(2_000);
-    for (let i = 0; i < 10 * KEYS; i++) txn.put(newPutRequest({ key: bytesFromLatin1(`more${i}`), value }));
+    for (let i = 0; i < 10 * KEYS; i++) txn.put(newPutRequest({ key: bytesFromLatin1(`more${i}`.padEnd(2_000)) }));
     txn.end();
     return lab;
   };
@@ -169,15 +171,15 @@ describe("api/kv-reads", () => {
 
   it("lets no large read wait for a much larger one, and takes no slice from another client", async (t) => {
     const lab = largeLab(t);
-    const lists = [...turnsOfLists(lab, [HOST]), ...turnsOfLists(lab, OTHERS, range({ limit: 2 * KEYS }))];
+    const lists = [...turnsOfLists(lab, [HOST]), ...turnsOfLists(lab, OTHERS, keys({ limit: 2 * KEYS }))];
     const [largest, sameClient, otherClient] = await Promise.all(lists);
     assert.ok(2 * otherClient < sameClient && sameClient < largest, `${[largest, sameClient, otherClient]}`);
   });
 
   const TOP_TEN = { sortTarget: SortTarget.VALUE, sortOrder: SortOrder.DESCEND, limit: 10 };
   for (const [name, older, later] of [
-    ["a long read with a small response", range(), range({ keysOnly: true })],
-    ["a large read beside one with a small response", range(TOP_TEN), range({ limit: 2 * KEYS })],
+    ["a long read with a small response", keys(), range(TOP_TEN)],
+    ["a large read beside one with a small response", range(TOP_TEN), keys({ limit: 2 * KEYS })],
   ]) {
     it(`takes no slice from ${name}`, async (t) => {
       const lab = largeLab(t);

@@ -7,9 +7,9 @@
  * read has to wait for a longer read to finish. Both the queue and the rotation alternate between clients, so no client
  * can starve the others.
  *
- * A response is built in memory before it is sent. If twenty large lists advanced at the same pace, all twenty
- * responses would be in memory together. So the reads of a client that hold a large response give most of their slices
- * to the oldest among them. They keep the rest, so that a very long read slows the later ones but never stops them.
+ * The response to a sorted or keys-only range is built in memory before it is sent. If twenty large ones advanced at
+ * the same pace, all would be in memory together. So the reads of a client that hold a large response give most of
+ * their slices to the oldest among them. They keep the rest, so that a very long read never stops the later ones.
  *
  *     read --fits into the turn--> respond
  *          --longer--> queue --a slot is free--> rotation: a slice each --done--> respond
@@ -23,8 +23,14 @@ import { failRead, passes } from "../call/checks.ts";
 import { failCall } from "../call/statuses.ts";
 import type { EtcdServer, ReadPace } from "../etcd-server.ts";
 import { FairQueue, type Sender } from "./fair-queue.ts";
+import { PART_BYTES } from "./response-rows.ts";
 
-const DEFAULT_PACE: Required<ReadPace> = { turnUnits: 40_000, sliceUnits: 5_000, largeBytes: 3 * 1024 * 1024 };
+const DEFAULT_PACE: Required<ReadPace> = {
+  turnUnits: 40_000,
+  sliceUnits: 5_000,
+  largeBytes: 3 * 1024 * 1024,
+  partBytes: PART_BYTES,
+};
 /**
  * The bounds on the time that long reads get in one turn of the event loop. Within these bounds, long reads get as much
  * time as other work has taken since their last slice. On a quiet member this keeps turns short, which helps small
@@ -53,7 +59,7 @@ export type Reading = (store: Store) => Work<void>;
 type Read = Sender & {
   readonly call: Call<unknown, unknown>;
   readonly begin: Reading;
-  readonly kind: "range" | "txn";
+  readonly kind: "range" | "txn" | "rows";
   readonly startedMs: number;
   store: Store;
   work: Work<void> | undefined;
@@ -88,6 +94,10 @@ export class KvReads {
     this.#turnLeft = pace.turnUnits;
   }
 
+  get partBytes(): number {
+    return this.#pace.partBytes;
+  }
+
   /** Whether a short read may run now, without `add`. Report its cost with `spend`. */
   get hasBudget(): boolean {
     return this.#turnLeft > 0;
@@ -111,10 +121,26 @@ export class KvReads {
   };
 
   /** Begins a read, which ends in this turn if it is short. */
-  add<Req, Res>(call: Call<Req, Res>, begin: Reading, kind: Read["kind"] = "range"): void {
+  add<Req, Res>(call: Call<Req, Res>, begin: Reading, kind: "range" | "txn" = "range"): void {
+    const read = this.#newRead(call, begin, kind);
+    if (this.hasBudget) this.#step(read);
+    if (!read.isEnded) this.#enqueue(read);
+  }
+
+  /** Schedules the reading of some rows for a response that has begun. A running read may call this. */
+  addRows<Req, Res>(call: Call<Req, Res>, begin: Reading): void {
+    this.#enqueue(this.#newRead(call, begin, "rows"));
+  }
+
+  #enqueue(read: Read): void {
+    this.#queue.push(read);
+    this.#wakeNextTurn();
+  }
+
+  #newRead<Req, Res>(call: Call<Req, Res>, begin: Reading, kind: Read["kind"]): Read {
     const { store } = this.#server.machine.parts;
     const { caller, credentials, origin } = call.client;
-    const read: Read = {
+    return {
       client: `${caller.user || certificateNameOf(credentials)}@${origin?.address}`,
       connection: origin?.port ?? 0,
       call: call as Call<unknown, unknown>,
@@ -128,10 +154,6 @@ export class KvReads {
       slices: 0,
       isEnded: false,
     };
-    if (this.hasBudget) this.#step(read);
-    if (read.isEnded) return;
-    this.#queue.push(read);
-    this.#wakeNextTurn();
   }
 
   #wakeNextTurn(): void {
@@ -205,7 +227,8 @@ export class KvReads {
     read.isEnded = true;
     if (read.heldBytes >= this.#pace.largeBytes) this.#large.delete(read);
     read.release?.();
-    this.#server.observer?.read(read.kind, state === "done", this.#server.now() - read.startedMs);
+    if (read.kind !== "rows")
+      this.#server.observer?.read(read.kind, state === "done", this.#server.now() - read.startedMs);
   }
 }
 

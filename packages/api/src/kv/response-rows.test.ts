@@ -3,7 +3,7 @@ import { it } from "node:test";
 import { concatBytes, equalBytes } from "@quorate/base";
 import { withSeed } from "@quorate/testkit";
 import { encodeRows } from "./encoding.ts";
-import { ResponseRows } from "./long-response.ts";
+import { ResponseRows } from "./response-rows.ts";
 
 it("api/response-rows: keeps the order of rows that are pushed and rows that are written in place", () => {
   withSeed("response-rows", ({ prng }) => {

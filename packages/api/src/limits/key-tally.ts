@@ -2,7 +2,8 @@
  * Counts how many bytes of a response fall under each rule's prefixes. The rate limits need this count when a read or
  * watch also covers keys outside a prefix. One pass over the encoded rows serves all rules, and no key is copied.
  */
-import type { OpOutcome } from "@quorate/machine";
+import { bytesFromLatin1 } from "@quorate/base";
+import type { OpOutcome, RowBatch } from "@quorate/machine";
 import { contains, type KeyRange, OPEN_END } from "@quorate/mvcc";
 import { ProtoError, Reader } from "@quorate/proto";
 
@@ -39,7 +40,10 @@ export class KeyTally {
   addOutcome(outcome: OpOutcome): void {
     switch (outcome.kind) {
       case "range":
-        for (const part of outcome.packed?.parts ?? []) this.add("range", part);
+        for (const part of outcome.packed?.parts ?? []) {
+          if (part instanceof Uint8Array) this.add("range", part);
+          else this.#addBatch(part);
+        }
         for (const row of outcome.rows) this.add("row", row);
         return;
       case "put":
@@ -60,6 +64,12 @@ export class KeyTally {
       // A damaged row is not charged. It is the job of the corruption checks to report it.
       if (!(error instanceof ProtoError)) throw error;
     }
+  }
+
+  /** A batch lies within one segment, because a new one begins at each of the account's `keyBounds`. */
+  #addBatch({ firstKey, rowBytes }: RowBatch): void {
+    this.#seek(new Reader(bytesFromLatin1(firstKey)), firstKey.length);
+    this.#last.sum.bytes += rowBytes;
   }
 
   #walk(r: Reader, end: number, path: readonly number[], depth: number): void {

@@ -83,7 +83,8 @@ export class Rates {
     const isLogin = account.action.kind === "login";
     if (isLogin && stage !== "general") return ADMITTED;
     const group = isLogin ? "login" : stage;
-    const { groups } = this.#table;
+    const { groups, bounds } = this.#table;
+    account.keyBounds = bounds;
     // This equals `groups[group]`, but avoids the slow computed lookup for the two common groups.
     const rules = group === "general" ? groups.general : group === "specific" ? groups.specific : groups[group];
     if (rules.length === 0) return ADMITTED;

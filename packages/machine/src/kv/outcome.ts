@@ -2,6 +2,7 @@
  * The results of KV requests. Results hold KeyValues in their stored encoding, so the server can copy them straight
  * into a response. For callers that need objects, functions such as `toTxnResponse` decode the KeyValues.
  */
+import type { RangeScope } from "@quorate/mvcc";
 import {
   type DeleteRangeResponse,
   decodeKeyValue,
@@ -17,8 +18,22 @@ import {
   type TxnResponse,
 } from "@quorate/proto";
 
-/** KeyValues of a long range response, already encoded as its `kvs` field. The caller's RowBuffer produces them. */
-export type PackedRows = { readonly parts: readonly Uint8Array[]; readonly byteLength: number };
+/** Adjacent KeyValues of a long range response that have not been read yet. */
+export type RowBatch = {
+  readonly scope: RangeScope;
+  readonly firstKey: string;
+  /** Three numbers for each row: its main revision, its sub revision and its length. */
+  readonly places: Float64Array;
+  /** The sum of the rows' lengths. */
+  readonly rowBytes: number;
+  /** The bytes that the rows take in the response. */
+  readonly byteLength: number;
+  /** Whether the rows should go through the store's cache of short rows. */
+  readonly isCached: boolean;
+};
+
+/** The `kvs` field of a long range response, as encoded bytes and batches. The caller's RowBuffer produces it. */
+export type PackedRows = { readonly parts: readonly (Uint8Array | RowBatch)[]; readonly byteLength: number };
 
 /**
  * The result of a range. `revision` is the store's revision, for the response header. Inside a transaction it reflects

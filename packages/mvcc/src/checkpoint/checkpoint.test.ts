@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { bytesFromLatin1, concatBytes, MemoryBackend, type Prng } from "@quorate/base";
 import { withSeed } from "@quorate/testkit";
@@ -78,7 +79,7 @@ function contents(store: Store) {
       key.subAt(at),
       key.tombstoneAt(at),
     ]);
-    keys.push([name, key.created, key.version, revisions]);
+    keys.push([name, key.created, key.version, key.version > 0 && key.rowLength, revisions]);
     attached.get(leases.leaseOf(name))!.push(name);
     return true;
   });
@@ -118,6 +119,25 @@ describe("mvcc/checkpoint", () => {
     const restored = open(store.backend, load(file, store));
     assert.equal(restored.index.changes, 5);
     assert.deepEqual(contents(restored), contents(store));
+  });
+
+  it("opens version 1, and learns the lengths of the rows from their check", () => {
+    const store = open();
+    for (let i = 0; i < 600; i++) {
+      const txn = store.write();
+      const key = bytesFromLatin1(`key/${i % 7 === 0 ? 0 : i % 250}`);
+      if (i % 11 === 10) txn.deleteRange(keyRange(key));
+      else txn.put({ key, value: new Uint8Array(i), lease: BigInt(i % 2) });
+      txn.end();
+    }
+    const file = readFileSync(new URL("../../testdata/checkpoint-1.bin", import.meta.url));
+    const restored = open(store.backend, load(file, store));
+    assert.equal(restored.index.changes, 0);
+    assert.notDeepEqual(contents(restored), contents(store));
+    for (const check = new RowCheck(store.backend, restored.openedWith); !check.step(100););
+    assert.deepEqual(contents(restored), contents(store));
+    restored.compact(restored.currentRev);
+    assert.deepEqual(contents(restored), contents(open(store.backend)));
   });
 
   it("rejects a change of any byte, and any truncation", () => {

@@ -13,8 +13,10 @@ import { type BackendReader, crc32c, viewOf } from "@quorate/base";
 import { MvccError } from "../errors.ts";
 import type { Indexes } from "../indexes/indexes.ts";
 import { LeaseIndex } from "../indexes/lease-index.ts";
+import { insertOldList } from "../indexes/revision-list.ts";
 import { TreeIndex } from "../indexes/tree-index.ts";
 import { RowCheck } from "../integrity/row-check.ts";
+import { KeyBuffer } from "../pages/key-buffer.ts";
 import { Page } from "../pages/page.ts";
 import { PagePool } from "../pages/page-pool.ts";
 import { keyAt, PageTree } from "../pages/page-tree.ts";
@@ -22,13 +24,17 @@ import { RowWalk } from "../rows/row-walk.ts";
 import { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT, readCompaction } from "../rows/schema.ts";
 import type { Store } from "../store.ts";
 
-/** The version of the file format. It seeds the checksum, so a file of another version is rejected as damaged. */
-const VERSION = 1;
+/**
+ * The version of the file format. It seeds the checksum, so a file of an unknown version is rejected as damaged.
+ * Version 1 lacks the rows' lengths (revision-list.ts).
+ */
+const VERSION = 2;
 const CHECKSUM_BYTES = 4;
 const HEADER_BYTES = 12;
 const FRAME_BYTES = 512 * 1024;
 const KIND = { keys: 1, leases: 2, summary: 3 } as const;
 const RELINK_KEYS = 1_000;
+const KEY = new KeyBuffer();
 
 /**
  * The fields of a checkpoint's last frame. `revision` and `finishedCompactRev` are the store's values when writing
@@ -68,9 +74,11 @@ export function* readCheckpoint(source: CheckpointSource, backend: BackendReader
   const pool = new PagePool();
   const keys = new PageTree(pool);
   const leases = new LeaseIndex(pool);
-  let frame = readFrame(source, { checksum: VERSION, end: 0 });
-  for (; frame.kind !== KIND.summary; frame = readFrame(source, frame)) {
-    readLeaves(frame.payload, pool, frame.kind === KIND.keys ? keys : leases.byKey);
+  let frame = readFrame(source, 0, [VERSION, 1]);
+  const addKeys = frame.seed === VERSION ? appendLeaf : convertLeaf;
+  for (; frame.kind !== KIND.summary; frame = readFrame(source, frame.end, [frame.checksum])) {
+    const [tree, add] = frame.kind === KIND.keys ? [keys, addKeys] : [leases.byKey, appendLeaf];
+    for (const leaf of leavesIn(frame.payload, pool)) add(tree, leaf, pool);
     yield;
   }
   const fields = SUMMARY_FIELDS.map((field, i) => [field, frame.payload.getFloat64(8 * i, true)]);
@@ -110,12 +118,25 @@ function* writeLeaves(frames: FrameWriter, kind: number, tree: PageTree): Genera
   }
 }
 
-function readLeaves(payload: DataView, pool: PagePool, tree: PageTree): void {
+function* leavesIn(payload: DataView, pool: PagePool): Generator<Page, void, void> {
   for (let at = 0; at < payload.byteLength;) {
     const leaf = Page.deserialize(pool, payload, at);
     at += leaf.serializedBytes;
-    tree.appendLeaf(leaf);
+    yield leaf;
   }
+}
+
+function appendLeaf(tree: PageTree, leaf: Page): void {
+  tree.appendLeaf(leaf);
+}
+
+/** Adds the keys of a leaf of version 1. */
+function convertLeaf(tree: PageTree, leaf: Page, pool: PagePool): void {
+  for (let slot = 0; slot < leaf.count; slot++) {
+    tree.seek(leaf.readKey(slot, KEY).bytes, 0, KEY.length);
+    insertOldList(tree, leaf, slot);
+  }
+  leaf.release(pool);
 }
 
 class FrameWriter {
@@ -142,19 +163,20 @@ class FrameWriter {
   }
 }
 
-type Frame = { readonly kind: number; readonly payload: DataView; readonly checksum: number; readonly end: number };
+type Frame = { readonly payload: DataView } & Readonly<Record<"kind" | "seed" | "checksum" | "end", number>>;
 
-function readFrame(source: CheckpointSource, previous: Pick<Frame, "checksum" | "end">): Frame {
-  const start = previous.end + HEADER_BYTES;
+/** @param seeds the values from which the frame's checksum may continue. */
+function readFrame(source: CheckpointSource, at: number, seeds: readonly number[]): Frame {
+  const start = at + HEADER_BYTES;
   if (start > source.size) throw rejected("it is truncated");
-  const header = source.read(previous.end, HEADER_BYTES);
+  const header = source.read(at, HEADER_BYTES);
   const view = viewOf(header);
   const [checksum, length, kind] = [view.getUint32(0, true), view.getUint32(4, true), view.getUint32(8, true)];
   if (start + length > source.size) throw rejected("it is truncated");
   const payload = source.read(start, length);
-  if (crc32c(payload, crc32c(header, previous.checksum, CHECKSUM_BYTES)) !== checksum)
-    throw rejected("its checksum does not match");
-  return { kind, payload: viewOf(payload), checksum, end: start + length };
+  const seed = seeds.find((one) => crc32c(payload, crc32c(header, one, CHECKSUM_BYTES)) === checksum);
+  if (seed === undefined) throw rejected("its checksum does not match");
+  return { kind, payload: viewOf(payload), seed, checksum, end: start + length };
 }
 
 function rejected(reason: string): MvccError {

@@ -21,6 +21,9 @@ import { META_FINISHED_COMPACT } from "../rows/schema.ts";
 import type { StoreState } from "../store-state.ts";
 import { ObsoleteRows } from "./obsolete-rows.ts";
 
+/** Checking this many pins costs about as much as removing a row. */
+const PINS_PER_ROW = 256;
+
 type Job = {
   readonly rev: number;
   /** The revision of the previously requested compaction, or -1 if there was none. */
@@ -127,10 +130,15 @@ export class Compaction {
    * interrupted this compaction, some of the rows may already be gone.
    */
   #remove({ listed }: ObsoleteRows, budget: Budget, isOver?: () => boolean): boolean {
+    const { counts, pins, index } = this.#state;
     while (listed.size > 0 && budget.left > 0) {
-      const row = removeRow(this.#state, listed.pop());
-      budget.left -= row === undefined ? 1 : rowCost(row);
-      if (row !== undefined) this.#state.counts.compactedKeysTotal++;
+      const place = listed.pop();
+      const row = removeRow(this.#state, place);
+      budget.left -= row === undefined ? 1 : rowCost(row) + pins.size / PINS_PER_ROW;
+      if (row !== undefined) {
+        counts.compactedKeysTotal++;
+        pins.removed(index, place, row);
+      }
       if (isOver?.() === true) break;
     }
     return listed.size === 0;

@@ -11,12 +11,22 @@
  *     delete(9), compact at 10 -> nothing         the key leaves the index
  *
  * Revisions always increase. Generations are not stored explicitly, because a new generation begins after each
- * tombstone. A KeyIndex is a read-only view into a page (revision-list.ts), and is valid only until the index changes.
+ * tombstone. A KeyIndex is a view into a page (revision-list.ts), and is valid only until the index changes.
  */
 
 import type { KeyBuffer } from "../pages/key-buffer.ts";
 import type { Page } from "../pages/page.ts";
-import { CREATED, mainField, markField, readCount, readField, VERSION } from "./revision-list.ts";
+import { keyAt } from "../pages/page-tree.ts";
+import {
+  CREATED,
+  mainField,
+  markField,
+  readCount,
+  readField,
+  readRowLength,
+  VERSION,
+  writeRowLength,
+} from "./revision-list.ts";
 
 export class KeyIndex {
   /** Number of revisions. */
@@ -43,6 +53,20 @@ export class KeyIndex {
     this.modSub = this.subAt(this.length - 1);
     this.created = readField(this.#view, this.#list, CREATED);
     this.version = readField(this.#view, this.#list, VERSION);
+  }
+
+  /** The length of the newest change's row, or 0 if it is unknown. It is a cache, which any reader may fill. */
+  get rowLength(): number {
+    return readRowLength(this.#view, this.#list);
+  }
+
+  set rowLength(length: number) {
+    writeRowLength(this.#view, this.#list, length);
+  }
+
+  /** The key, as a latin1 string. */
+  get name(): string {
+    return keyAt(this.#leaf, this.#slot);
   }
 
   get keyLength(): number {

@@ -1,11 +1,14 @@
 /**
  * How the revisions of a key are stored, as the value of its record in the index:
  *
- *     u32: count * 2 + wide | created | version | main, mark | main, mark | ... | spare capacity
+ *     u32: count * 2 + wide | u24: row length | created | version | main, mark | main, mark | ... | spare capacity
  *
  * Revisions are stored oldest first. A mark is sub * 2, plus 1 for a tombstone. All fields are u32 until a value needs
  * more bits, and then the whole list becomes f64 ("wide"). Checkpoints store this layout, so if you change it,
  * increment `VERSION` in checkpoint.ts.
+ *
+ * The row length is that of the newest revision, or 0 if it is unknown. With it, a long response can state its length
+ * before its rows are read.
  */
 import { copySpan } from "../pages/key-buffer.ts";
 import type { Page } from "../pages/page.ts";
@@ -17,7 +20,10 @@ export const VERSION = 1;
 export const mainField = (revision: number): number => 2 + 2 * revision;
 export const markField = (revision: number): number => 3 + 2 * revision;
 
-const HEADER_BYTES = 4;
+const COUNT_BYTES = 4;
+const LENGTH_BYTES = 3;
+const HEADER_BYTES = COUNT_BYTES + LENGTH_BYTES;
+const MAX_ROW_LENGTH = 0xff_ffff;
 const MAX_NARROW = 0xffff_ffff;
 
 export function readCount(view: DataView, list: number): number {
@@ -28,6 +34,29 @@ export function readField(view: DataView, list: number, field: number): number {
   return isWide(view, list)
     ? view.getFloat64(list + offsetOf(field, true), true)
     : view.getUint32(list + offsetOf(field, false), true);
+}
+
+export function readRowLength(view: DataView, list: number): number {
+  return view.getUint32(list + COUNT_BYTES - 1, true) >>> 8;
+}
+
+export function writeRowLength(view: DataView, list: number, length: number): void {
+  const stored = length > MAX_ROW_LENGTH ? 0 : length;
+  view.setUint16(list + COUNT_BYTES, stored, true);
+  view.setUint8(list + COUNT_BYTES + 2, stored >>> 16);
+}
+
+/** Inserts the key of the tree's last `seek`, with a list from a checkpoint of version 1, which has no row length. */
+export function insertOldList(tree: PageTree, old: Page, slot: number): void {
+  const [from, length] = [old.valueAt(slot), old.valueLength(slot)];
+  tree.insert(length + LENGTH_BYTES);
+  tree.setWeight(old.weightAt(slot));
+  const { view } = tree.leaf;
+  const list = tree.leaf.valueAt(tree.slot);
+  copySpan(old.view, from, view, list, COUNT_BYTES);
+  writeRowLength(view, list, 0);
+  copySpan(old.view, from + COUNT_BYTES, view, list + HEADER_BYTES, length - COUNT_BYTES);
+  tree.leaf.isMarked = true;
 }
 
 /** Returns true if a compaction could remove revisions of this key, because it has several revisions or is deleted. */
@@ -62,6 +91,7 @@ export function appendRevision(tree: PageTree, main: number, sub: number, create
     for (let field = mainField(count) - 1; field >= 0; field--)
       writeField(view, list, field, true, readField(view, list, field));
   writeHeader(view, list, count + 1, wide);
+  writeRowLength(view, list, 0);
   writeField(view, list, CREATED, wide, created);
   writeField(view, list, VERSION, wide, version);
   writeField(view, list, mainField(count), wide, main);

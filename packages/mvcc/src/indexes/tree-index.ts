@@ -6,8 +6,9 @@ import { assert, bytesFromLatin1 } from "@quorate/base";
 import { type KeyRange, OPEN_END } from "../key-range.ts";
 import { PagePool } from "../pages/page-pool.ts";
 import { keyAt, PageTree } from "../pages/page-tree.ts";
+import { rowKey } from "../rows/row.ts";
 import { KeyIndex } from "./key-index.ts";
-import { appendRevision, insertList } from "./revision-list.ts";
+import { appendRevision, insertList, writeRowLength } from "./revision-list.ts";
 
 /** A key's metadata after a put, with the revision that the put replaced. `previousMain` is 0 for a new key. */
 export type PutRecord = { created: number; version: number; previousMain: number; previousSub: number };
@@ -82,12 +83,25 @@ export class TreeIndex {
     return this.#put(this.getBytes(bytes, start, end), main, sub);
   }
 
+  /** Records the length of the row for the revision that was just added. */
+  setRowLength(length: number): void {
+    const { leaf, slot } = this.pages;
+    writeRowLength(leaf.view, leaf.valueAt(slot), length);
+  }
+
+  /** Records the length of a row that was read, if it is the newest of its key. */
+  correctRowLength(row: Uint8Array, main: number, sub: number): void {
+    const key = this.get(rowKey(row));
+    if (key?.modMain === main && key.modSub === sub) key.rowLength = row.length;
+  }
+
   restore(key: string, main: number, sub: number, created: number, version: number): void {
     this.restoreBytes(bytesFromLatin1(key), 0, key.length, main, sub, created, version);
   }
 
   /**
    * Adds a revision that was read from the backend at startup, unless the index loaded from disk already has it.
+   * Returns true if it was added.
    * @param version 0 for a tombstone.
    */
   restoreBytes(
@@ -98,9 +112,11 @@ export class TreeIndex {
     sub: number,
     created: number,
     version: number,
-  ): void {
+  ): boolean {
     const known = this.getBytes(bytes, start, end);
-    if (known === undefined || known.precedes(main, sub)) this.#append(known, main, sub, created, version);
+    const isNew = known === undefined || known.precedes(main, sub);
+    if (isNew) this.#append(known, main, sub, created, version);
+    return isNew;
   }
 
   /** Records the deletion of an existing key. */

@@ -1,6 +1,7 @@
 /**
  * Compares the backend's rows with the indexes. A sample of the rows is checked before an index loaded from disk is
  * used, and all rows are checked later in the background. The backend verifies each row's checksum as it is read.
+ * The check also gives the index the rows' lengths, which an old checkpoint lacks.
  */
 import type { BackendReader } from "@quorate/base";
 import { MvccError } from "../errors.ts";
@@ -67,6 +68,7 @@ export class RowCheck {
     if (revisions === undefined || at < 0 || revisions.tombstoneAt(at) !== isTombstone(key)) return "different";
     if (at < revisions.length - 1 || isTombstone(key)) return "equal";
     if (revisions.created !== created || revisions.version !== Math.max(1, version)) return "different";
+    revisions.rowLength = row.length;
     const attached = checksLease ? leases.leaseOfBytes(row, keyStart, keyEnd) : lease;
     // A key without a lease in the index is not an error, because its row may name a lease that does not exist.
     if (attached !== lease) return attached === 0n ? "compatible" : "different";

@@ -6,11 +6,12 @@
  *                                               \--any other-----> Selection --best first--> read its row --> sink
  *
  * Rows are read from the backend only when needed. The index alone is enough to sort by revision, and to serve a
- * keys-only range of current rows.
+ * keys-only range of current rows. A long result in key order gives its sink only the places and lengths of its rows.
  */
 import { compareBytes, EMPTY_BYTES } from "@quorate/base";
 import { decodeKeyValue, encodeKeyValue, SortOrder, SortTarget, type Writer } from "@quorate/proto";
 import { type Budget, builtRowUnits, LOOK_UNITS, rowUnits } from "../budget.ts";
+import type { RangeScope } from "../compaction/row-pins.ts";
 import { compacted, futureRev } from "../errors.ts";
 import type { KeyIndex } from "../indexes/key-index.ts";
 import { type KeyRange, keyRange } from "../key-range.ts";
@@ -24,6 +25,12 @@ export type RowSink = {
   push(row: Uint8Array): unknown;
   /** True if the next `push` keeps no reference to its row. The row then need not be copied out of the backend. */
   readonly borrowsRows?: boolean;
+  /**
+   * Replaces `push` while `borrowsRows` is true, if the result is in key order and has values. The sink reads these rows
+   * itself, later.
+   * @param at the position of the row among the revisions of `key`.
+   */
+  defer?(scope: RangeScope, key: KeyIndex, at: number, length: number): void;
   /**
    * Returns a Writer into which the next KeyValue is encoded directly, which saves an allocation. If it returns
    * undefined, the KeyValue is passed to `push` instead.
@@ -40,6 +47,8 @@ export class RangeRun {
   readonly #sink: RowSink;
   readonly #rev: number;
   readonly #range: KeyRange;
+  /** It is undefined if no row may be deferred. */
+  readonly #scope: { readonly rev: number; to: string } | undefined;
   #limit: number;
   readonly #isFiltered: boolean;
   /** The request needs at most this many keys that pass the filters. Any further keys are only counted. */
@@ -68,6 +77,8 @@ export class RangeRun {
     this.#rev = readableRevision(view, query.revision);
     this.#range = keyRange(query.key, query.rangeEnd);
     this.#cursor = this.#range.from;
+    const mayDefer = sink.defer !== undefined && !query.keysOnly && query.maxBytes === undefined;
+    this.#scope = mayDefer ? { rev: this.#rev, to: this.#range.to } : undefined;
     this.#limit = query.limit > 0 ? query.limit : Number.POSITIVE_INFINITY;
     this.#isFiltered = hasFilter(query);
     const isSorted = needsSort(query) && !query.countOnly && !this.#range.single;
@@ -149,6 +160,7 @@ export class RangeRun {
     this.#passed++;
     if (this.#selection === undefined) {
       if (this.#passed <= this.#limit) this.#giveChange(key, at, budget);
+      else if (this.#scope !== undefined && this.#sink.borrowsRows === true) this.#scope.to = key.name;
       return;
     }
     // A keys-only result can be built from the index now, which saves a backend read after the sort. Do that only for
@@ -182,6 +194,8 @@ export class RangeRun {
   }
 
   #giveChange(key: KeyIndex, at: number, budget: Budget): void {
+    if (this.#scope !== undefined && this.#sink.borrowsRows === true)
+      return this.#sink.defer?.(this.#scope, key, at, this.#lengthOf(key, at, budget));
     const length = this.#prepare(key, at, budget);
     if (length === 0) return this.#give(this.#read(key.mainAt(at), key.subAt(at), budget));
     const { valueless } = this.#view.rows;
@@ -189,6 +203,13 @@ export class RangeRun {
     if (w === undefined) this.#sink.push(valueless.take(key, length));
     else valueless.write(key, w);
     this.#limitBytes(length);
+  }
+
+  /** The index has the length only for the key's newest change, so for an older change the row is read. */
+  #lengthOf(key: KeyIndex, at: number, budget: Budget): number {
+    budget.left -= LOOK_UNITS;
+    const known = at === key.length - 1 ? key.rowLength : 0;
+    return known > 0 ? known : this.#rowAt(key.mainAt(at), key.subAt(at), budget).length;
   }
 
   #read(main: number, sub: number, budget: Budget): Uint8Array {
@@ -216,7 +237,7 @@ export class RangeRun {
     const { rows } = this.#view;
     const row =
       this.#sink.borrowsRows === true ? rows.borrow(main, sub, this.#cacheBytesLeft > 0) : rows.get(main, sub);
-    this.#cacheBytesLeft -= cacheBytes(row);
+    this.#cacheBytesLeft -= cacheBytes(row.length);
     budget.left -= rowUnits(row);
     return row;
   }

@@ -28,8 +28,8 @@ const SUBS = 129;
 export const RANGE_CACHE_BYTES: number = 0.75 * MAX_BYTES;
 
 /** Returns the memory that a row takes in the cache, or 0 if it is too long to be cached. */
-export function cacheBytes(row: Uint8Array): number {
-  return row.length > MAX_KEPT_BYTES ? 0 : row.length + ENTRY_BYTES;
+export function cacheBytes(length: number): number {
+  return length > MAX_KEPT_BYTES ? 0 : length + ENTRY_BYTES;
 }
 
 /** Returns a revision's key in the cache, or undefined if it has none. */
@@ -92,7 +92,7 @@ export class RowReader {
     }
     const copy = this.#slab.copy(row);
     this.#rows.add(place, copy);
-    this.#keptBytes += cacheBytes(row);
+    this.#keptBytes += cacheBytes(row.length);
     return copy;
   }
 }

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { describe, it } from "node:test";
-import { deleteOp, getPrefix, LabCluster, put, putOp } from "@quorate/harness";
+import { deleteOp, getPrefix, LabCluster, put, putOp, SERVER_MAIN } from "@quorate/harness";
 import { KVService, LeaseService, newTxnRequest } from "@quorate/proto";
 import { dataDir, findBackend } from "@quorate/storage";
 import { checkpointPath } from "../member/node-index-checkpoints.ts";
+import { release } from "../testing/node-release.ts";
 
 const KEYS = 15_000;
 
@@ -76,6 +77,21 @@ describe("server/process-index-checkpoint", () => {
     ]) {
       await member.stop();
       spoil(readFileSync(checkpoint));
+      assert.match(await restart(member), logged);
+      assert.deepEqual(await list(member), before);
+    }
+  });
+
+  const { program, skip } = release("bb4a519");
+  it("loads a checkpoint of 0.7.0, which rebuilds its index after a rollback", { skip }, async (t) => {
+    const { member } = await filledMember(t);
+    const before = await list(member);
+    for (const [next, logged] of [
+      [program, /ignored index checkpoint/],
+      [[process.execPath, SERVER_MAIN], /loaded index checkpoint/],
+    ]) {
+      await member.stop();
+      member.use(next);
       assert.match(await restart(member), logged);
       assert.deepEqual(await list(member), before);
     }

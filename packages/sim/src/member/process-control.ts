@@ -1,5 +1,5 @@
 /** The options and ports of a simulated member's policies, with sizes and times scaled to kilobytes and seconds. */
-import type { ClientCosts } from "@quorate/api";
+import type { ClientCosts, ReadPace } from "@quorate/api";
 import { type Prng, silentLogger } from "@quorate/base";
 import type { ControlOptions, ControlPorts, DefragOptions, MemoryPort } from "@quorate/control";
 import { requestTimeoutMs } from "@quorate/member";
@@ -58,7 +58,7 @@ export function controlOptionsOf({ settings, host }: Process, deps: ControlDeps)
       electionTimeoutMs: electionTicks * tickMs,
       // Small queues fill now and then, which the ones of a server hardly ever do.
       watchStream: { maxQueuedEvents: deps.random.pick([1, 4, 64, 8_192]) },
-      ...(sliceUnits === undefined ? {} : { readPace: { turnUnits: 2 * sliceUnits, sliceUnits } }),
+      ...(sliceUnits === undefined ? {} : { readPace: paceOf(sliceUnits) }),
     },
     foundsAlone: deps.log.lastIndex() === 0 && deps.history.firstMembers().length === 1,
     ...{ advancesTicks: true, guardsMemory: true, autoDefrag: AUTO_DEFRAG, retentionQuotaBytes: ADVISED_QUOTA_BYTES },
@@ -138,4 +138,9 @@ function memoryOf({ host }: Process, world: ControlWorld): MemoryPort {
       usedBytes = 0;
     },
   };
+}
+
+/** Short slices come with small parts, so that ordinary responses count as long ones. */
+function paceOf(sliceUnits: number): ReadPace {
+  return { turnUnits: 2 * sliceUnits, sliceUnits, partBytes: Math.ceil(Math.sqrt(sliceUnits)) };
 }

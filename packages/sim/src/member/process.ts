@@ -3,7 +3,7 @@
  * its own latency.
  */
 
-import { type Prng, silentLogger } from "@quorate/base";
+import { type BucketName, copyRows, type Prng, silentLogger } from "@quorate/base";
 import {
   type Backends,
   type HostEvents,
@@ -69,6 +69,7 @@ export type ProcessObserver = {
 /** The longest delay between an event and the turn that handles it. */
 const MAX_TURN_MS = 0.5;
 const MEAN_COMMIT_MS = 3;
+const MEAN_COPY_MS = 10;
 const MAX_INSTALL_MS = 200;
 const MAX_VERSIONS_MS = 50;
 /**
@@ -229,7 +230,7 @@ class SimBackends implements Backends<SimBackend, SimBackend> {
     this.#parts = parts;
     this.#world = world;
     this.#host = host;
-    this.#timeCommits(parts.start.backend);
+    this.#timeBackend(parts.start.backend);
   }
 
   readonly sizeBytes = (): number => this.#host().backend.fileBytes;
@@ -256,7 +257,7 @@ class SimBackends implements Backends<SimBackend, SimBackend> {
       try {
         const { tokens } = this.#host().machine.parts.auth;
         const { backend, machine } = openReceivedState(this.#world.imageOf(index), settings, tokens);
-        this.#timeCommits(backend);
+        this.#timeBackend(backend);
         opened({ backend, machine });
       } catch (error) {
         this.#host().fail(error);
@@ -274,8 +275,8 @@ class SimBackends implements Backends<SimBackend, SimBackend> {
     clock.after(ms, () => this.#host().backend.defragment());
   }
 
-  /** Makes each commit of this backend finish after a random delay. */
-  #timeCommits(backend: SimBackend): void {
+  /** Makes the commits and the copies of this backend take a random time. A copy may also lack rows, or fail. */
+  #timeBackend(backend: SimBackend): void {
     const { clock, random, slowness } = this.#parts;
     backend.onCommitStarted = () => {
       const wait = Math.max(0, this.#commitsFrom - clock.now()) + slowness.diskMs;
@@ -284,6 +285,13 @@ class SimBackends implements Backends<SimBackend, SimBackend> {
         backend.finishCommit();
         this.onCommitted?.(ms);
       });
+    };
+    backend.copyRows = (request, done) => {
+      if (random.chance(0.2)) return false;
+      const read = (bucket: BucketName, key: Uint8Array) => (random.chance(0.2) ? undefined : backend.get(bucket, key));
+      const ms = slowness.diskMs + drawExponential(random, MEAN_COPY_MS);
+      clock.after(ms, () => done(random.chance(0.1) ? undefined : copyRows(request, read)));
+      return true;
     };
   }
 }

@@ -2,7 +2,15 @@
  * The backend of a simulated member: rows in memory, commits that take time, and a file size that, like LMDB's, shrinks
  * only by defragmentation. It models what survives a crash; the caller decides when things happen.
  */
-import { type AppliedPosition, BUCKETS, type BucketName, concatBytes, equalBytes, MemoryBackend } from "@quorate/base";
+import {
+  type AppliedPosition,
+  type Backend,
+  BUCKETS,
+  type BucketName,
+  concatBytes,
+  equalBytes,
+  MemoryBackend,
+} from "@quorate/base";
 import { decodeRevision } from "@quorate/mvcc";
 import { StorageError } from "@quorate/storage";
 import type { BACKEND_DAMAGES } from "../run/plan.ts";
@@ -19,6 +27,8 @@ export function damageError(): StorageError {
 export class SimBackend extends MemoryBackend {
   /** Called when a commit begins. The owner must call `finishCommit` later. */
   onCommitStarted: (() => void) | undefined = undefined;
+  /** Stands for the thread that copies rows. The owner sets it. */
+  copyRows: NonNullable<Backend["copyRows"]> = () => false;
   /** The contents of the index checkpoint file. */
   indexCheckpoint: Uint8Array = new Uint8Array(0);
   /** The row of bucket `key` that is read with an alteration. Copies and snapshots have the original. */

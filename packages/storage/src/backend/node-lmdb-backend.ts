@@ -13,9 +13,11 @@ import {
   type BackendReader,
   type BackendSnapshot,
   type BucketName,
+  type CopiedRows,
   compareBytes,
   type HostBackend,
   platformOf,
+  type RowCopy,
 } from "@quorate/base";
 import { pathExists } from "@quorate/files";
 import { LOCK_NAME } from "../data-dir.ts";
@@ -42,6 +44,7 @@ import type { JobOptions } from "./node-image-jobs.ts";
 import { lmdbFailure, MAX_KEY_BYTES, readHeader, unusable } from "./node-lmdb-file.ts";
 import { LmdbReader } from "./node-lmdb-reader.ts";
 import { PoolTrimmer } from "./node-pool-trimmer.ts";
+import { RowThread } from "./node-row-thread.ts";
 import { SnapshotPins } from "./node-snapshot-pins.ts";
 import { type Committed, type WriterEvents, WriterThread } from "./node-writer-thread.ts";
 import { overlaid, visitRows } from "./row-cursor.ts";
@@ -87,6 +90,7 @@ class LmdbBackend implements HostBackend {
   readonly #snapshots: SnapshotPins;
   readonly #exports: BackendExports;
   #reader: LmdbReader | undefined;
+  readonly #rowThread = new RowThread(() => ({ file: this.file, mapSizeBytes: this.#stats.mapSizeBytes }));
   /** Resolves when the files that defragmentation has replaced are closed. Snapshots may keep them open. */
   #retired: Promise<void> = Promise.resolve();
   #stats: BackendStats = { sizeBytes: 0, sizeInUseBytes: 0, mapSizeBytes: 0 };
@@ -202,6 +206,12 @@ class LmdbBackend implements HostBackend {
     const reader = this.#check();
     const change = this.#buffer.overlay.get(bucket, key);
     return change === undefined ? reader.borrow(bucket, key) : change.value;
+  }
+
+  /** Declines while LMDB must not read the file, or the file may be replaced. */
+  copyRows(request: RowCopy, done: (copied: CopiedRows | undefined) => void): boolean {
+    const isOpen = this.#failure === undefined && this.#closed === undefined && this.#reader?.usesLibrary === true;
+    return isOpen && this.#defragmentation === undefined && this.#rowThread.copy(request, done);
   }
 
   range(
@@ -328,6 +338,7 @@ class LmdbBackend implements HostBackend {
     this.#defragmentation?.work.abort("the backend is closed");
     this.#snapshots.closeAll();
     await Promise.all(this.#exports.jobs.all.map((job) => job.close()));
+    await this.#rowThread.close();
     await this.#defragmentation?.finished;
     this.#gate.flush();
     // Close the writer first. The last close destroys LMDB's environment, and must happen on the reader's thread.
@@ -386,6 +397,7 @@ class LmdbBackend implements HostBackend {
       renamesOpenFiles: platformOf(process.platform).renamesOpenFiles,
       users: () => this.#users(),
       hold: async () => {
+        await this.#rowThread.close();
         await this.#hold();
         await this.#exports.pause();
       },

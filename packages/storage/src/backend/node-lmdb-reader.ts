@@ -52,6 +52,10 @@ export class LmdbReader {
     this.#view = this.#pageReader.view();
   }
 
+  get usesLibrary(): boolean {
+    return this.#view === undefined;
+  }
+
   useLibrary(): void {
     if (!this.#isDetached) this.#view = undefined;
   }
