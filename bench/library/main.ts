@@ -13,7 +13,7 @@ const SECONDS = 3;
 /** V8 compiles by the number of calls, so the warm-up lasts until there have been this many commands. */
 const LOADS = [
   { inFlight: 256, warmUp: 80_000 },
-  { inFlight: 1, warmUp: 4_000 },
+  { inFlight: 1, warmUp: 20_000 },
 ];
 
 type Figures = Map<string, number>;

@@ -87,10 +87,15 @@ export class MemoryBackend implements HostBackend {
     return this.#tables[bucket].get(latin1FromBytes(key))?.value;
   }
 
-  /** Overwrites the value that was borrowed before, as a real backend does, so that tests notice a later use. */
   borrow(bucket: BucketName, key: Uint8Array): Uint8Array | undefined {
+    const value = this.get(bucket, key);
+    return value && this.#lend(value);
+  }
+
+  /** Overwrites the value that was borrowed before, as a real backend does, so that tests notice a later use. */
+  #lend(value: Uint8Array): Uint8Array {
     this.#borrowed?.fill(0xff);
-    this.#borrowed = this.get(bucket, key)?.slice();
+    this.#borrowed = value.slice();
     return this.#borrowed;
   }
 
@@ -99,9 +104,10 @@ export class MemoryBackend implements HostBackend {
     from: Uint8Array,
     to: Uint8Array | undefined,
     visit: (key: Uint8Array, value: Uint8Array) => boolean,
+    borrows = false,
   ): void {
     this.#check();
-    scanRows(this.#tables[bucket], from, to, visit);
+    scanRows(this.#tables[bucket], from, to, borrows ? (key, value) => visit(key, this.#lend(value)) : visit);
   }
 
   put(bucket: BucketName, key: Uint8Array, value: Uint8Array): void {

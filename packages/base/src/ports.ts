@@ -144,12 +144,14 @@ export interface BackendReader {
    * Calls `visit` for each row with from <= key < to, in byte order, until it returns false. No row may be changed
    * meanwhile.
    * @param to undefined for no upper end.
+   * @param borrows saves a copy of each value. `visit` must then neither keep the value nor read any backend.
    */
   range(
     bucket: BucketName,
     from: Uint8Array,
     to: Uint8Array | undefined,
     visit: (key: Uint8Array, value: Uint8Array) => boolean,
+    borrows?: boolean,
   ): void;
 }
 

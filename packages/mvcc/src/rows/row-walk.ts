@@ -24,11 +24,11 @@ export class RowWalk {
     this.#cursor = encodeRevision({ main: firstRev, sub: 0 });
   }
 
-  /** Visits up to `budget` rows. Returns true after the last one. */
+  /** Visits up to `budget` rows. Returns true after the last one. `visit` must neither keep a row nor read another. */
   readonly step: RowScan = (budget, visit) => {
     let left = budget;
     let isDone = true;
-    this.#backend.range("key", this.#cursor, undefined, (key, row) => {
+    const take = (key: Uint8Array, row: Uint8Array): boolean => {
       if (mainOf(key) > this.#lastRev) return false;
       if (left <= 0) {
         this.#cursor = key;
@@ -38,7 +38,8 @@ export class RowWalk {
       left -= rowCost(row);
       visit(key, row);
       return true;
-    });
+    };
+    this.#backend.range("key", this.#cursor, undefined, take, true);
     return isDone;
   };
 }

@@ -81,8 +81,8 @@ export class SimBackend extends MemoryBackend {
     return value && this.#read(bucket, key, value);
   }
 
-  override range(...[bucket, from, to, visit]: Parameters<MemoryBackend["range"]>): void {
-    super.range(bucket, from, to, (key, value) => visit(key, this.#read(bucket, key, value)));
+  override range(...[bucket, from, to, visit, borrows]: Parameters<MemoryBackend["range"]>): void {
+    super.range(bucket, from, to, (key, value) => visit(key, this.#read(bucket, key, value)), borrows);
   }
 
   #read(bucket: BucketName, key: Uint8Array, value: Uint8Array): Uint8Array {

@@ -219,11 +219,12 @@ class LmdbBackend implements HostBackend {
     from: Uint8Array,
     to: Uint8Array | undefined,
     visit: (key: Uint8Array, value: Uint8Array) => boolean,
+    borrows = false,
   ): void {
     const reader = this.#check();
     if (to !== undefined && compareBytes(from, to) >= 0) return;
     const changes = this.#buffer.overlay.changes(bucket, from, to);
-    const rows = reader.rows(bucket, from, to);
+    const rows = reader.rows(bucket, from, to, { borrows });
     visitRows(changes === undefined ? rows : overlaid(rows, changes), visit);
   }
 

@@ -15,6 +15,12 @@ import { type Row, type RowCursor, visitRows } from "./row-cursor.ts";
 const SLAB_BYTES = 32 * 1024;
 const FIRST_KEY = Uint8Array.of(0);
 
+type RangeOptions = {
+  readonly transaction?: Transaction;
+  /** If true, the next read overwrites a row's value. */
+  readonly borrows?: boolean;
+};
+
 export class LmdbReader {
   #file: string;
   readonly #lmdb: LmdbFile;
@@ -28,6 +34,8 @@ export class LmdbReader {
    */
   #current: { readonly transaction: Transaction } | undefined;
   #pins = 0;
+  /** True while LMDB reads a row of a range whose values are borrowed. */
+  #isLending = false;
   #pageReader: PageReader | undefined;
   /** While this is set, reads use it instead of LMDB. See `bypassLibrary`. */
   #view: PageView | undefined;
@@ -100,13 +108,14 @@ export class LmdbReader {
   }
 
   /** The committed rows of a range. */
-  rows(bucket: BucketName, from: Uint8Array, to: Uint8Array | undefined, transaction?: Transaction): RowCursor {
+  rows(bucket: BucketName, from: Uint8Array, to: Uint8Array | undefined, how: RangeOptions = {}): RowCursor {
+    const { transaction, borrows = false } = how;
     if (this.#view !== undefined) return this.#view.rows(bucket, from, to);
     const start = from.length === 0 ? FIRST_KEY : from;
     try {
       const range = { start, ...(to === undefined ? {} : { end: to }) };
       const options = { ...range, transaction: transaction ?? this.#latest().transaction };
-      return this.#cursor(this.#lmdb.tables[bucket].getRange(options)[Symbol.iterator]());
+      return this.#cursor(this.#lmdb.tables[bucket].getRange(options)[Symbol.iterator](), borrows);
     } catch (error) {
       throw readFailure(this.#file, error);
     }
@@ -123,14 +132,17 @@ export class LmdbReader {
     this.#lmdb.root.resetReadTxn();
   }
 
-  #cursor(iterator: Iterator<Row>): RowCursor {
+  #cursor(iterator: Iterator<Row>, borrows: boolean): RowCursor {
     return {
       next: () => {
+        this.#isLending = borrows;
         try {
           const step = iterator.next();
           return step.done === true ? undefined : step.value;
         } catch (error) {
           throw readFailure(this.#file, error);
+        } finally {
+          this.#isLending = false;
         }
       },
       end: () => void iterator.return?.(),
@@ -174,7 +186,7 @@ export class LmdbReader {
       get: (bucket, key) => (view === undefined ? this.get(bucket, key, transaction) : view.get(bucket, key)),
       range: (bucket, from, to, visit) => {
         if (to !== undefined && to.length === 0) return;
-        const rows = view?.rows(bucket, from, to) ?? this.rows(bucket, from, to, transaction);
+        const rows = view?.rows(bucket, from, to) ?? this.rows(bucket, from, to, { transaction });
         visitRows(rows, visit);
       },
     };
@@ -201,6 +213,7 @@ export class LmdbReader {
 
   #takeValue(bucket: BucketName, stored: Uint8Array): Uint8Array {
     const read = checkedValue(this.#file, bucket, this.#key, stored);
+    if (this.#isLending) return read;
     const value = this.#slab.allocate(read.length);
     value.set(read);
     return value;

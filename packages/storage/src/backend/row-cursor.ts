@@ -6,18 +6,22 @@ export type Row = { readonly key: Uint8Array; readonly value: Uint8Array };
 /** `next` returns undefined after the last row. `end` releases the cursor. */
 export type RowCursor = { readonly next: () => Row | undefined; readonly end: () => void };
 
-/** Returns a cursor over the committed `rows` with the uncommitted `changes` applied. */
+/**
+ * Returns a cursor over the committed `rows` with the uncommitted `changes` applied. It reads no row while
+ * the caller has the previous one, because that may be borrowed.
+ */
 export function overlaid(rows: RowCursor, changes: ChangeCursor): RowCursor {
-  let row = rows.next();
+  let row: Row | undefined;
+  let isUsed = true;
   const next = (): Row | undefined => {
     for (;;) {
+      if (isUsed) row = rows.next();
       const change = changes.current;
       if (change === undefined || (row !== undefined && compareBytes(row.key, change.key) < 0)) {
-        const out = row;
-        if (row !== undefined) row = rows.next();
-        return out;
+        isUsed = row !== undefined;
+        return row;
       }
-      if (row !== undefined && compareBytes(row.key, change.key) === 0) row = rows.next();
+      isUsed = row !== undefined && compareBytes(row.key, change.key) === 0;
       changes.next();
       const { key, value } = change;
       if (value !== undefined) return { key, value };
