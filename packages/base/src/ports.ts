@@ -144,12 +144,14 @@ export interface BackendReader {
    * Calls `visit` for each row with from <= key < to, in byte order, until it returns false. No row may be changed
    * meanwhile.
    * @param to undefined for no upper end.
+   * @param borrows saves a copy of each value. `visit` must then neither keep the value nor read any backend.
    */
   range(
     bucket: BucketName,
     from: Uint8Array,
     to: Uint8Array | undefined,
     visit: (key: Uint8Array, value: Uint8Array) => boolean,
+    borrows?: boolean,
   ): void;
 }
 
@@ -164,6 +166,22 @@ export interface BackendSnapshot extends BackendReader {
   close(): void;
 }
 
+/** A request to copy many rows into one buffer. */
+export type RowCopy = {
+  readonly bucket: BucketName;
+  /** The keys of the rows, one after the other. All have the same length. */
+  readonly keys: Uint8Array;
+  /** For each row, its offset in the buffer and its length. */
+  readonly spans: Uint32Array;
+  readonly byteLength: number;
+};
+
+export type CopiedRows = {
+  readonly bytes: Uint8Array;
+  /** For each row, 1 if it was copied. The caller reads the others itself. */
+  readonly isCopied: Uint8Array;
+};
+
 /**
  * The interface through which the state machine stores its rows. Changes are buffered, and reads see them at once. No
  * call blocks. Nothing is durable before the next commit; after a crash, the WAL restores what was lost.
@@ -171,6 +189,11 @@ export interface BackendSnapshot extends BackendReader {
 export interface Backend extends BackendReader {
   /** Like `get`, but saves a copy. The value is valid only until the next call of any backend on this thread. */
   borrow?(bucket: BucketName, key: Uint8Array): Uint8Array | undefined;
+  /**
+   * Copies committed rows on another thread. Returns false if that is not possible now. Otherwise `done` is called in a
+   * later turn, with undefined if the thread has failed.
+   */
+  copyRows?(request: RowCopy, done: (copied: CopiedRows | undefined) => void): boolean;
   /** Buffers a copy of a row, so the caller may reuse both arrays. */
   put(bucket: BucketName, key: Uint8Array, value: Uint8Array): void;
   /** Buffers the removal of a row, which need not exist. Keeps no reference to `key`. */
