@@ -71,7 +71,8 @@ describe("raftexample/processes, failures", () => {
     await cluster.leader(MEMBERS);
     await cluster.settled(MEMBERS);
     for (const id of MEMBERS) {
-      for (let key = 0; key < 40; key++) assert.equal((await get(id, `durable-${key}?consistent=serializable`)).body, `${80 + key}`);
+      for (let key = 0; key < 40; key++)
+        assert.equal((await get(id, `durable-${key}?consistent=serializable`)).body, `${80 + key}`);
     }
   });
 

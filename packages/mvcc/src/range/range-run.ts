@@ -26,8 +26,8 @@ export type RowSink = {
   /** True if the next `push` keeps no reference to its row. The row then need not be copied out of the backend. */
   readonly borrowsRows?: boolean;
   /**
-   * Replaces `push` while `borrowsRows` is true, if the result is in key order and has values. The sink reads these rows
-   * itself, later.
+   * Replaces `push` while `borrowsRows` is true, if the result is in key order and has values. The sink reads these
+   * rows itself, later.
    * @param at the position of the row among the revisions of `key`.
    */
   defer?(scope: RangeScope, key: KeyIndex, at: number, length: number): void;

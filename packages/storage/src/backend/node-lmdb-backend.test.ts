@@ -71,10 +71,10 @@ describe("storage/node-lmdb-backend", () => {
         } else if (what < 950) {
           const from = prng.chance(0.2) ? NOTHING : someKey();
           const to = prng.chance(0.3) ? undefined : someKey();
-          const limit = 1 + prng.below(20);
+          const [limit, borrows] = [1 + prng.below(20), i % 2 === 0];
           const rows = (reader: BackendReader): string[] => {
             const seen: string[] = [];
-            reader.range(bucket, from, to, (key, value) => seen.push(`${toHex(key)}=${toHex(value)}`) < limit);
+            reader.range(bucket, from, to, (key, value) => seen.push(`${toHex(key)}=${toHex(value)}`) < limit, borrows);
             return seen;
           };
           assert.deepEqual(rows(lab.backend), rows(model));

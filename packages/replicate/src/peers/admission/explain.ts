@@ -28,7 +28,10 @@ export function errorFor(end: End, self: Self, peer: Peer): ReplicaError {
       const problem = `${replica} has committed entry ${end.index}, which its leader ${peer.id} lacks`;
       const cause = "so the other replicas have lost data, for example to an old copy of a folder";
       const advice = `To get it back, stop them and continue from ${replica} with recoverReplica`;
-      return new ReplicaError("LostData", `${problem}, ${cause}. ${advice}. To keep their state instead, ${REPLACE_IT}`);
+      return new ReplicaError(
+        "LostData",
+        `${problem}, ${cause}. ${advice}. To keep their state instead, ${REPLACE_IT}`,
+      );
     }
     case "not-restored":
       return foreign(`restore ${replica} too, or start it with join: true`);

@@ -77,7 +77,8 @@ export class OnlyVoterCheck {
       const index = Math.max(applied, point?.index ?? 0);
       // A peer that does not know the same first members may have the entries of another cluster.
       const counts = firstMembers === lineage.own.firstMembers && !members().removed.has(peer);
-      if (counts && (index > this.#startIndex || (point !== undefined && differsAt(log, point)))) return { peer, index };
+      if (counts && (index > this.#startIndex || (point !== undefined && differsAt(log, point))))
+        return { peer, index };
       this.clear(peer);
     }
     return undefined;

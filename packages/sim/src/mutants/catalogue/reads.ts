@@ -52,6 +52,21 @@ export const READ_MUTANTS: readonly Mutant[] = [
     },
   },
   {
+    name: "compaction-under-a-long-list",
+    bug: "The rows of a long response are read late: a compaction removed them meanwhile, and kept no copy.",
+    expects: "?",
+    module: "mvcc/dist/compaction/compaction.js",
+    find: "pins.removed(index, place, row);",
+    replace: "",
+    hint: {
+      only: [],
+      voters: 1,
+      durationMs: 5_000,
+      member: { sliceUnits: 1 },
+      workload: { rate: 400, watchers: 0, users: 0 },
+    },
+  },
+  {
     name: "raft-read-without-quorum",
     bug: "raft thesis 6.4: a leader answered reads without a round of heartbeats.",
     expects: "C1 stale read: a read sees what was committed when it was requested",
