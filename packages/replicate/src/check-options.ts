@@ -161,7 +161,8 @@ export function checkNames<T extends object, const Known extends OptionLists<T>>
   options: T & NoInfer<AllListed<T, Known[number][number]>>,
   ...known: Known
 ): void {
-  if (typeof options !== "object" || options === null) throw bad(`${call} takes an object, not ${nameOf(options)}`);
+  if (typeof options !== "object" || options === null)
+    throw bad(`${call} takes an object, not ${nameOf(options)}; its fields are ${known.flat().join(", ")}`);
   const problem = unknownOptionIn(options, known);
   if (problem !== undefined) throw bad(`${call}: ${problem}`);
 }

@@ -232,7 +232,7 @@ export class MachineRunner<Result, Command> {
       if (machine.version !== undefined && !(thrown instanceof Rejection)) {
         this.#hasFailed = true;
         const message = `apply() threw something other than a Rejection for command ${index}: ${messageOf(thrown)}`;
-        throw new ReplicaError("BadMachine", message, thrown);
+        throw new ReplicaError("BadMachine", `${message}; correct apply(), and start the replica again`, thrown);
       }
       return { thrown };
     }

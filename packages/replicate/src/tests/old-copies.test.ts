@@ -162,6 +162,7 @@ describe("replicate/old-copies: a majority that has lost commands", () => {
     world.filter = without(2n);
     const old = await copyOf(world.disks.get(3)!);
     if (terms === "the same term") await cluster.restart(1);
+    if (terms === "an earlier term") for (const id of [3, 1, 3, 1]) await cluster.lead(id);
     for (const word of "bcd") await cluster.say(1, word);
     await world.kill(3);
     world.disks.set(3, old);
@@ -193,4 +194,24 @@ describe("replicate/old-copies: a majority that has lost commands", () => {
         assert.match(error.message, /replica 1 has committed entry \d+, which its leader 2 lacks.*recoverReplica/);
         assert.equal(await cluster.say(2, "!"), `${kept} !`);
       });
+
+  for (const meanwhile of ["u", "uvwxyz"])
+    it(`ends a replica that has committed "${meanwhile}" instead, if the one that has them is elected`, async () => {
+      const cluster = await lose("an earlier term");
+      const { world } = cluster;
+      world.filter = (m) => m;
+      for (const id of [1, 2]) await world.kill(id);
+      for (const id of [2, 3]) await cluster.start(id);
+      for (const word of meanwhile) await cluster.say(2, word);
+      await cluster.wait(200);
+      await world.kill(3);
+      await cluster.restart(2);
+      await cluster.start(1);
+      await cluster.wait(4_000);
+      assert.ok(cluster.at(2).status() === undefined, "it keeps running");
+      assert.match(
+        (await cluster.ended(2)).error.message,
+        /replica 2 has committed entry \d+, which its leader 1 lacks/,
+      );
+    });
 });

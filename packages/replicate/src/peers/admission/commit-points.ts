@@ -29,12 +29,18 @@ export function differsAt(log: SizedLog, point: CommitPoint): boolean {
   return own !== undefined && point.checksum !== undefined && own !== point.checksum;
 }
 
+/** Returns true if this replica has committed another entry at the point's index. */
+export function contradicts(self: LogHolder, point: CommitPoint): boolean {
+  return point.index <= commitIndexOf(self) && differsAt(self.log, point);
+}
+
 /**
  * Returns whether this leader lacks an entry that a peer has committed, or undefined if it cannot tell yet.
  * @param sentIndex the last entry that it has sent, which may not be on its own disk yet.
  */
 export function leaderLacks(self: LogHolder, point: CommitPoint, sentIndex: number): boolean | undefined {
   const { log } = self;
+  if (point.index <= commitIndexOf(self)) return differsAt(log, point);
   const { term } = log.initialState().hardState;
   // This leader may have been deposed. But once it has committed an entry, all later leaders have its log up to there,
   // and only it can add entries of its term.

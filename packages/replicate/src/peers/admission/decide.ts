@@ -13,7 +13,7 @@
  * - wiped: it began empty, and the peer knows it by another storage id.
  * - old-copy: the peer holds a vote, an acknowledgement or a commit of this replica that its log lacks.
  * - lost-commits: it is the only voter, and the peer has committed an entry that its log lacks. only-voter.ts finds it.
- * - leader-lacks: its leader lacks an entry that it has committed. The leader finds that, with commit-points.ts.
+ * - leader-lacks: its leader lacks an entry that it has committed. commit-points.ts finds it.
  * - not-restored: it is founding, and the peer was restored.
  * - outnumbered: most of its voters differ from it in their restore, and none of those is founding.
  * - must-join: it is founding, and the peer's cluster has begun without it as a voter.

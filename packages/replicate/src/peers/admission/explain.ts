@@ -26,12 +26,9 @@ export function errorFor(end: End, self: Self, peer: Peer): ReplicaError {
     }
     case "leader-lacks": {
       const problem = `${replica} has committed entry ${end.index}, which its leader ${peer.id} lacks`;
-      const cause = "so the other replicas have lost data, for example to an old copy of a folder";
-      const advice = `To get it back, stop them and continue from ${replica} with recoverReplica`;
-      return new ReplicaError(
-        "LostData",
-        `${problem}, ${cause}. ${advice}. To keep their state instead, ${REPLACE_IT}`,
-      );
+      const cause = "so a replica has lost data, for example to an old copy of its folder";
+      const advice = `To keep the state of ${replica}, stop the others and continue from it with recoverReplica`;
+      return new ReplicaError("LostData", `${problem}, ${cause}. ${advice}. To keep theirs instead, ${REPLACE_IT}`);
     }
     case "not-restored":
       return foreign(`restore ${replica} too, or start it with join: true`);
