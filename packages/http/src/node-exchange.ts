@@ -98,7 +98,13 @@ function serveStream(
     },
     write: (bytes) => void response.write(bytes),
     end: () => void response.end(),
-    abort: () => void response.destroy(),
+    abort: () => {
+      // A body of HTTP/1.0 ends with its connection, so an orderly close would make it look complete. TLS has its own
+      // message for an orderly close, and a unix socket cannot be reset.
+      const needsReset = request.httpVersion === "1.0" && !head.isSecure && head.remote?.address !== undefined;
+      if (needsReset) request.socket.resetAndDestroy();
+      response.destroy();
+    },
     queuedBytes: () => response.writableLength,
     pause: () => void request.pause(),
     resume: () => void request.resume(),

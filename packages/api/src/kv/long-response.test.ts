@@ -128,6 +128,19 @@ describe("api/long-response", () => {
     assert.equal(call.status.code, StatusCode.OK);
   });
 
+  it("counts a row once, however many lists need it", async (t) => {
+    const lab = new Lab(t, 100, () => 1_100);
+    const kvs = lab.expected(range());
+    const calls = await Promise.all(Array.from({ length: 20 }, () => lab.stalled(Methods.range, range())));
+    lab.delete(0, 100);
+    lab.compactAtOnce();
+    for (const call of calls) {
+      const response = await lab.finish(Methods.range, call);
+      assert.equal(call.status.code, StatusCode.OK);
+      assert.deepEqual(response.kvs, kvs);
+    }
+  });
+
   it("fails only the list that has lost the most rows, after a valid message", async (t) => {
     const lab = new Lab(t, 500, () => 1_100);
     const short = range({ limit: 20 });
@@ -216,6 +229,6 @@ describe("api/long-response", () => {
         }
       }
       for (const { call } of lists) call.cancel();
-      assert.equal(store.pins.size, 0);
+      assert.deepEqual([store.pins.size, store.pins.bytes], [0, 0]);
     }));
 });

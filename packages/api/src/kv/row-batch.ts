@@ -62,7 +62,7 @@ function encodeSome(w: Writer, batch: RowBatch, first: number, source: BatchSour
     if (copied?.isCopied[i] === 1) budget.left -= LOOK_UNITS + (length >>> 8);
     else {
       const [main, sub] = [places[3 * i]!, places[3 * i + 1]!];
-      const row = pin.take(main, sub) ?? store.rows.borrow(main, sub, isCached);
+      const row = store.pins.take(pin, main, sub) ?? store.rows.borrow(main, sub, isCached);
       if (row.length !== length) {
         store.index.correctRowLength(row, main, sub);
         return -1;

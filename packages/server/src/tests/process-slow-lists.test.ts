@@ -1,6 +1,8 @@
 /** Real clients stop in the middle of a long list, while the member removes or moves its rows. */
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { connect, createServer } from "node:net";
+import { finished } from "node:stream/promises";
 import { describe, it } from "node:test";
 import {
   compactAll,
@@ -14,7 +16,7 @@ import {
   urlOf,
 } from "@quorate/harness";
 import { KVService, MaintenanceService } from "@quorate/proto";
-import { findEtcdProgram, freePort, listenOnLoopback, runCommand, skipWithoutEtcd } from "@quorate/testkit";
+import { findEtcdProgram, freePort, listenOnLoopback, skipWithoutEtcd, startCommand } from "@quorate/testkit";
 import { release } from "../testing/node-release.ts";
 
 const MB = 1_000_000;
@@ -82,12 +84,18 @@ describe("server/process-slow-lists", () => {
     for (const [program, ...args] of [[findEtcdProgram("etcdctl")], [process.execPath, SERVER_MAIN], old.program]) {
       const { port, stalled } = await stallingRelay(t, member);
       const flags = [`--endpoints=${urlOf(port)}`, "--command-timeout=5m", "--keepalive-time=5m"];
-      const result = runCommand(program, [...args, "get", "--prefix", "k/", ...flags], { timeoutMs: 300_000 });
+      const { child, result } = startCommand(program, [...args, "get", "--prefix", "k/", ...flags], { timeoutMs: 0 });
+      t.after(() => child.kill("SIGKILL"));
       lists.push({ result, resume: await stalled });
     }
+    // A response of HTTP/1.0 ends with its connection, so only a reset tells its client that it is incomplete.
+    const oldHttp = connect(member.place.clientPort, "127.0.0.1");
+    oldHttp.write("GET /kv/k/?prefix HTTP/1.0\r\n\r\n");
+    await once(oldHttp, "readable");
     await deleteAll(member.client);
     await member.client.ok(KVService.put, put("k/9", "new"));
     await compactAll(member.client);
+    await assert.rejects(finished(oldHttp.resume()), { code: "ECONNRESET" });
     for (const { result, resume } of lists) {
       resume();
       const { stdout, stderr, exitCode } = await result;
