@@ -52,12 +52,12 @@ export const READ_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    name: "compaction-under-a-long-list",
-    bug: "The rows of a long response are read late: a compaction removed them meanwhile, and kept no copy.",
-    expects: "?",
-    module: "mvcc/dist/compaction/compaction.js",
-    find: "pins.removed(index, place, row);",
-    replace: "",
+    name: "long-list-trusts-the-thread",
+    bug: "A thread copies the rows of a long response: the rows that it had left out were not read afterwards.",
+    expects: "C1 every response matches the model",
+    module: "api/dist/kv/row-batch.js",
+    find: "if (copied?.isCopied[i] === 1)",
+    replace: "if (copied !== undefined)",
     hint: {
       only: [],
       voters: 1,
