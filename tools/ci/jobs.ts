@@ -46,7 +46,7 @@ const MUTANTS = [
   "late-read-index-dropped",
   "client-ignores-progress",
   "replicate-lost-log-accepted",
-  "replicate-old-log-accepted",
+  "replicate-resume-after-failure",
   "late-renewal-dropped",
   "responder-not-checked",
   "wiring-skips-housekeeping",
