@@ -10,7 +10,7 @@ import {
   startBackup,
 } from "@quorate/backup";
 import { messageOf } from "@quorate/base";
-import { createClient, type TlsOptions } from "@quorate/client";
+import { type Client, createClient, type TlsOptions } from "@quorate/client";
 import { HAS_DATA_PATH } from "@quorate/control";
 import { quote } from "@quorate/flags";
 import { tuneMemory } from "@quorate/server";
@@ -74,15 +74,16 @@ export const run: Command = command({
     tuneMemory();
     const options = await connectOptions();
     const tls = typeof options.tls === "object" ? renewing(options.tls, readTls) : options.tls;
-    // Like other long-running commands, the backup discovers and uses all members, not only the given endpoints.
-    const client = createClient({ ...options, tls, sync: undefined });
     const signal = interruption();
     const report = (message: string): void => out.note(`${formatTime(Date.now())} ${message}`);
     let backup: RunningBackup | undefined;
     let server: Server | undefined;
+    let client: Client | undefined;
     try {
       // Examining the folder and the cluster can take longer than a liveness probe waits.
       if (flags.listenMetrics !== undefined) server = await serveMetrics(flags.listenMetrics, () => backup);
+      // Like other long-running commands, the backup discovers and uses all members, not only the given endpoints.
+      client = createClient({ ...options, tls, sync: undefined });
       backup = await startBackup({
         client,
         dir,
@@ -103,7 +104,7 @@ export const run: Command = command({
       server?.close().closeAllConnections();
       // If stopping fails, `backup.done` throws that error below. Throwing it here would hide an earlier error.
       await backup?.stop().catch(() => {});
-      await client.close({ force: true });
+      await client?.close({ force: true });
     }
     await backup.done;
   },
