@@ -57,6 +57,7 @@ export class GrpcChannel implements Channel {
   readonly client: ConnectionGroup;
   /** The options of the latest connection; undefined without TLS. */
   #tls: ConnectionOptions | undefined;
+  readonly #turn: Turn | undefined;
   #hasConnected = false;
   /**
    * Caches the user-facing text for the last connection error. All waiting calls fail with the same error, and building
@@ -66,6 +67,7 @@ export class GrpcChannel implements Channel {
 
   constructor(options: Omit<GrpcGroupOptions, "laneOf">, onClosed: (why: string) => void) {
     const { tls } = options;
+    this.#turn = options.turn;
     this.client = connectGroup({
       ...options,
       ...(tls && { tls: () => this.#nextTls(tls) }),
@@ -92,7 +94,7 @@ export class GrpcChannel implements Channel {
   unary<Req, Res>(
     method: RpcMethod<Req, Res>,
     request: Req,
-    { headers, timeoutMs, overtakes }: UnaryOptions,
+    { headers, timeoutMs, overtakes, flushes }: UnaryOptions,
     done: (end: UnaryEnd<Res>) => void,
   ): Cancel {
     const metadata = metadataOf(headers);
@@ -103,6 +105,7 @@ export class GrpcChannel implements Channel {
       else
         done({ kind: "failed", status: { code, message: this.#explain(message) }, isUnsent: call?.isUnseen ?? true });
     });
+    if (flushes) this.#turn?.flush();
     return () => call.cancel();
   }
 

@@ -2,10 +2,12 @@
  * Adapts the callback-based core to promises and AbortSignals. A scope also tracks a client's open watches, sessions,
  * locks and pending waits, and closes them all when the client is closed.
  */
+
 import { type AllListed, bytesFromLatin1, type Cancel, latin1FromBytes } from "@quorate/base";
 import { type Compare, KVService, kindOf, type TxnRequest, type TxnResponse } from "@quorate/proto";
 import { checkOptions } from "./bytes.ts";
 import { Batches } from "./core/batches.ts";
+import { Callbacks } from "./core/callbacks.ts";
 import type { Increment } from "./core/counter.ts";
 import { ClientError, clientClosed, invalidArgument, outcomeUnknown } from "./core/errors.ts";
 import { sendTxn } from "./core/expiring-puts.ts";
@@ -32,7 +34,7 @@ type Close = () => void | Promise<void>;
 
 /** The state that all namespaces of a client share. Keys are identified by their full names, from `Scope.nameOf`. */
 type Shared = {
-  readonly open: Set<Close>;
+  readonly open: Callbacks<Close>;
   readonly updates: Turns;
   readonly increments: Batches<Increment, number>;
   readonly pushes: Batches<Uint8Array, string>;
@@ -129,15 +131,14 @@ export class Scope {
 
   /** Registers a function to run when the client is closed. Returns a function that unregisters it. */
   add(close: Close): Cancel {
-    this.shared.open.add(close);
-    return () => void this.shared.open.delete(close);
+    return this.shared.open.add(close);
   }
 
   /** Closes all open resources. It loops because more can appear meanwhile, such as a lock that was just granted. */
   async close(): Promise<void> {
-    while (this.shared.open.size > 0) {
-      const open = [...this.shared.open];
-      this.shared.open.clear();
+    while (!this.shared.open.isEmpty) {
+      const open: Close[] = [];
+      this.shared.open.takeEach((close) => open.push(close));
       await Promise.all(open.map(async (close) => close()));
     }
   }
@@ -151,7 +152,7 @@ async function commitJobs(request: TxnRequest, sender: Sender, signal: AbortSign
 
 function newShared(host: Host): Shared {
   return {
-    open: new Set(),
+    open: new Callbacks(),
     updates: new Turns(host),
     increments: new Batches(host),
     pushes: new Batches(host),

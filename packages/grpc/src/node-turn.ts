@@ -28,6 +28,7 @@ export class Turn {
     nextTurn: (turn) => void setImmediate(turn),
   });
   #dirty: Flushable[] = [];
+  #isFlushing = false;
   #immediate: NodeJS.Immediate | undefined;
   #timer: NodeJS.Timeout | undefined;
 
@@ -46,12 +47,19 @@ export class Turn {
 
   /** Writes all pending output now, so that responses made late in an event loop turn do not wait for the next turn. */
   flush(): void {
+    // A flush can end a call, whose callback may ask for another. What that has scheduled is written in the next turn.
+    if (this.#isFlushing) return;
     this.reads.endTurn();
     if (this.#immediate !== undefined) clearImmediate(this.#immediate);
     this.#immediate = undefined;
     const dirty = this.#dirty;
     this.#dirty = [];
-    for (let i = 0; i < dirty.length; i++) dirty[i]!.flush();
+    this.#isFlushing = true;
+    try {
+      for (let i = 0; i < dirty.length; i++) dirty[i]!.flush();
+    } finally {
+      this.#isFlushing = false;
+    }
     this.#arm();
   }
 

@@ -10,7 +10,9 @@
  * Time is counted in timer ticks. No ticks occur while this process is paused, so a pause does not make the member look
  * silent.
  */
+
 import { type Cancel, StatusCode } from "@quorate/base";
+import { Callbacks } from "./callbacks.ts";
 import { type Identified, type ProbeOptions, probe, probeOutcomeOf } from "./identity.ts";
 import { LeaderCheck } from "./leader-check.ts";
 import type { Channel, Host, Status, UnaryEnd } from "./ports.ts";
@@ -68,7 +70,7 @@ export class Connection<C extends Channel = Channel> {
   readonly #deps: ConnectionDeps;
   readonly #onRevived: () => void;
   /** The callbacks of the calls and streams that must be notified when the client stops using this connection. */
-  readonly #movable = new Set<Move>();
+  readonly #movable = new Callbacks<Move>();
   /** The shortest round trip of any probe. It estimates the network delay even after the member has become slow. */
   #bestRoundTripMs = Number.POSITIVE_INFINITY;
   #progress: number | undefined;
@@ -111,14 +113,12 @@ export class Connection<C extends Channel = Channel> {
 
   /** Registers `move`, which is called if the client stops using this connection while it is still open. */
   onLeave(move: Move): Cancel {
-    this.#movable.add(move);
-    return () => void this.#movable.delete(move);
+    return this.#movable.add(move);
   }
 
   /** Moves the reads and watches to another connection. Writes and downloads stay, because they may still finish. */
   leave(message: string, departure: Departure = "final"): void {
-    for (const move of [...this.#movable])
-      if (this.#movable.delete(move)) move({ code: StatusCode.Unavailable, message }, departure);
+    this.#movable.takeEach((move) => move({ code: StatusCode.Unavailable, message }, departure));
   }
 
   /** Records that data has arrived from the member. */

@@ -15,6 +15,8 @@ export type RequestOptions = {
   readonly attemptMs?: number | undefined;
   /** Applying this write twice is the same as applying it once, so it may be repeated like a read. */
   readonly isIdempotent?: boolean | undefined;
+  /** See `UnaryOptions`. */
+  readonly flushes?: boolean | undefined;
   /**
    * Guards a request that depends on an earlier read. Pass the value that `history.doubts` had at that read. If the
    * value has changed since, the cluster may have been restored. The request is then not sent, and fails with

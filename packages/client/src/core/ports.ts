@@ -21,6 +21,8 @@ export type UnaryOptions = {
   readonly timeoutMs: number;
   /** The call must not wait behind the data of other calls, so a transport gives it another connection. */
   readonly overtakes?: boolean;
+  /** The request is written at once, and not with the others at the end of this turn of the event loop. */
+  readonly flushes?: boolean | undefined;
 };
 
 export type UnaryEnd<Res> =

@@ -15,7 +15,7 @@ export type SendOptions = {
 };
 
 export function send<Req, Res>(
-  { deps, method, request, kind, retries }: Call<Req, Res>,
+  { deps, method, request, kind, retries, options: { flushes } }: Call<Req, Res>,
   { connection, headers }: Route,
   { overtakes = false, onLeave = ignore }: SendOptions,
 ): Attempt<Res> {
@@ -33,7 +33,7 @@ export function send<Req, Res>(
       slow.ended(method.path, kind === "write", sentMs, end);
       return true;
     };
-    const options = { headers, timeoutMs: retries.remainingMs, overtakes };
+    const options = { headers, timeoutMs: retries.remainingMs, overtakes, flushes };
     const cancelCall = connection.channel.unary(method, request, options, (end) => {
       if (!finish(end)) return;
       // With `overtakes` the call used a separate socket, so its response does not prove that the main socket is alive.

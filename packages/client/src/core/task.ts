@@ -8,6 +8,7 @@
  * whatever a task throws becomes a `ClientError` in its result.
  */
 import { type Cancel, TaskRun } from "@quorate/base";
+import { Callbacks } from "./callbacks.ts";
 import { asClientError, type ClientError, isTransient } from "./errors.ts";
 import type { Host } from "./ports.ts";
 
@@ -124,19 +125,12 @@ export function pauseAfterConflicts(host: Host, conflicts: number): Operation<un
 
 /** Operations that wait for the same event. */
 export class Waiters<T = undefined> {
-  #waiting = new Set<(result: Result<T>) => void>();
+  readonly #waiting = new Callbacks<(result: Result<T>) => void>();
 
-  readonly next: Operation<T> = (done) => {
-    const waiting = this.#waiting;
-    waiting.add(done);
-    return () => void waiting.delete(done);
-  };
+  readonly next: Operation<T> = (done) => this.#waiting.add(done);
 
   /** Completes all operations that are waiting now. An operation that starts waiting meanwhile gets the next event. */
   wake(result: Result<T>): void {
-    const waiting = this.#waiting;
-    if (waiting.size === 0) return;
-    this.#waiting = new Set();
-    for (const done of waiting) done(result);
+    this.#waiting.takeEach((done) => done(result));
   }
 }

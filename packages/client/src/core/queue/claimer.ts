@@ -54,8 +54,6 @@ const JOBS_PER_REQUEST = 8;
 const BATCH_BUDGET = { bytes: 64 * 1024, timePart: 1 / 4 };
 
 export class Claimer {
-  /** The claims of the jobs that were delivered and are still held, by job name. */
-  readonly held: Map<string, Claim> = new Map();
   /**
    * The marks of the claims that this consumer is requesting, holding or undoing. A mark is the unique value stored in
    * a claim's key.
@@ -67,6 +65,11 @@ export class Claimer {
    */
   maxOps: number = MAX_OPS;
   readonly #deps: ClaimerDeps;
+  /**
+   * The claims of the jobs that were delivered and are still held, by job name. Each is in a cell, which is emptied for
+   * the reason that callbacks.ts gives.
+   */
+  readonly #held = new Map<string, { claim: Claim | undefined }>();
   /**
    * How many jobs fit into `BATCH_BUDGET`. It is estimated from the last batch, because sizes are unknown in advance.
    */
@@ -88,6 +91,19 @@ export class Claimer {
   /** True while unwanted claims are being undone. No jobs are claimed meanwhile, so that the freed jobs run first. */
   get isWithdrawing(): boolean {
     return this.#withdrawals > 0;
+  }
+
+  get holdsJobs(): boolean {
+    return this.#held.size > 0;
+  }
+
+  holds(name: string): boolean {
+    return this.#held.has(name);
+  }
+
+  /** Returns the claims that are held on these jobs, or on any job. */
+  claimsOn(names: Iterable<string> = this.#held.keys()): Claim[] {
+    return [...names].flatMap((name) => this.#held.get(name)?.claim ?? []);
   }
 
   get maxClaims(): number {
@@ -178,7 +194,8 @@ export class Claimer {
     // for the puts of the outermost transaction.
     const failure = requests.length > 0 ? [putOp({ key: layout.key("jobs", "") })] : [];
     const ends = acks.map((claim) => claim.beginWrite("ack"));
-    const result = yield* attempt(rpc.call(KVService.txn, { compare: [], success, failure }));
+    // The member can then work on this batch while we process the next. Otherwise the two would take turns.
+    const result = yield* attempt(rpc.call(KVService.txn, { compare: [], success, failure }, { flushes: true }));
     for (const [i, end] of ends.entries())
       end(appliedBy(result, (response) => txnAt(response, requests.length + i)!.succeeded));
     return result;
@@ -218,13 +235,15 @@ export class Claimer {
     const claim = new Claim(queue, taken, (reason) => {
       claim.ownLease?.stop(reason);
       this.marks.delete(request.mark);
-      if (this.held.get(name) === claim) this.held.delete(name);
-      if (this.held.size === 0) onChange();
+      cell.claim = undefined;
+      if (this.#held.get(name) === cell) this.#held.delete(name);
+      if (!this.holdsJobs) onChange();
     });
+    const cell: { claim: Claim | undefined } = { claim };
     request.lender?.endLoan(true);
     leases.use(request.lease);
-    this.held.get(name)?.verify();
-    this.held.set(name, claim);
+    this.#held.get(name)?.claim?.verify();
+    this.#held.set(name, cell);
     if (front!.mayHaveEnded(name, token)) claim.verify();
     receive(claim);
     return true;

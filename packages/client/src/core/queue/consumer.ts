@@ -152,7 +152,7 @@ export class Consumer {
   }
 
   *close(): Task<void> {
-    for (const claim of [...this.claimer.held.values()]) claim.session.close(clientClosed());
+    for (const claim of this.claimer.claimsOn()) claim.session.close(clientClosed());
     this.#isClosing = true;
     this.#failCalls(clientClosed());
     yield* this.tidy();
@@ -161,17 +161,16 @@ export class Consumer {
 
   #start(): void {
     this.#cancel = ignore;
-    const { held } = this.claimer;
     const onError = (error: ClientError): void => this.#report(error);
-    const onAdvance = (unclaimed: readonly string[]): void => {
-      for (const name of unclaimed) held.get(name)?.verify();
+    const onAdvance = (unclaimed?: readonly string[]): void => {
+      for (const claim of this.claimer.claimsOn(unclaimed)) claim.verify();
       this.#wakeCalls();
     };
     const onTimer = (due: number): void => this.#timekeeper.notice(due);
     const onReset = (front: Front): void => {
       this.#front = front;
       onTimer(0);
-      onAdvance([...held.keys()]);
+      onAdvance();
     };
     const listener = { separatesSuspects: this.#plan.serves !== "take", onReset, onAdvance, onTimer, onError };
     const tasks = [this.#timekeeper.run(onError), followChanges(this.#queue, listener), this.#serve()];
@@ -249,7 +248,7 @@ export class Consumer {
   }
 
   get #isInUse(): boolean {
-    return this.claimer.held.size > 0 || (this.#workers.size > 0 && !this.#isClosing);
+    return this.claimer.holdsJobs || (this.#workers.size > 0 && !this.#isClosing);
   }
 
   /** The consumer's main loop. It ends when no caller is waiting for a job or holding one. */

@@ -42,15 +42,17 @@ export function* removeLeftover(queue: JobQueue, { folder, name, modRevision }: 
  * These claims would block the jobs for as long as the lease is renewed. A claim is left over if it was abandoned, if
  * its deletion failed, or if a restore brought it back.
  */
-export function* removeAbandoned(queue: JobQueue, lease: bigint, { held, marks }: Claimer): Task<void> {
+export function* removeAbandoned(queue: JobQueue, lease: bigint, claimer: Claimer): Task<void> {
   const { rpc, layout } = queue;
   const prefix = latin1FromBytes(layout.key("claims", ""));
   const { keys } = yield* perform(rpc.call(LeaseService.leaseTimeToLive, { ID: lease, keys: true }));
   const unknown = keys.filter(
-    (key) => latin1FromBytes(key).startsWith(prefix) && !held.has(latin1FromBytes(key, prefix.length)),
+    (key) => latin1FromBytes(key).startsWith(prefix) && !claimer.holds(latin1FromBytes(key, prefix.length)),
   );
   const rows = yield* getMany(rpc, unknown, { revision: 0, serializable: false, timeoutMs: undefined });
-  const abandoned = rows.flatMap((row) => (row?.lease === lease && !marks.has(latin1FromBytes(row.value)) ? row : []));
+  const abandoned = rows.flatMap((row) =>
+    row?.lease === lease && !claimer.marks.has(latin1FromBytes(row.value)) ? row : [],
+  );
   yield* allSettled(abandoned.map((row) => removeUnchanged(queue, row, hasValue(row.key, row.value))));
 }
 
