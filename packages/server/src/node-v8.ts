@@ -11,11 +11,11 @@ export function isKnownV8(): boolean {
 }
 
 /**
- * Lowers the call counts at which V8 optimizes a function. Under ordinary load the write path would take minutes to
- * reach the defaults of 400 and 3,000. Call this after start-up, because setting a flag invalidates Node's code cache.
+ * Makes V8 run its quick compiler sooner and its costly one later than at the default call counts of 400 and 3,000.
+ * Call this after start-up, because setting a flag invalidates Node's code cache.
  */
 export function optimizeSooner(): void {
   if (!isKnownV8()) return;
-  setFlagsFromString("--invocation-count-for-maglev=200");
-  setFlagsFromString("--invocation-count-for-turbofan=800");
+  setFlagsFromString("--invocation-count-for-maglev=50");
+  setFlagsFromString("--invocation-count-for-turbofan=6000");
 }
