@@ -102,8 +102,11 @@ export type Needs<Req> = {
   readonly growth?: (request: Req) => number;
   /** Whether a request is refused while memory is low. The default is false. */
   readonly needsMemory?: (request: Req) => boolean;
-  /** How an open call counts in the budget of its client. The default is "streams" if the method streams. */
-  readonly holds?: "renewals" | "locks" | "observers";
+  /**
+   * How a call that may stay open counts for its user. The default is "streams" if the client streams. Other calls end
+   * by themselves, and count for their connection.
+   */
+  readonly holds?: "streams" | "renewals" | "locks" | "observers";
 };
 
 type NeedsOf<Service> = {
@@ -292,7 +295,7 @@ export const METHODS: {
   health: {
     check: { permission: "anybody", describe: healthCheck, withoutData: "whileWaiting" },
     list: { permission: "anybody", describe: healthCheck, withoutData: "whileWaiting" },
-    watch: { permission: "anybody", describe: healthCheck, withoutData: "whileWaiting" },
+    watch: { permission: "anybody", describe: healthCheck, withoutData: "whileWaiting", holds: "streams" },
   },
   // This row covers both versions of reflection. It is public, because a client needs the descriptors to log in.
   serverReflection: {

@@ -3,7 +3,6 @@ export { BasicLogins } from "./calls/basic-logins.ts";
 export type { HttpMethods } from "./calls/http-call.ts";
 export { heldConnections } from "./calls/node-held-connections.ts";
 export { originOf } from "./calls/origin.ts";
-export { ResponseBudget } from "./calls/response-budget.ts";
 export { clientEndpoints, clientHandlers, clientStreams, metricsHandlers, route } from "./endpoints/client-handlers.ts";
 export { dashboardHandler } from "./endpoints/dashboard-handler.ts";
 export type { HandledServer, HashedRevision, RaftStatus } from "./endpoints/handled-server.ts";

@@ -151,9 +151,9 @@ describe("grpc/call-ends", () => {
           assert.equal(why, "nothing");
           end(world);
           world.finishWork();
-          const { bytes: queued, finishedBytes } = core.connection.sender.queue;
+          const { bytes: queued } = core.connection.sender.queue;
           const counts = { streams: world.openIds.length, deadlines: deadlines.count, unhandled: world.unhandled };
-          const held = Object.entries({ ...world.usage, ...counts, queued, finishedBytes });
+          const held = Object.entries({ ...world.usage, ...counts, queued });
           assert.deepEqual(
             held.filter(([, count]) => count !== 0),
             [],

@@ -18,7 +18,7 @@ const NO_FIELDS: readonly HeaderField[] = [];
 /** `Call` is the type that the method's handler receives. */
 export abstract class CallResponse<Res, Call> {
   /** What the call counts in a budget. The handler sets it, and it is released when the stream closes. */
-  holding: { setUnread(bytes: number): void; release(): void } | undefined = undefined;
+  holding: { release(): void } | undefined = undefined;
   isHeadSent = false;
   protected readonly head: RequestHead<unknown>;
   protected readonly method: MethodOf<Call>;
@@ -28,8 +28,10 @@ export abstract class CallResponse<Res, Call> {
   protected finished = false;
   /** The bytes that `writeSlice` must still supply to complete a sliced response. */
   protected sliceBytesLeft = 0;
-  /** The bytes reserved for a response that is being built or streamed, which count as queued for the client. */
-  protected reservedBytes = 0;
+  /** What the handler has set with `keep`. */
+  protected keptBytes = 0;
+  /** The queued bytes that other calls may share, and that the handler counts. */
+  protected sharedBytes = 0;
   /** Compresses the responses to compressed requests. */
   protected gzipResponses: GzipResponses<Exchange> | undefined = undefined;
   #trailers: readonly HeaderField[] = NO_FIELDS;
@@ -51,6 +53,21 @@ export abstract class CallResponse<Res, Call> {
   /** Bytes that wait to be sent on this call. */
   get queuedBytes(): number {
     return this.stream.queuedBytes + (this.gzipResponses?.queuedBytes ?? 0);
+  }
+
+  /** @internal */
+  get extraBytes(): number {
+    return this.keptBytes + (this.gzipResponses?.queuedBytes ?? 0) - this.sharedBytes;
+  }
+
+  /**
+   * Sets how much memory the handler keeps for responses that it has not yet written. It counts as unread by the client,
+   * until the call ends.
+   */
+  keep(byteLength: number): void {
+    if (this.finished || byteLength === this.keptBytes) return;
+    this.keptBytes = byteLength;
+    this.context.responses.update(this.stream);
   }
 
   /** Sends the single response of a call. It is never deferred for a slow client, because the work is already done. */
@@ -79,6 +96,7 @@ export abstract class CallResponse<Res, Call> {
     this.method.observer?.sent(byteLength);
     this.#sendHead();
     this.context.connection.sender.sliced(this.stream, byteLength, ownsSlices);
+    this.context.responses.unreserve(this.stream);
   }
 
   /**
@@ -124,14 +142,13 @@ export abstract class CallResponse<Res, Call> {
     this.#sendHead();
     this.method.observer?.sent(bytes.length);
     const hasCapacity = this.#put(bytes);
-    // The connection's budget already counts what is reserved.
-    if (!hasCapacity) this.holding?.setUnread(Math.max(0, this.queuedBytes - this.reservedBytes));
+    this.context.responses.unreserve(this.stream);
     return hasCapacity;
   }
 
   /**
    * Like `writeBytes`, for a message that consists of the first `headBytes` bytes of `head`, followed by `body`. `head`
-   * is copied. `body` is not copied, and may be shared by many calls.
+   * is copied. `body` is not copied, and may be shared by many calls, so the handler must count it while it is queued.
    */
   writeParts(head: Uint8Array, headBytes: number, body: Uint8Array): boolean {
     assert(this.method.descriptor.isServerStreaming, "write belongs to a server that streams");
@@ -139,7 +156,10 @@ export abstract class CallResponse<Res, Call> {
     this.#sendHead();
     this.method.observer?.sent(headBytes + body.length);
     if (this.gzipResponses !== undefined) return this.#put(concatBytes([head.subarray(0, headBytes), body]));
-    return this.context.connection.sender.messageParts(this.stream, head, headBytes, body);
+    this.sharedBytes += body.length;
+    const hasCapacity = this.context.connection.sender.messageParts(this.stream, head, headBytes, body);
+    if (hasCapacity) this.sharedBytes = 0;
+    return hasCapacity;
   }
 
   /** Ends a stream of responses with status OK. */
@@ -167,6 +187,14 @@ export abstract class CallResponse<Res, Call> {
     else this.context.connection.sender.headers(this.stream, trailersOnly(200, status, this.#trailers), true);
   }
 
+  /** Like `sendStatus`, but ahead of the queued responses, which are discarded. */
+  protected sendStatusInstead(status: Status): void {
+    if (this.stream.isClosed) return;
+    const { sender } = this.context.connection;
+    sender.queue.forget(this.stream);
+    sender.headers(this.stream, trailersOf(status, NO_FIELDS), true);
+  }
+
   #sendHead(): void {
     if (!this.isHeadSent) this.#putHead(NO_FIELDS);
   }
@@ -184,6 +212,7 @@ export abstract class CallResponse<Res, Call> {
   #put(bytes: Uint8Array): boolean {
     if (this.gzipResponses === undefined) return this.context.connection.sender.message(this.stream, bytes, false);
     this.gzipResponses.put(bytes);
+    this.context.responses.update(this.stream);
     return false;
   }
 

@@ -22,6 +22,11 @@ export type ClientConnectionCore = Connection<ClientCall<never, unknown>, Respon
 /** The events of a call, in this order. `onStatus` is always called, and always last. */
 export type CallListener<Res> = {
   readonly onHead?: (metadata: Metadata) => void;
+  /**
+   * Receives the length of each message before its bytes. If it returns true, `onMessage` gets the message in slices,
+   * which makes sense only for a method whose responses are raw bytes.
+   */
+  readonly onLength?: (byteLength: number) => boolean;
   readonly onMessage: (response: Res) => void;
   /** Called when all messages that `write` queued have been sent. */
   readonly onDrain?: () => void;
@@ -49,6 +54,9 @@ export class ClientCall<Req = unknown, Res = unknown> {
   #early: Uint8Array[] | undefined;
   #writeEnded = false;
   #reader: MessageReader | undefined;
+  /** Whether `onLength` has seen the current message, and how many of its bytes are still to come as slices. */
+  #isAnnounced = false;
+  #sliceBytesLeft = 0;
   #head: ResponseHead | undefined;
   #isSettled = false;
   #isRefused = false;
@@ -241,7 +249,8 @@ export class ClientCall<Req = unknown, Res = unknown> {
   /** Handles the trailers, or a Trailers-Only response. */
   #onEnd(head: ResponseHead): void {
     if (this.#isSettled) return;
-    const isCut = this.#reader !== undefined;
+    // A server may give up in the middle of a message, and its error then says why.
+    const isCut = this.#reader !== undefined && (head.status?.code ?? StatusCode.OK) === StatusCode.OK;
     const status =
       head.status !== undefined && !isCut
         ? head.status
@@ -276,9 +285,15 @@ export class ClientCall<Req = unknown, Res = unknown> {
         stop = at;
         break;
       }
+      if (this.#sliceBytesLeft > 0 || (this.#listener.onLength !== undefined && !this.#isAnnounced)) {
+        if (at === end) break;
+        at = this.#readInSlices(this.#reader, bytes, at, end);
+        continue;
+      }
       const next = this.#reader.next(bytes, at, end);
       if (next.kind === "message") {
         at = next.at;
+        this.#isAnnounced = false;
         this.#onMessage(next.bytes);
         continue;
       }
@@ -288,6 +303,25 @@ export class ClientCall<Req = unknown, Res = unknown> {
     if (this.#reader.isBetween) this.#reader = undefined;
     if (this.#stream !== undefined && !this.#isSettled && stop > start)
       this.#context.connection.consume(this.#stream, stop - start);
+  }
+
+  /** Announces the next message, or delivers its next slice. Returns the position after the bytes that it has used. */
+  #readInSlices(reader: MessageReader, bytes: Uint8Array, at: number, end: number): number {
+    if (this.#sliceBytesLeft === 0) {
+      const after = reader.readPrefix(bytes, at, end);
+      const { announcedBytes } = reader;
+      this.#isAnnounced = reader.hasPrefix;
+      if (announcedBytes && this.#listener.onLength?.(announcedBytes) === true) this.#sliceBytesLeft = announcedBytes;
+      return after;
+    }
+    const length = Math.min(this.#sliceBytesLeft, end - at);
+    this.#sliceBytesLeft -= length;
+    if (this.#sliceBytesLeft === 0) {
+      reader.skip();
+      this.#isAnnounced = false;
+    }
+    this.#onMessage(bytes.slice(at, at + length));
+    return at + length;
   }
 
   #onMessage(bytes: Uint8Array): void {

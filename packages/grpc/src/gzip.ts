@@ -1,9 +1,9 @@
-/** The interface to gzip, which node-gzip.ts implements, and the queue that compresses a call's responses in order. */
+/** The queue that compresses a call's responses in order. */
 import { isBytes, RingQueue } from "@quorate/base";
+import type { DropJob, GzipQueue } from "./gzip-queue.ts";
 import type { HeaderField } from "./hpack/header-field.ts";
 import type { Sender } from "./http2/sender.ts";
 import type { Stream } from "./http2/stream.ts";
-import type { Status } from "./status.ts";
 
 /** The value of grpc-encoding. */
 export const GZIP = "gzip";
@@ -11,18 +11,11 @@ export const GZIP = "gzip";
 /** The memory overhead of a queued message. Without it, many tiny responses would be undercounted. */
 const MESSAGE_BYTES = 256;
 
-/** Compresses and decompresses on another thread. `done` is always called asynchronously, on the event loop. */
-export interface Gzip {
-  /** Inflates at most `maxBytes` bytes. `done` receives the result, or the status with which the call must fail. */
-  inflate(bytes: Uint8Array, maxBytes: number, done: (result: Uint8Array | Status) => void): void;
-  deflate(bytes: Uint8Array, done: (compressed: Uint8Array) => void): void;
-}
-
 /** Compresses a call's responses one at a time, in order. Like grpc-go, we do so if the request was compressed. */
 export class GzipResponses<C> {
   /** Called when the last message and the trailers are queued, or the client is gone. */
   onEnded: (() => void) | undefined = undefined;
-  readonly #gzip: Gzip;
+  readonly #gzip: GzipQueue;
   readonly #sender: Sender<C>;
   readonly #stream: Stream<C>;
   /**
@@ -33,8 +26,9 @@ export class GzipResponses<C> {
   readonly #waiting = new RingQueue<Uint8Array | readonly HeaderField[]>(Number.MAX_SAFE_INTEGER);
   #queuedBytes = 0;
   #isBusy = false;
+  #dropJob: DropJob | undefined;
 
-  constructor(gzip: Gzip, sender: Sender<C>, stream: Stream<C>) {
+  constructor(gzip: GzipQueue, sender: Sender<C>, stream: Stream<C>) {
     this.#gzip = gzip;
     this.#sender = sender;
     this.#stream = stream;
@@ -49,6 +43,13 @@ export class GzipResponses<C> {
     this.#waiting.push(item);
     if (isBytes(item)) this.#queuedBytes += item.length + MESSAGE_BYTES;
     if (!this.#isBusy) this.#next();
+  }
+
+  /** Call it when the stream has closed, so that nothing more is compressed for it. */
+  close(): void {
+    if (this.#dropJob?.() !== true) return;
+    this.#isBusy = false;
+    this.#end();
   }
 
   #next(): void {
@@ -72,7 +73,7 @@ export class GzipResponses<C> {
       this.#next();
     };
     if (message.length === 0) send(message);
-    else this.#gzip.deflate(message, send);
+    else this.#dropJob = this.#gzip.deflate(message, send);
   }
 
   #end(): void {

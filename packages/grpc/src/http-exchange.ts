@@ -36,6 +36,7 @@ export type HttpHandler = (request: HttpRequest, respond: (response: HttpRespons
 const TOO_LARGE: HttpResponse = { status: 413, headers: [], body: new Uint8Array(0) };
 
 export class HttpExchange implements Exchange {
+  readonly extraBytes = 0;
   readonly #head: RequestHead<ServerMethod>;
   readonly #stream: Stream<Exchange>;
   readonly #context: CallContext;
@@ -58,7 +59,8 @@ export class HttpExchange implements Exchange {
 
   onData(bytes: Uint8Array, start: number, end: number, isEnd: boolean): void {
     if (this.#isAnswered) return;
-    const { connection, maxReceiveBytes } = this.#context;
+    const { connection, workload, maxReceiveBytes } = this.#context;
+    if (end > start && !workload.admitsMore()) return this.drop();
     const length = this.#length + end - start;
     if (length > maxReceiveBytes) {
       this.#release();
@@ -84,12 +86,14 @@ export class HttpExchange implements Exchange {
 
   onDrained(): void {}
 
+  drop(): void {
+    this.#context.connection.cancel(this.#stream, ErrorCode.Cancel);
+    this.onReset();
+  }
+
   /** Aborts a request whose body has stalled. */
   #expire(): void {
-    if (this.#work !== undefined || this.#isAnswered) return;
-    this.#isAnswered = true;
-    this.#release();
-    this.#context.connection.cancel(this.#stream, ErrorCode.Cancel);
+    if (this.#work === undefined && !this.#isAnswered) this.drop();
   }
 
   #dispatch(): void {

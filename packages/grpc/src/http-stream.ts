@@ -16,12 +16,18 @@ export type HttpHead = Omit<HttpRequest, "body"> & {
   readonly peer: unknown;
 };
 
-/** Lets a handler report its buffered bytes and its work to the connection, so that the connection's limits apply. */
-export type SharedConnection = {
-  /** All requests of one connection share this object, so it identifies the connection. */
-  readonly id: object;
-  /** Reports how many body bytes the handler buffers. If a connection buffers too much, its uploads are throttled. */
+/** Lets a handler report the memory of a request, so that the limits of its connection and the budget apply. */
+export type ExchangeMemory = {
+  /** Sets how many body bytes the handler buffers. Too many throttle the connection's uploads, or abort the request. */
   readonly hold: (bytes: number) => void;
+  /** Sets how much memory the handler keeps for the part of the response that it has not yet written. */
+  readonly keep: (bytes: number) => void;
+  /** As `ServerCall.defersRead`. `again` is not called once the request is over. */
+  readonly defersRead: (byteLength: number, again: () => void) => boolean;
+};
+
+/** Lets a handler report its work to a connection that has concurrent requests. */
+export type SharedConnection = {
   /** Declares that the body is a stream of requests that may never end, which exempts it from upload throttling. */
   readonly streamBody: () => void;
   /**
@@ -42,6 +48,7 @@ export type HttpResponseStream = {
   readonly queuedBytes: () => number;
   readonly pause: () => void;
   readonly resume: () => void;
+  readonly memory: ExchangeMemory;
   readonly connection: SharedConnection;
 };
 
@@ -60,6 +67,7 @@ export type HttpStreams = {
 };
 
 export class HttpStream implements Exchange {
+  extraBytes = 0;
   readonly #stream: Stream<Exchange>;
   readonly #context: CallContext;
   #body: HttpBody | undefined = undefined;
@@ -92,6 +100,7 @@ export class HttpStream implements Exchange {
 
   onData(bytes: Uint8Array, start: number, end: number, isEnd: boolean): void {
     if (this.#isEnded) return;
+    if (end > start && !this.#context.workload.admitsMore()) return this.drop();
     this.#heldBytes += end - start;
     // Copy the bytes, because the socket's chunk also holds the data of other streams.
     if (end > start) this.#body?.data(bytes.slice(start, end));
@@ -113,6 +122,11 @@ export class HttpStream implements Exchange {
     else this.#body?.drained();
   }
 
+  drop(): void {
+    this.#context.connection.cancel(this.#stream, ErrorCode.Cancel);
+    this.#finish();
+  }
+
   #onBodyEnd(): void {
     if (this.#isEnded) return;
     this.#hold(this.#partialBytes);
@@ -120,7 +134,7 @@ export class HttpStream implements Exchange {
   }
 
   #responseStream(): HttpResponseStream {
-    const { connection } = this.#context;
+    const { connection, responses } = this.#context;
     const stream = this.#stream;
     return {
       head: (status, headers) => {
@@ -133,6 +147,7 @@ export class HttpStream implements Exchange {
         if (this.#isEnded) return;
         connection.sender.data(stream, bytes, false);
         stream.wantsDrain = true;
+        responses.unreserve(stream);
       },
       end: () => {
         if (this.#isEnded) return;
@@ -141,10 +156,7 @@ export class HttpStream implements Exchange {
         if (stream.queuedBytes === 0) this.#finish();
         else stream.wantsDrain = true;
       },
-      abort: () => {
-        connection.cancel(stream, ErrorCode.Cancel);
-        this.#finish();
-      },
+      abort: () => this.drop(),
       queuedBytes: () => stream.queuedBytes,
       pause: () => {
         this.#isPaused = true;
@@ -153,9 +165,15 @@ export class HttpStream implements Exchange {
         this.#isPaused = false;
         this.#replenishWindow();
       },
-      connection: {
-        id: connection,
+      memory: {
         hold: (bytes) => this.#hold(this.#isOver ? 0 : bytes),
+        keep: (bytes) => {
+          this.extraBytes = bytes;
+          responses.update(stream);
+        },
+        defersRead: (byteLength, again) => responses.defersRead(stream, byteLength, again),
+      },
+      connection: {
         streamBody: () => {
           stream.isOneRequest = false;
         },
@@ -191,6 +209,7 @@ export class HttpStream implements Exchange {
     this.#isEnded = true;
     this.#hold(0);
     this.#work?.cancel();
+    this.#context.responses.dropRead(this.#stream);
     this.#body?.over();
   }
 }

@@ -11,11 +11,6 @@ import type { Waiting } from "./workload.ts";
 export type RunningWork = {
   /** Stops counting the request as running. Call it when the handler has responded or has become cancellable. */
   finish(): void;
-  /**
-   * Returns true if a read with a response of `byteLength` bytes must wait until the client has received earlier
-   * responses. In that case, `again` is called when the read should be repeated.
-   */
-  defersRead(byteLength: number, again: () => void): boolean;
 };
 
 export class HttpWork implements Waiting, RunningWork {
@@ -48,17 +43,10 @@ export class HttpWork implements Waiting, RunningWork {
     this.#handle(this);
   }
 
-  defersRead(byteLength: number, again: () => void): boolean {
-    const { workload } = this.#context;
-    if (!workload.defersRead(byteLength)) return false;
-    workload.waitToRead(this, again);
-    return true;
-  }
-
   /** Called when the client no longer waits for the response. A running handler must still call `finish`. */
   cancel(): void {
-    const wasDeferred = this.#context.workload.forget(this);
-    if (wasDeferred || this.#state === "waiting") this.finish();
+    this.#context.workload.forget(this);
+    if (this.#state === "waiting") this.finish();
   }
 
   finish(): void {

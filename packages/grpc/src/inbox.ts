@@ -3,8 +3,9 @@
  * frames, if it is compressed, or if the handler has paused. Most calls never need an inbox.
  */
 import { ChunkQueue, isBytes } from "@quorate/base";
-import type { Gzip } from "./gzip.ts";
+import type { DropJob, GzipQueue } from "./gzip-queue.ts";
 import { MessageReader, type MessageReaderOptions } from "./message-reader.ts";
+import type { Pace } from "./read-scheduler.ts";
 import { type Status, StatusCode } from "./status.ts";
 
 /** The call to which an inbox delivers its messages. */
@@ -21,7 +22,8 @@ export interface Recipient {
 
 export type InboxOptions = MessageReaderOptions & {
   /** If set, the inbox inflates compressed messages, one at a time. Otherwise it delivers them compressed. */
-  readonly gzip: Gzip | undefined;
+  readonly gzip: GzipQueue | undefined;
+  readonly pace: Pace;
 };
 
 export class Inbox {
@@ -34,6 +36,9 @@ export class Inbox {
   #isPaused = false;
   #isBlocked = false;
   #isInflating = false;
+  #dropInflation: DropJob | undefined;
+  /** True while the next message waits for a later turn of the event loop. One frame can have thousands. */
+  #isPostponed = false;
   #isReading = false;
   #hasEnd = false;
 
@@ -69,11 +74,12 @@ export class Inbox {
   /** Drops all unread data, because the call has ended. */
   close(): void {
     this.#unread.clear();
+    this.#dropInflation?.();
     this.#account(-this.#heldBytes);
   }
 
   get #isSuspended(): boolean {
-    return this.#isPaused || this.#isBlocked || this.#isInflating;
+    return this.#isPaused || this.#isBlocked || this.#isInflating || this.#isPostponed;
   }
 
   #deliverUnread(): void {
@@ -102,6 +108,7 @@ export class Inbox {
       else {
         at = next.at;
         this.#take(next.bytes, next.isCompressed);
+        if (!this.#isSuspended && (at < end || this.#unread.byteLength > 0)) this.#postponeIfOverdue();
       }
     }
     this.#isReading = false;
@@ -115,13 +122,26 @@ export class Inbox {
     this.#account(rest.length);
   }
 
+  #postponeIfOverdue(): void {
+    const { pace } = this.#options;
+    if (!pace.isOverdue()) return;
+    this.#isPostponed = true;
+    pace.later(() => {
+      this.#isPostponed = false;
+      this.#deliverUnread();
+    });
+  }
+
   #take(bytes: Uint8Array, isCompressed: boolean): void {
     const { gzip, maxMessageBytes } = this.#options;
     if (!isCompressed || gzip === undefined) return this.#recipient.takeMessage(bytes, isCompressed);
     this.#isInflating = true;
-    gzip.inflate(bytes, maxMessageBytes, (result) => {
+    this.#account(bytes.length);
+    this.#dropInflation = gzip.inflate(bytes, maxMessageBytes, (result) => {
       this.#isInflating = false;
+      this.#dropInflation = undefined;
       if (this.#recipient.isFinished) return;
+      this.#account(-bytes.length);
       if (isBytes(result)) this.#recipient.takeMessage(result, false);
       else this.#recipient.refuse(result);
       this.#deliverUnread();

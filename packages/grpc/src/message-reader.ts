@@ -63,14 +63,38 @@ export class MessageReader {
     return this.#prefixLength === 0;
   }
 
+  /**
+   * Reads only the prefix of the next message, and returns the position after the bytes that it has used. Continue with
+   * `next`, or read the message elsewhere and call `skip`.
+   */
+  readPrefix(bytes: Uint8Array, at: number, end: number): number {
+    let from = at;
+    while (this.#prefixLength < MESSAGE_PREFIX_BYTES && from < end) this.#prefix[this.#prefixLength++] = bytes[from++]!;
+    return from;
+  }
+
+  skip(): void {
+    this.#prefixLength = 0;
+  }
+
+  get hasPrefix(): boolean {
+    return this.#prefixLength === MESSAGE_PREFIX_BYTES;
+  }
+
+  /** The length of the message, once its prefix is complete, if that is valid and the message is not compressed. */
+  get announcedBytes(): number | undefined {
+    const isPlain = this.hasPrefix && this.#prefix[0] === 0;
+    return isPlain && checkPrefix(this.#prefix, 0, this.#options) === undefined
+      ? readUint32(this.#prefix, 1)
+      : undefined;
+  }
+
   /** Reads the next message from [at, end) of `bytes`, continuing a partial message from earlier calls. */
   next(bytes: Uint8Array, at: number, end: number): Next {
     let from = at;
     if (this.#buffer === undefined) {
-      while (this.#prefixLength < MESSAGE_PREFIX_BYTES) {
-        if (from === end) return MORE;
-        this.#prefix[this.#prefixLength++] = bytes[from++]!;
-      }
+      from = this.readPrefix(bytes, at, end);
+      if (!this.hasPrefix) return MORE;
       const status = checkPrefix(this.#prefix, 0, this.#options);
       if (status !== undefined) return { kind: "error", status };
       this.#expected = readUint32(this.#prefix, 1);

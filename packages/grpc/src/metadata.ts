@@ -7,6 +7,8 @@ import { HeaderField, Kind } from "./hpack/header-field.ts";
 
 const BINARY_SUFFIX = "-bin";
 const AGENT = "user-agent";
+const BASE64 = String.raw`(?:[A-Za-z\d+/]{4})*(?:[A-Za-z\d+/]{2}(?:==)?|[A-Za-z\d+/]{3}=?)?`;
+const BASE64_LIST = new RegExp(`^${BASE64}(?:,${BASE64})*$`);
 const TEXT = /^[\x20-\x7e]*$/;
 /** The names that carry credentials. They are sent as never-indexed, so that no proxy keeps them in an HPACK table. */
 const SECRETS: ReadonlySet<string> = new Set(["authorization", "token"]);
@@ -40,11 +42,6 @@ export class Metadata {
   /** The fields as they go over the wire. */
   get fields(): readonly HeaderField[] {
     return this.#fields;
-  }
-
-  /** The length of all names and values. */
-  get byteLength(): number {
-    return this.#fields.reduce((sum, { name, value }) => sum + name.length + value.length, 0);
   }
 
   /** The metadata that a proxy should forward. It omits the fields that belong to the connection or to gRPC itself. */
@@ -87,11 +84,7 @@ export const NO_METADATA: Metadata = new Metadata([]);
 
 /** Returns the first "-bin" field whose value is not valid base64, if there is one. */
 export function findBadBinary(fields: readonly HeaderField[]): HeaderField | undefined {
-  return fields.find(({ name, value }) => name.endsWith(BINARY_SUFFIX) && value.split(",").some(isNotBase64));
-}
-
-function isNotBase64(part: string): boolean {
-  return base64Decode(part) === undefined;
+  return fields.find(({ name, value }) => name.endsWith(BINARY_SUFFIX) && !BASE64_LIST.test(value));
 }
 
 function fieldOf(name: string, value: string | Uint8Array): HeaderField {

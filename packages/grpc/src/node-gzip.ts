@@ -1,7 +1,7 @@
 /** gzip on Node's thread pool, a few messages at a time. Error messages are grpc-go's. */
 import { gunzip, gzip } from "node:zlib";
 import { RingQueue } from "@quorate/base";
-import type { Gzip } from "./gzip.ts";
+import type { Gzip } from "./gzip-queue.ts";
 import { type Status, StatusCode } from "./status.ts";
 
 /** The limit on concurrent gzip jobs. It is low because file I/O and DNS lookups use the same thread pool. */
@@ -11,7 +11,7 @@ const HEADER_BYTES = 10;
 
 export class NodeGzip implements Gzip {
   #active = 0;
-  /** The queued jobs. The limits on calls bound this queue, because a call submits its messages one at a time. */
+  /** The queued jobs. Each connection has only a few of them here (gzip-queue.ts). */
   readonly #waiting = new RingQueue<() => void>(Number.MAX_SAFE_INTEGER);
 
   inflate(bytes: Uint8Array, maxBytes: number, done: (result: Uint8Array | Status) => void): void {

@@ -146,7 +146,7 @@ describe("grpc/node-interop", () => {
       assert.ok(response?.every((byte, i) => byte === (Math.floor(i / 100_000) & 0xff)));
     }
     assert.ok(service.mostQueued < 500_000);
-    assert.deepEqual((await ask(20_000_000, 1_000_000)).status, { code: 13, message: "unexpected EOF" });
+    assert.deepEqual((await ask(20_000_000, 1_000_000)).status, { code: 14, message: "the rest is gone" });
     const js = new Client(`${HOST}:${port}`, credentials.createInsecure(), { "grpc.max_receive_message_length": -1 });
     t.after(() => js.close());
     const request = Buffer.from(new Uint32Array([5_000_000, 1_000_000]).buffer);

@@ -4,7 +4,7 @@
  * contains no HTTP/2 logic.
  */
 import type { Socket } from "node:net";
-import { readDirectly } from "@quorate/base";
+import { type Backlog, ChunkQueue, type ConnectionBudget, readDirectly } from "@quorate/base";
 import { tlsReason } from "@quorate/tls";
 import type { CloseReason, Connection } from "./http2/connection.ts";
 import { ErrorCode } from "./http2/frame.ts";
@@ -14,6 +14,10 @@ import type { Reader } from "./read-scheduler.ts";
 
 export type LinkOptions = {
   readonly limits: Limits;
+  /** Set on a server, whose peers must not hold up the event loop with one chunk of input. */
+  readonly isPaced?: boolean;
+  /** Counts the output that waits in the socket. */
+  readonly budget?: ConnectionBudget | undefined;
   /** Called once, when the socket has closed and the connection is no longer in use. */
   readonly onClosed: (reason: CloseReason) => void;
 };
@@ -43,9 +47,11 @@ export class Link<C, H> implements Flushable, Reader {
    * Received chunks that wait because this event loop turn has used up its time for reading. The socket is paused while
    * two or more chunks wait.
    */
-  #unread: Buffer[] = [];
+  readonly #unread = new ChunkQueue();
   /** Buffers that were passed to the socket, and cannot return to the pool until the kernel has copied them. */
   readonly #unsentBuffers: Uint8Array[] = [];
+  /** It is set from when the socket's buffer is full until it has drained. */
+  #backlog: Backlog | undefined;
   /** The incomplete writes that were made while an earlier write was pending. */
   #queuedWrites = 0;
   /**
@@ -87,17 +93,22 @@ export class Link<C, H> implements Flushable, Reader {
   /** Processes the received chunks that had to wait for a later event loop turn. */
   resumeRead(): void {
     const { socket } = this;
-    const unread = this.#unread;
-    if (unread.length === 0 || socket.destroyed) return;
-    this.#unread = [];
-    for (const chunk of unread) this.receive(chunk);
-    if (unread.length > 1 && socket.writableLength <= this.#options.limits.maxWriteBufferBytes) socket.resume();
+    if (socket.destroyed) return;
+    while (this.#unread.byteLength > 0) if (!this.receive(this.#unread.shift()!)) return;
+    if (socket.isPaused() && socket.writableLength <= this.#options.limits.maxWriteBufferBytes) socket.resume();
   }
 
-  receive(chunk: Uint8Array): void {
+  /** Returns false if a part of the chunk has to wait for a later turn. */
+  receive(chunk: Uint8Array): boolean {
+    const { reads } = this.#turn;
     // Pass a plain Uint8Array view, because slicing a Buffer is slower.
-    this.#connection?.receive(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength));
+    const bytes = new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength);
+    const used = this.#connection?.receive(bytes, this.#options.isPaced ? reads.isOverdue : undefined) ?? bytes.length;
     this.schedule();
+    if (used === bytes.length) return true;
+    if (!reads.enqueue(this, bytes.length - used)) return this.receive(bytes.subarray(used));
+    this.#unread.unshift(bytes.subarray(used));
+    return false;
   }
 
   flush(): void {
@@ -113,6 +124,7 @@ export class Link<C, H> implements Flushable, Reader {
     const { maxWriteBufferBytes } = this.#options.limits;
     connection.sender.isBlocked = unsent * 2 > maxWriteBufferBytes;
     if (unsent > maxWriteBufferBytes) socket.pause();
+    this.#countUnsent("waiting");
     if (connection.isDone) this.#end(connection);
     else if (hasMore && !connection.sender.isBlocked) this.schedule();
   }
@@ -124,10 +136,22 @@ export class Link<C, H> implements Flushable, Reader {
   }
 
   #arrived(chunk: Buffer): void {
-    const isWaiting = this.#unread.length > 0;
-    if (this.#isEnded || (!isWaiting && this.#turn.reads.admits(this, chunk.length))) return this.receive(chunk);
+    const isWaiting = this.#unread.byteLength > 0;
+    if (this.#isEnded || (!isWaiting && this.#turn.reads.admits(this, chunk.length))) return void this.receive(chunk);
     this.#unread.push(chunk);
     if (isWaiting) this.socket.pause();
+  }
+
+  #countUnsent(state: "waiting" | "progressed"): void {
+    const { budget } = this.#options;
+    const { writableLength, writableNeedDrain, destroyed } = this.socket;
+    if (writableLength > 0 && writableNeedDrain && !destroyed) {
+      this.#backlog ??= budget?.openBacklog(() => budget.close());
+      // The buffers of the pool are, on average, only half full.
+      return this.#backlog?.update(2 * writableLength + (this.#connection?.sender.out.length ?? 0), state);
+    }
+    this.#backlog?.release();
+    this.#backlog = undefined;
   }
 
   #write(length: number, buffer: Uint8Array): void {
@@ -142,6 +166,7 @@ export class Link<C, H> implements Flushable, Reader {
     this.#queuedWrites++;
     this.socket.write(buffer.subarray(0, length), () => {
       if (!this.socket.destroyed) this.#turn.pool.give(buffer);
+      this.#countUnsent("progressed");
       if (--this.#queuedWrites > 0) return;
       this.#reclaim();
       this.schedule();
@@ -158,9 +183,10 @@ export class Link<C, H> implements Flushable, Reader {
 
   #onDrain(): void {
     this.#reclaim();
+    this.#countUnsent("progressed");
     if (this.#connection === undefined) return;
     this.#connection.sender.isBlocked = false;
-    if (this.socket.isPaused() && this.#unread.length < 2) this.socket.resume();
+    if (this.socket.isPaused() && this.#unread.byteLength === 0) this.socket.resume();
     this.schedule();
   }
 
@@ -169,7 +195,7 @@ export class Link<C, H> implements Flushable, Reader {
     if (this.#isEnded) return;
     this.#isEnded = true;
     connection.close({ code: ErrorCode.NoError, message: "drained" });
-    this.#unread = [];
+    this.#unread.clear();
     this.socket.resume();
     this.socket.end(() => this.#destroyIn(LINGER_MS));
     this.#destroyIn(CLOSE_TIMEOUT_MS);
@@ -190,6 +216,7 @@ export class Link<C, H> implements Flushable, Reader {
     this.#isClosed = true;
     clearTimeout(this.#linger);
     this.#lost("the socket was closed");
+    this.#countUnsent("progressed");
     this.#options.onClosed(this.#connection?.reason ?? { code: ErrorCode.NoError, message: "the socket was closed" });
   }
 }

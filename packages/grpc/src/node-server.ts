@@ -5,7 +5,7 @@
 import type { Server as Http1Server } from "node:http";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import type { TlsOptions } from "node:tls";
-import { ChunkQueue } from "@quorate/base";
+import { ChunkQueue, type ConnectionBudget } from "@quorate/base";
 import { Acceptor, type HandshakeOptions, handshakeOf, isTlsSocket } from "@quorate/tls";
 import type { Exchange } from "./call-context.ts";
 import type { HttpHandler } from "./http-exchange.ts";
@@ -18,7 +18,6 @@ import { Turn } from "./node-turn.ts";
 import type { RequestHead } from "./request-head.ts";
 import type { Router, ServerMethod } from "./router.ts";
 import { type OnFields, ServerConnection } from "./server-connection.ts";
-import type { ClientBudget } from "./workload.ts";
 
 export type GrpcServerOptions = {
   readonly router: Router;
@@ -44,8 +43,8 @@ export type GrpcServerOptions = {
   readonly maxHandshakes?: number;
   /** Returns why a new connection must be refused, if it must. */
   readonly objection?: ((socket: Socket) => string | undefined) | undefined;
-  /** Returns the budget of the client at a socket that `objection` has seen. */
-  readonly budgetOf?: ((socket: Socket) => ClientBudget | undefined) | undefined;
+  /** Returns the budget of a connection that `objection` has seen. */
+  readonly budgetOf?: ((socket: Socket) => ConnectionBudget | undefined) | undefined;
   /** Called with the address and the cause of a failed handshake. */
   readonly onRefused?: (remoteAddress: string, why: string) => void;
   /** Computes the `peer` of the calls on a socket. Default: the remote address and port. */
@@ -297,8 +296,11 @@ export class GrpcServer {
     } = this.#options;
     const limits = this.#limits;
     const turn = this.#turn;
+    const budget = this.#options.budgetOf?.(socket);
     const link = new Link<Exchange, RequestHead<ServerMethod>>(socket, turn, {
       limits,
+      isPaced: true,
+      budget,
       onClosed: ({ message }) => {
         this.#links.delete(entry);
         this.#retained.delete(entry);
@@ -324,7 +326,8 @@ export class GrpcServer {
         deadlines: turn.deadlines,
         gzip: turn.gzip,
         holdings: turn.holdings,
-        budget: this.#options.budgetOf?.(socket),
+        budget,
+        pace: turn.reads,
         peer,
       },
     );

@@ -4,7 +4,7 @@
  * buffers, the deadline wheel and gzip.
  */
 import { Deadlines, SLOT_MS } from "./deadlines.ts";
-import type { Gzip } from "./gzip.ts";
+import type { Gzip } from "./gzip-queue.ts";
 import { newSharedUsage, type SharedUsage } from "./http2/limits.ts";
 import { BufferPool } from "./http2/output.ts";
 import { NodeGzip } from "./node-gzip.ts";

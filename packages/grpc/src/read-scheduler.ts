@@ -11,6 +11,15 @@ export interface Reader {
   resumeRead(): void;
 }
 
+/** Lets a loop that a client can make long continue in a later turn of the event loop. */
+export type Pace = {
+  /** Whether this turn has used up its time for clients. */
+  readonly isOverdue: () => boolean;
+  readonly later: (work: () => void) => void;
+};
+
+export const NO_PACE: Pace = { isOverdue: () => false, later: (work) => work() };
+
 export type ReadSchedulerDeps = {
   /** Monotonic milliseconds. */
   readonly now: () => number;
@@ -25,10 +34,12 @@ const SMALL_BYTES = 4 * 1024;
 /** The capacity of each queue. It equals the default connection limit. If a queue is full, a new reader skips it. */
 const MAX_READERS = 65_536;
 
-export class ReadScheduler {
+export class ReadScheduler implements Pace {
   readonly #deps: ReadSchedulerDeps;
   readonly #small = new RingQueue<Reader>(MAX_READERS);
   readonly #large = new RingQueue<Reader>(MAX_READERS);
+  /** The open calls bound this queue. */
+  readonly #postponed = new RingQueue<Reader>(Number.MAX_SAFE_INTEGER);
   /** When the current event loop turn must stop processing input. It is undefined until the turn's first read. */
   #untilMs: number | undefined;
   #isScheduled = false;
@@ -39,13 +50,26 @@ export class ReadScheduler {
 
   /** Returns true if `reader` may process its bytes now. Otherwise queues it, and calls its `resumeRead` later. */
   admits(reader: Reader, byteLength: number): boolean {
+    return (!this.isOverdue() && !this.#isScheduled) || !this.enqueue(reader, byteLength);
+  }
+
+  /** Queues `reader` for a later turn. Returns false if the queue is full. */
+  enqueue(reader: Reader, byteLength: number): boolean {
+    if (!(byteLength <= SMALL_BYTES ? this.#small : this.#large).push(reader)) return false;
+    this.#schedule();
+    return true;
+  }
+
+  readonly isOverdue = (): boolean => {
     const now = this.#deps.now();
     this.#untilMs ??= now + READ_MS;
-    if (!this.#isScheduled && now < this.#untilMs) return true;
-    if (!(byteLength <= SMALL_BYTES ? this.#small : this.#large).push(reader)) return true;
+    return now >= this.#untilMs;
+  };
+
+  readonly later = (work: () => void): void => {
+    this.#postponed.push({ resumeRead: work });
     this.#schedule();
-    return false;
-  }
+  };
 
   /** Resets the read budget at the end of an event loop turn. */
   endTurn(): void {
@@ -59,18 +83,21 @@ export class ReadScheduler {
   }
 
   /**
-   * Resumes queued connections. Those with little input get up to half of READ_MS, and the others get the rest. At
-   * least one connection of each queue is always served.
+   * Resumes queued connections. Those with little input get up to half of READ_MS. Postponed work and the other
+   * connections share the rest. At least one entry of each queue is always served.
    */
   #resumeRead(): void {
     const startedMs = this.#deps.now();
     this.#readFrom(this.#small, startedMs + READ_MS / 2);
+    this.#readFrom(this.#postponed, startedMs + READ_MS * (this.#large.length > 0 ? 0.75 : 1));
     this.#readFrom(this.#large, startedMs + READ_MS);
+    this.#untilMs = undefined;
     this.#isScheduled = false;
-    if (this.#small.length + this.#large.length > 0) this.#schedule();
+    if (this.#small.length + this.#postponed.length + this.#large.length > 0) this.#schedule();
   }
 
   #readFrom(line: RingQueue<Reader>, untilMs: number): void {
+    this.#untilMs = untilMs;
     do line.shift()?.resumeRead();
     while (line.length > 0 && this.#deps.now() < untilMs);
   }

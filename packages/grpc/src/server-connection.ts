@@ -3,9 +3,11 @@
  * them to `http`, and runs the timeouts. This file uses no sockets.
  */
 
+import type { ConnectionBudget } from "@quorate/base";
 import type { CallContext, Exchange } from "./call-context.ts";
 import type { Deadlines } from "./deadlines.ts";
-import type { Gzip } from "./gzip.ts";
+import type { Gzip } from "./gzip-queue.ts";
+import { GzipQueue } from "./gzip-queue.ts";
 import type { HeaderList } from "./hpack/decoder.ts";
 import { HttpExchange, type HttpHandler } from "./http-exchange.ts";
 import { HttpStream, type HttpStreams } from "./http-stream.ts";
@@ -16,14 +18,16 @@ import type { BufferPool } from "./http2/output.ts";
 import type { KeepaliveOptions } from "./http2/ping-policy.ts";
 import type { Role } from "./http2/role.ts";
 import type { Stream } from "./http2/stream.ts";
+import { NO_PACE, type Pace } from "./read-scheduler.ts";
 import { RecentHeads } from "./recent-heads.ts";
 import { parseRequestHead, type RequestHead } from "./request-head.ts";
 import { trailersOnly } from "./response-fields.ts";
 import type { Router, ServerMethod } from "./router.ts";
 import { ServerCall } from "./server-call.ts";
-import { EXPIRED, type Status, StatusCode } from "./status.ts";
+import { EXPIRED, type Status, StatusCode, TOO_MUCH } from "./status.ts";
 import { isExpiredOnArrival } from "./timeout.ts";
-import { type ClientBudget, Workload } from "./workload.ts";
+import { UnreadResponses } from "./unread-responses.ts";
+import { Workload } from "./workload.ts";
 
 export type ServerConnectionOptions = {
   readonly router: Router;
@@ -49,12 +53,17 @@ export type ServerConnectionDeps = {
   readonly deadlines: Deadlines;
   readonly gzip: Gzip;
   readonly holdings: SharedUsage;
-  readonly budget?: ClientBudget | undefined;
+  readonly budget?: ConnectionBudget | undefined;
+  readonly pace?: Pace;
   /** The value of `peer` for all calls on this connection. */
   readonly peer: unknown;
 };
 
 type Head = RequestHead<ServerMethod>;
+
+/** The heap of an open call with its stream, and of a plain HTTP request with its handler. */
+const CALL_BYTES = 800;
+const HTTP_CALL_BYTES = 4_000;
 
 export class ServerConnection implements Role<Exchange, Head> {
   readonly connection: Connection<Exchange, Head>;
@@ -67,20 +76,25 @@ export class ServerConnection implements Role<Exchange, Head> {
   constructor(options: ServerConnectionOptions, deps: ServerConnectionDeps) {
     const { limits, keepalive, maxReceiveBytes } = options;
     this.#options = options;
-    const { pool, now, wake, deadlines, gzip, holdings, budget, peer } = deps;
+    const { pool, now, wake, deadlines, gzip, holdings, budget, pace = NO_PACE, peer } = deps;
     const connection: Connection<Exchange, Head> = new Connection(
       { isServer: true, limits, keepalive, maxRequestBytes: maxReceiveBytes },
       { role: this, pool, now, wake, holdings },
     );
     this.connection = connection;
     const maxInflated = Math.max(1, Math.floor(limits.maxHeldBytes / maxReceiveBytes));
-    const workload = new Workload({ limits, maxInflated, holdings, budget }, connection.sender.queue, wake);
+    const shared = { limits, holdings, budget, wake };
+    const responses = new UnreadResponses(shared);
+    const { intake } = connection;
+    const workload = new Workload({ ...shared, maxInflated, responses, intake, isOverdue: pace.isOverdue });
     const { httpRequestTimeoutMs } = limits;
     this.#context = {
       connection,
       workload,
+      responses,
       deadlines,
-      gzip,
+      gzip: new GzipQueue(gzip),
+      pace,
       now,
       maxReceiveBytes,
       httpRequestTimeoutMs,
@@ -93,7 +107,8 @@ export class ServerConnection implements Role<Exchange, Head> {
   tick(nowMs: number): void {
     this.connection.tick(nowMs);
     // A read may wait for memory that other clients hold, whose release does not wake it.
-    if (this.#context.workload.hasQueuedReads) this.#context.workload.admit();
+    this.#context.responses.admit();
+    this.#context.workload.report();
   }
 
   /** True while a handler's request to keep this connection open (`retainConnection`) has not expired. */
@@ -141,6 +156,12 @@ export class ServerConnection implements Role<Exchange, Head> {
     stream.expectedBytes = head.contentLength;
     if (isEnd && !this.#endRemote(stream)) return;
     const { httpStreams } = this.#options;
+    const { workload } = this.#context;
+    if (!workload.admitsMore()) {
+      if (!head.isGrpc) return this.connection.cancel(stream, ErrorCode.RefusedStream);
+      return this.connection.sender.headers(stream, trailersOnly(200, TOO_MUCH, []), true);
+    }
+    workload.count(stream, (head.isGrpc ? CALL_BYTES : HTTP_CALL_BYTES) + head.heapBytes);
     if (!head.isGrpc && httpStreams?.owns(head.path) === true && !list.isTooLarge) {
       const exchange = new HttpStream(stream, this.#context);
       stream.owner = exchange;
@@ -169,11 +190,18 @@ export class ServerConnection implements Role<Exchange, Head> {
   }
 
   onReset(stream: Stream<Exchange>, code: ErrorCode, isByPeer: boolean): void {
+    this.#context.responses.update(stream);
     stream.owner?.onReset(code, isByPeer);
   }
 
-  onStreamClosed({ owner }: Stream<Exchange>): void {
-    if (owner instanceof ServerCall) owner.onClosed();
+  onStreamClosed(stream: Stream<Exchange>): void {
+    this.#context.workload.count(stream, 0);
+    this.#context.responses.update(stream);
+    if (stream.owner instanceof ServerCall) stream.owner.onClosed();
+  }
+
+  onQueueChanged(stream: Stream<Exchange>, hasSent: boolean): void {
+    this.#context.responses.update(stream, hasSent);
   }
 
   onDrained(stream: Stream<Exchange>): void {
@@ -181,6 +209,7 @@ export class ServerConnection implements Role<Exchange, Head> {
   }
 
   onFlush(): void {
+    this.#context.responses.admit();
     this.#context.workload.admit();
   }
 
@@ -190,6 +219,7 @@ export class ServerConnection implements Role<Exchange, Head> {
 
   onClosed(): void {
     this.#context.workload.close();
+    this.#context.responses.close();
   }
 
   #parse(list: HeaderList<Head>): Head {

@@ -1,5 +1,5 @@
 /** The status of a call. If a response has no grpc-status, the code is derived from its HTTP status or HTTP/2 error. */
-import { StatusCode } from "@quorate/base";
+import { HOLDS_TOO_MUCH, RESPONSE_DROPPED, StatusCode } from "@quorate/base";
 import { ErrorCode } from "./http2/frame.ts";
 
 export { StatusCode };
@@ -10,6 +10,8 @@ const LARGEST_CODE = StatusCode.Unauthenticated;
 export type Status = { readonly code: StatusCode; readonly message: string };
 
 export const OK: Status = { code: StatusCode.OK, message: "" };
+export const TOO_MUCH: Status = { code: StatusCode.Unavailable, message: HOLDS_TOO_MUCH };
+export const DROPPED: Status = { code: StatusCode.Unavailable, message: RESPONSE_DROPPED };
 export const EXPIRED: Status = { code: StatusCode.DeadlineExceeded, message: "context deadline exceeded" };
 
 /** Parses a grpc-status field. An invalid value is treated as Unknown. */

@@ -1,27 +1,18 @@
 /**
- * Limits the concurrent work of one connection, and queues the excess. A new call waits if too many calls are running
- * or too many response bytes are unread. A large read waits until there is capacity for its response.
+ * Limits the concurrent calls of one connection, and queues the excess. A new call waits if too many calls are running
+ * or too many response bytes are unread. It also counts the open calls and their requests in the budget of all clients.
  *
- * A cancelled call still counts while its handler runs. A client therefore cannot evade the limit by rapidly cancelling
- * its calls.
+ * A cancelled call still counts as running while its handler runs. A client therefore cannot evade the limit by rapidly
+ * cancelling its calls.
  */
+import type { ConnectionBudget } from "@quorate/base";
 import { type Limits, newSharedUsage, type SharedUsage } from "./http2/limits.ts";
-import type { SendQueue } from "./http2/send-queue.ts";
+import type { Stream } from "./http2/stream.ts";
 
-/** One event loop turn resumes at most this many queued reads and queued calls. */
-const READS_PER_TURN = 4;
+/** One event loop turn resumes at most this many queued calls. */
 const CALLS_PER_TURN = 500;
 /** A connection may always run this many calls, however many the other connections run. */
 const MIN_RUNNING = 100;
-/** A connection may always hold this many response bytes, however much the other connections hold. */
-const MIN_RESPONSE_BYTES = 4 * 1024 * 1024;
-/** A response up to this size is never deferred, however much is queued for the client. */
-export const SMALL_RESPONSE_BYTES: number = 4 * 1024;
-/**
- * A response above this size is large. A large response counts against the limit on unread response bytes even while it
- * is being built. A read with a large response is deferred as soon as half of that limit is used.
- */
-export const LARGE_RESPONSE_BYTES: number = 64 * 1024;
 
 /** A call that can be queued until its connection has capacity. */
 export interface Waiting {
@@ -29,48 +20,36 @@ export interface Waiting {
   run(): void;
 }
 
-/** The budget of a connection's client, which all connections from its address share. */
-export type ClientBudget = {
-  /** Whether this connection, which has `unreadBytes` of unread responses, may have more. */
-  readonly admitsMore: (unreadBytes: number) => boolean;
-  /** Calls `wake` once, when the client has read enough on any of its connections. */
-  readonly onceRead: (wake: () => void) => void;
-  readonly addUnread: (bytes: number) => void;
-};
-
 export type WorkloadOptions = {
-  readonly budget?: ClientBudget | undefined;
   readonly limits: Limits;
   /** The limit on running calls with compressed requests, each of which may inflate to the maximum request size. */
   readonly maxInflated: number;
   /** The total usage of all connections that share limits with this connection. */
   readonly holdings: SharedUsage;
+  readonly budget: ConnectionBudget | undefined;
+  readonly responses: { readonly isFull: boolean };
+  readonly intake: { readonly heldBytes: number };
+  /** Whether this event loop turn has used up its time for clients. */
+  readonly isOverdue: () => boolean;
+  /** Requests a call of `admit` at the end of this event loop turn. */
+  readonly wake: () => void;
 };
 
 export class Workload {
   readonly #options: WorkloadOptions;
-  readonly #queue: SendQueue<unknown>;
-  /** Requests a call of `admit` at the end of this event loop turn. */
-  readonly #wake: () => void;
   #holdings: SharedUsage;
   #running = 0;
   #inflated = 0;
-  /** The bytes of large responses that are still being built. They count against the limit on unread responses. */
-  #reservedBytes = 0;
-  /** This connection's part of `holdings.responseBytes`. */
-  #reportedBytes = 0;
   readonly #calls = new Set<Waiting>();
-  readonly #reads = new Map<Waiting, () => void>();
+  /** The calls whose requests have arrived in this turn, and may outlast it. */
+  readonly #borrowers: { copyRequest(): void }[] = [];
+  /** The change of the streams' `heapBytes`, and the request bytes, as of the last report to the budget. */
+  #unreportedHeapBytes = 0;
+  #reportedRequestBytes = 0;
 
-  constructor(options: WorkloadOptions, queue: SendQueue<unknown>, wake: () => void) {
+  constructor(options: WorkloadOptions) {
     this.#options = options;
     this.#holdings = options.holdings;
-    this.#queue = queue;
-    this.#wake = wake;
-  }
-
-  get hasQueuedReads(): boolean {
-    return this.#reads.size > 0;
   }
 
   /** Whether a new call has to wait. */
@@ -78,13 +57,28 @@ export class Workload {
     return this.#calls.size > 0 || !this.#hasCapacity;
   }
 
-  /**
-   * Returns true if a read with a response of `byteLength` bytes must wait until the client has received earlier
-   * responses. Large reads already wait at half the limit, which leaves capacity for smaller ones.
-   */
-  defersRead(byteLength: number): boolean {
-    if (byteLength <= SMALL_RESPONSE_BYTES) return false;
-    return byteLength > LARGE_RESPONSE_BYTES ? this.#isBackedUp : this.#responseBytes > this.#maxAnswerBytes;
+  /** Whether the budget lets the connection begin another call, or send more of a request. */
+  admitsMore(): boolean {
+    this.report();
+    return this.#options.budget?.admitsMore() !== false;
+  }
+
+  /** Sets the heap that a stream's call and its header fields take. */
+  count(stream: Stream<unknown>, heapBytes: number): void {
+    this.#unreportedHeapBytes += heapBytes - stream.heapBytes;
+    stream.heapBytes = heapBytes;
+  }
+
+  copyLater(call: { copyRequest(): void }): void {
+    this.#borrowers.push(call);
+  }
+
+  /** Brings the budget up to date. */
+  report(): void {
+    const { budget, intake } = this.#options;
+    budget?.addOpen(this.#unreportedHeapBytes, intake.heldBytes - this.#reportedRequestBytes);
+    this.#unreportedHeapBytes = 0;
+    this.#reportedRequestBytes = intake.heldBytes;
   }
 
   begin(isInflated: boolean): void {
@@ -97,13 +91,7 @@ export class Workload {
     this.#running--;
     this.#holdings.running--;
     if (isInflated) this.#inflated--;
-    if (this.#calls.size > 0) this.#wake();
-  }
-
-  reserve(change: number): void {
-    this.#reservedBytes += change;
-    this.#report();
-    if (this.#reads.size > 0) this.#wake();
+    if (this.#calls.size > 0) this.#options.wake();
   }
 
   /** Queues a call. Returns false if the queue is full. */
@@ -115,86 +103,34 @@ export class Workload {
     return true;
   }
 
-  /** Calls `read` when there is capacity for its response. The limit on running calls also bounds this queue. */
-  waitToRead(call: Waiting, read: () => void): void {
-    this.#reads.set(call, read);
-    this.#options.budget?.onceRead(this.#wake);
-  }
-
-  /** Removes a finished call. Returns true if it had a queued read, which is dropped. */
-  forget(call: Waiting): boolean {
-    this.#leaveQueue(call);
-    return this.#reads.delete(call);
-  }
-
-  /** Removes the running calls and the response bytes of a closed connection from the shared totals. */
-  close(): void {
-    this.#holdings.running -= this.#running;
-    this.#holdings.responseBytes -= this.#reportedBytes;
-    this.#holdings = newSharedUsage();
-  }
-
-  /** Resumes the queued reads and calls for which there is capacity, a limited number in each event loop turn. */
-  admit(): void {
-    this.#report();
-    if (this.#reads.size === 0 && this.#calls.size === 0) return;
-    for (const [call, read] of first(this.#reads, READS_PER_TURN)) {
-      if (this.#isBackedUp) break;
-      this.#reads.delete(call);
-      read();
-      // The next connection of this client must see the response, or all that were woken would get one.
-      this.#report();
-    }
-    for (const call of first(this.#calls, CALLS_PER_TURN)) {
-      if (!this.#hasCapacity) break;
-      this.#leaveQueue(call);
-      call.run();
-    }
-    if (this.#reads.size > 0) this.#options.budget?.onceRead(this.#wake);
-    if ((this.#reads.size > 0 && !this.#isBackedUp) || (this.#calls.size > 0 && this.#hasCapacity)) this.#wake();
-  }
-
-  #leaveQueue(call: Waiting): void {
+  /** Removes a call from the queue, if it is there. */
+  forget(call: Waiting): void {
     if (this.#calls.delete(call)) this.#holdings.waiting--;
   }
 
-  #report(): void {
-    const bytes = this.#responseBytes;
-    if (bytes === this.#reportedBytes) return;
-    this.#options.budget?.addUnread(bytes - this.#reportedBytes);
-    this.#holdings.responseBytes += bytes - this.#reportedBytes;
-    this.#reportedBytes = bytes;
+  /** Removes the running calls of a closed connection from the shared total. */
+  close(): void {
+    this.#holdings.running -= this.#running;
+    this.#holdings = newSharedUsage();
   }
 
-  get #responseBytes(): number {
-    return this.#queue.finishedBytes + this.#reservedBytes;
-  }
-
-  get #maxAnswerBytes(): number {
-    const { maxAnswerBytes, maxAnswerTogetherBytes } = this.#options.limits;
-    const isShort = this.#holdings.responseBytes > maxAnswerTogetherBytes;
-    return isShort ? Math.min(maxAnswerBytes, MIN_RESPONSE_BYTES) : maxAnswerBytes;
-  }
-
-  get #isBackedUp(): boolean {
-    const bytes = this.#responseBytes;
-    return bytes * 2 > this.#maxAnswerBytes || this.#options.budget?.admitsMore(bytes) === false;
+  /** Resumes the queued calls for which there is capacity, a limited number in each event loop turn. */
+  admit(): void {
+    this.report();
+    if (this.#borrowers.length > 0) for (const call of this.#borrowers.splice(0)) call.copyRequest();
+    if (this.#calls.size === 0) return;
+    let resumed = 0;
+    for (const call of this.#calls) {
+      if (!this.#hasCapacity) return;
+      if (resumed === CALLS_PER_TURN || (resumed++ > 0 && this.#options.isOverdue())) return this.#options.wake();
+      this.forget(call);
+      call.run();
+    }
   }
 
   get #hasCapacity(): boolean {
-    const { limits, maxInflated } = this.#options;
+    const { limits, maxInflated, responses } = this.#options;
     const maxRunning = this.#holdings.running < limits.maxRunningTogether ? limits.maxRunningCalls : MIN_RUNNING;
-    return (
-      this.#running < maxRunning && this.#inflated < maxInflated && this.#queue.finishedBytes <= limits.maxAnswerBytes
-    );
+    return this.#running < maxRunning && this.#inflated < maxInflated && !responses.isFull;
   }
-}
-
-function first<T>(items: Iterable<T>, count: number): T[] {
-  const taken: T[] = [];
-  for (const item of items) {
-    taken.push(item);
-    if (taken.length === count) break;
-  }
-  return taken;
 }

@@ -1,7 +1,8 @@
 /** Serves handlers on the client port beside gRPC: a server for HTTP/1.1 connections, and a handler for HTTP/2. */
 import { createServer, type IncomingMessage, type RequestListener, type Server, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
 import type { TlsOptions } from "node:tls";
-import { fail } from "@quorate/base";
+import { type ConnectionBudget, fail } from "@quorate/base";
 import type { HttpHandler, HttpStreams, Metadata } from "@quorate/grpc";
 import { type AcceptorOptions, guardHttp, type HandshakeOptions, handshakeOf } from "@quorate/tls";
 import {
@@ -15,6 +16,7 @@ import {
 } from "./handler.ts";
 import type { GrpcPeer } from "./listen/node-grpc-peer.ts";
 import { encodeBody, headOf, type PortTraits, serveHandler } from "./node-exchange.ts";
+import { holdRequest } from "./node-held-exchange.ts";
 import { admitRequest, normalizeRequest, refuseOnSocket } from "./node-http1.ts";
 import { handleUpgrades } from "./node-upgrade.ts";
 import { isWebSocket, serveWebSocket } from "./node-websocket.ts";
@@ -49,6 +51,8 @@ export type HandlerOptions = Partial<Pick<AcceptorOptions, "maxConnections" | "p
   readonly bodyTimeoutMs?: number;
   /** The streaming endpoints, which bypass the handler. */
   readonly streams?: StreamedPaths | undefined;
+  /** Returns the budget of a connection that `objection` has seen, here or in a `GrpcServer`. */
+  readonly budgetOf?: ((socket: Socket) => ConnectionBudget | undefined) | undefined;
   readonly commonNameOf?: PortTraits["commonNameOf"];
   /** The size limit of a request in the wire format. */
   readonly maxRequestBytes?: number;
@@ -80,14 +84,16 @@ function guard(server: Server, secure: HandshakeOptions | undefined, options: Ha
 }
 
 function newServer(handler: Handler, isSecure: boolean, options: HandlerOptions): Server {
-  const { bodyTimeoutMs, streams, commonNameOf, maxRequestBytes = DEFAULT_REQUEST_BYTES } = options;
+  const { bodyTimeoutMs, streams, commonNameOf, budgetOf, maxRequestBytes = DEFAULT_REQUEST_BYTES } = options;
   const traits = { isSecure, commonNameOf };
   const varying = varyingByEncoding(handler);
   const maxMessageBytes = maxRequestBytes * MESSAGE_GROWTH;
   const upgraded = new WeakSet<IncomingMessage>();
   const listener: RequestListener = (request, response) => {
     if (upgraded.has(request) || !admitRequest(request, response)) return;
-    serveHandler(varying, { ...traits, bodyTimeoutMs, streams }, request, response);
+    const budget = budgetOf?.(request.socket);
+    if (budget === undefined || holdRequest(budget, request, response))
+      serveHandler(varying, { ...traits, bodyTimeoutMs, streams, budget }, request, response);
   };
   const server = createServer(LIMITS, listener);
   // Node silently drops headers beyond its count limit, even Origin or If-Match. So we limit only their total size.
@@ -106,7 +112,8 @@ function newServer(handler: Handler, isSecure: boolean, options: HandlerOptions)
     // such event, so emit one to protect this connection. Our request listener ignores the requests in `upgraded`.
     upgraded.add(request);
     server.emit("request", request, new ServerResponse(request));
-    serveWebSocket((stream) => streams.serve({ ...head, isWebSocket: true }, stream), upgrade, maxMessageBytes);
+    const bounds = { maxMessageBytes, budget: budgetOf?.(request.socket) };
+    serveWebSocket((stream) => streams.serve({ ...head, isWebSocket: true }, stream), upgrade, bounds);
     return true;
   });
   return server;

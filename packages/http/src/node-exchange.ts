@@ -5,7 +5,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { gzip } from "node:zlib";
-import { ChunkQueue } from "@quorate/base";
+import { ChunkQueue, type ConnectionBudget } from "@quorate/base";
 import {
   badRequest,
   bodyTooLarge,
@@ -15,6 +15,7 @@ import {
   parseTarget,
   type RequestHead,
 } from "./handler.ts";
+import { HeldExchange } from "./node-held-exchange.ts";
 import { admitRequest } from "./node-http1.ts";
 import { serveInOrder } from "./node-pipeline.ts";
 import type { StreamedPaths, StreamHandler } from "./streamed.ts";
@@ -39,6 +40,14 @@ export type PortTraits = {
 export type ServeOptions = PortTraits & {
   readonly bodyTimeoutMs: number | undefined;
   readonly streams?: StreamedPaths | undefined;
+  /** The budget of the request's connection. */
+  readonly budget?: ConnectionBudget | undefined;
+};
+
+type Exchange = {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly memory: HeldExchange | undefined;
 };
 
 /** Serves a request after all earlier requests on its connection. It never throws, even if the client disconnects. */
@@ -53,16 +62,18 @@ export function serveHandler(
 
 function serveNow(
   handler: Handler,
-  { bodyTimeoutMs = BODY_TIMEOUT_MS, streams, ...traits }: ServeOptions,
+  { bodyTimeoutMs = BODY_TIMEOUT_MS, streams, budget, ...traits }: ServeOptions,
   request: IncomingMessage,
   response: ServerResponse,
 ): void {
   response.on("error", () => response.destroy());
-  const send = (result: HandlerResponse): void => sendResponse(request, response, result);
+  const memory = budget && new HeldExchange(budget, () => response.writableLength);
+  if (memory !== undefined) response.once("close", () => memory.over());
+  const send = (result: HandlerResponse): void => sendResponse({ request, response, memory }, result);
   const head = headOf(request, traits);
   if (head !== undefined && streams?.owns(head.path) === true)
-    return serveStream(streams.serve, head, request, response);
-  collectBody(request, bodyTimeoutMs, (body) => {
+    return serveStream(streams.serve, head, { request, response, memory });
+  collectBody({ request, response, memory }, bodyTimeoutMs, (body) => {
     if (body === undefined) {
       response.shouldKeepAlive = false;
       return send(bodyTooLarge());
@@ -84,19 +95,18 @@ export function headOf(request: IncomingMessage, { isSecure, commonNameOf }: Por
 }
 
 /** Serves a request whose body or response is streamed. */
-function serveStream(
-  handler: StreamHandler,
-  head: RequestHead,
-  request: IncomingMessage,
-  response: ServerResponse,
-): void {
+function serveStream(handler: StreamHandler, head: RequestHead, { request, response, memory }: Exchange): void {
   request.socket.setKeepAlive(true, KEEP_ALIVE_PROBE_MS);
   const listener = handler(head, {
     head: (status, headers) => {
       for (const [name, value] of headers) response.setHeader(name, value);
       response.writeHead(status);
     },
-    write: (bytes) => void response.write(bytes),
+    memory,
+    write: (bytes) => {
+      response.write(bytes, memory?.onSent);
+      memory?.written();
+    },
     end: () => void response.end(),
     abort: () => {
       // A body of HTTP/1.0 ends with its connection, so an orderly close would make it look complete. TLS has its own
@@ -125,7 +135,11 @@ function serveStream(
  * Buffers the request body and passes it to `done`, or passes undefined as soon as the body is too large. `done` is not
  * called if the body times out or the client disconnects.
  */
-function collectBody(request: IncomingMessage, timeoutMs: number, done: (body: Uint8Array | undefined) => void): void {
+function collectBody(
+  { request, memory }: Exchange,
+  timeoutMs: number,
+  done: (body: Uint8Array | undefined) => void,
+): void {
   const chunks = new ChunkQueue();
   let isOver = false;
   const giveUp = setTimeout(() => request.destroy(), timeoutMs).unref();
@@ -134,6 +148,7 @@ function collectBody(request: IncomingMessage, timeoutMs: number, done: (body: U
   request.on("data", (chunk: Uint8Array) => {
     if (isOver) return;
     chunks.push(chunk);
+    memory?.hold(chunks.byteLength);
     if (chunks.byteLength <= MAX_BODY_BYTES) return;
     isOver = true;
     chunks.clear();
@@ -145,7 +160,7 @@ function collectBody(request: IncomingMessage, timeoutMs: number, done: (body: U
   });
 }
 
-function sendResponse(request: IncomingMessage, response: ServerResponse, result: HandlerResponse): void {
+function sendResponse({ request, response, memory }: Exchange, result: HandlerResponse): void {
   encodeBody(result, firstOf(request.headers["accept-encoding"]), (body, isGzip) => {
     if (response.headersSent || response.destroyed) return;
     for (const [name, value] of result.headers) response.setHeader(name, value);
@@ -153,6 +168,7 @@ function sendResponse(request: IncomingMessage, response: ServerResponse, result
     response.setHeader("Content-Length", body.length);
     response.writeHead(result.status);
     response.end(body);
+    memory?.written();
   });
 }
 

@@ -4,8 +4,9 @@
  * request.
  */
 import type { IncomingMessage } from "node:http";
-import { messageOf } from "@quorate/base";
+import { type ConnectionBudget, messageOf } from "@quorate/base";
 import { textLine } from "./handler.ts";
+import { HeldExchange, heapBytesOf } from "./node-held-exchange.ts";
 import { refuseOnSocket } from "./node-http1.ts";
 import type { Upgraded } from "./node-upgrade.ts";
 import { newWebSocketServer, type WebSocket } from "./node-ws.ts";
@@ -13,6 +14,7 @@ import type { ResponseStream, StreamListener } from "./streamed.ts";
 import { TOKEN_PROTOCOL } from "./websocket-token.ts";
 
 const NORMAL_CLOSURE = 1000;
+const MASKED_HEADER_BYTES = 6;
 const LINE_FEED = 0x0a;
 const KEEP_ALIVE_PROBE_MS = 30_000;
 /** The limit on unsent pongs, which pile up if a client sends pings but does not read. */
@@ -32,14 +34,17 @@ export function isWebSocket({ method, httpVersion, headers }: IncomingMessage): 
   return method === "GET" && httpVersion === "1.1" && headers.upgrade?.toLowerCase() === "websocket";
 }
 
-/**
- * Completes the handshake, or refuses an invalid one, and starts the call.
- * @param maxMessageBytes a longer message closes the connection with 1009.
- */
+type Bounds = {
+  /** A longer message closes the connection with 1009. */
+  readonly maxMessageBytes: number;
+  readonly budget: ConnectionBudget | undefined;
+};
+
+/** Completes the handshake, or refuses an invalid one, and starts the call. */
 export function serveWebSocket(
   call: (stream: ResponseStream) => StreamListener,
   { request, socket, early }: Upgraded,
-  maxMessageBytes: number,
+  { maxMessageBytes, budget }: Bounds,
 ): void {
   const maxPieces = Math.max(MAX_PIECES, Math.ceil(maxMessageBytes / MIN_PIECE_BYTES));
   let server: ReturnType<typeof newWebSocketServer>;
@@ -63,13 +68,29 @@ export function serveWebSocket(
     // There is nothing to do on an error: ws already closes the connection with the matching code.
     ws.on("error", () => {});
     answerPings(ws);
-    const listener = call(streamOn(ws));
+    const listener = call(streamOn(ws, budget && holdWebSocket(budget, ws, request)));
     ws.on("message", (data) => {
       if (ws.readyState === ws.OPEN && data.length > 0) listener.data(data);
     });
     socket.on("drain", listener.drained);
     socket.on("close", listener.over);
   });
+}
+
+/** Counts the WebSocket, and the part of a message that ws has buffered. */
+function holdWebSocket(budget: ConnectionBudget, ws: WebSocket, request: IncomingMessage): HeldExchange {
+  const memory = new HeldExchange(budget, () => ws.bufferedAmount);
+  const partial = new HeldExchange(budget, () => 0);
+  const { socket } = request;
+  let handledBytes = socket.bytesRead;
+  budget.addOpen(heapBytesOf(request), 0);
+  // ws has seen the chunk by then, because its listener comes first.
+  socket.on("data", () => partial.hold(Math.max(0, socket.bytesRead - handledBytes)));
+  ws.on("message", () => (handledBytes = socket.bytesRead));
+  ws.on("ping", ({ length }) => (handledBytes += length + MASKED_HEADER_BYTES));
+  ws.on("pong", ({ length }) => (handledBytes += length + MASKED_HEADER_BYTES));
+  socket.on("close", () => memory.over());
+  return memory;
 }
 
 /**
@@ -97,12 +118,14 @@ function answerPings(ws: WebSocket): void {
 }
 
 /** Adapts a WebSocket to a `ResponseStream`. Only the body is sent, because a WebSocket has no status or headers. */
-function streamOn(ws: WebSocket): ResponseStream {
+function streamOn(ws: WebSocket, memory: HeldExchange | undefined): ResponseStream {
   return {
+    memory,
     head: () => {},
     write: (bytes, endsMessage) => {
       const text = endsMessage && bytes.at(-1) === LINE_FEED ? bytes.subarray(0, -1) : bytes;
-      ws.send(text, { binary: false, fin: endsMessage });
+      ws.send(text, { binary: false, fin: endsMessage }, memory?.onSent);
+      memory?.written();
     },
     end: () => {
       ws.close(NORMAL_CLOSURE);

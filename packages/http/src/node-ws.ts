@@ -3,12 +3,14 @@ import type { IncomingMessage } from "node:http";
 import { createRequire } from "node:module";
 import type { Socket } from "node:net";
 
+type SendOptions = { readonly binary: boolean; readonly fin: boolean };
+
 export interface WebSocket {
   readonly readyState: number;
   readonly OPEN: number;
   /** The bytes that were passed to `send` and have not yet been written to the kernel. */
   readonly bufferedAmount: number;
-  send(data: Uint8Array | string, options?: { readonly binary: boolean; readonly fin: boolean }): void;
+  send(data: Uint8Array | string, options?: SendOptions, onWritten?: () => void): void;
   pong(data: Uint8Array, mask: boolean, onWritten: () => void): void;
   close(code: number): void;
   terminate(): void;

@@ -1,5 +1,5 @@
 /** Transport-independent types for handlers that stream their request and response bodies. */
-import type { SharedConnection } from "@quorate/grpc";
+import type { ExchangeMemory, SharedConnection } from "@quorate/grpc";
 import { encodeUtf8 } from "@quorate/proto";
 import type { HandlerResponse, Header, RequestHead } from "./handler.ts";
 
@@ -19,6 +19,8 @@ export type ResponseStream = {
   /** Pauses the request body until `resume`. Chunks in flight may still arrive. */
   readonly pause: () => void;
   readonly resume: () => void;
+  /** It is absent if nothing limits the request's memory. */
+  readonly memory?: ExchangeMemory | undefined;
   /** The connection that this request shares with concurrent requests. It is set only for HTTP/2. */
   readonly connection?: SharedConnection;
 };

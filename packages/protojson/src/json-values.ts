@@ -27,6 +27,11 @@ export class JsonValues {
     return this.#chunks.byteLength - this.#at;
   }
 
+  /** The unscanned input, and the scanned part of an incomplete value. */
+  get heldBytes(): number {
+    return this.unreadBytes + this.#length;
+  }
+
   /** Appends a chunk of the body. The caller must not modify it afterwards. */
   push(chunk: Uint8Array): void {
     this.#chunks.push(chunk);

@@ -2,7 +2,7 @@
 import type { StatusCode, Timers } from "@quorate/base";
 import type { KeyRange } from "@quorate/mvcc";
 import type { Call, Client } from "../call/call.ts";
-import type { Holding } from "../holdings/client-memory.ts";
+import type { Holding } from "../holdings/holding.ts";
 import type { Account } from "./account.ts";
 import type { AccountUsers } from "./ports.ts";
 
@@ -88,6 +88,10 @@ export abstract class ForwardingCall<Req, Res> implements Call<Req, Res> {
 
   defersRead(byteLength: number, again: () => void): boolean {
     return this.inner.defersRead(byteLength, again);
+  }
+
+  keep(byteLength: number): void {
+    this.inner.keep?.(byteLength);
   }
 
   respondSliced(byteLength: number, ownsSlices?: boolean): void {

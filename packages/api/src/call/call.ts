@@ -12,7 +12,7 @@ import type { StatusCode } from "@quorate/base";
 import type { Caller } from "@quorate/host";
 import type { KeyRange } from "@quorate/mvcc";
 import type { Account, Origin } from "../account/account.ts";
-import type { Holding } from "../holdings/client-memory.ts";
+import type { Holding } from "../holdings/holding.ts";
 
 /** What a client presents to authenticate. */
 export type Credentials = {
@@ -61,8 +61,8 @@ export interface Call<Req, Res> {
   readonly account?: Account | undefined;
   /** What a call that may stay open counts in the budget of its client. The call releases it when it ends. */
   holding?: Holding | undefined;
-  /** The size of the metadata that the transport keeps while the call is open. */
-  readonly metadata?: { readonly byteLength: number };
+  /** Makes the transport stop counting the call, because `holding` does. Returns the heap bytes of its metadata. */
+  handOver?(): number;
 
   /** Receives the messages of a streaming client. The service sets it. Messages wait while the call is paused. */
   onMessage: ((request: Req) => void) | undefined;
@@ -96,10 +96,12 @@ export interface Call<Req, Res> {
   /** Sends the single response. */
   respond(response: Res): void;
   /**
-   * Returns true if too much is queued for the client to send a read's response of `byteLength` bytes now. The service
+   * Returns true if too much is queued for the client to send a response that takes `byteLength` bytes now. The service
    * must then discard the response, and repeat the read when `again` is called.
    */
   defersRead(byteLength: number, again: () => void): boolean;
+  /** Sets how much memory the service keeps for responses that it has not written yet, so that the budget counts it. */
+  keep?(byteLength: number): void;
   /**
    * Begins a single response that is written in slices.
    * @param ownsSlices whether the call takes ownership of the slices.

@@ -5,7 +5,7 @@
 
 import { StatusCode } from "@quorate/base";
 import type { ServedMethod } from "../gates/method-registry.ts";
-import type { Holding } from "../holdings/client-memory.ts";
+import type { Holding } from "../holdings/holding.ts";
 import type { Call, Client } from "./call.ts";
 
 /** Receives a call's responses and status. */
@@ -102,7 +102,6 @@ export class MessageCall implements Call<unknown, unknown> {
 
   /** The queued output has been sent. */
   drained(): void {
-    this.holding?.setUnread(0);
     if (!this.#isFinished) this.onDrain?.();
   }
 
@@ -112,7 +111,7 @@ export class MessageCall implements Call<unknown, unknown> {
     this.end();
   }
 
-  /** Never defers a read. Only a gRPC call does that, when its client has many unread responses. */
+  /** Never defers a read. Only the calls of real transports do that. */
   defersRead(): boolean {
     return false;
   }
@@ -145,9 +144,7 @@ export class MessageCall implements Call<unknown, unknown> {
   writeBytes(bytes: Uint8Array): boolean {
     if (this.#isFinished) return false;
     this.#sink.message(bytes);
-    const queuedBytes = this.#sink.queuedBytes();
-    if (queuedBytes >= this.#maxQueuedBytes) this.holding?.setUnread(queuedBytes);
-    return queuedBytes < this.#maxQueuedBytes;
+    return this.#sink.queuedBytes() < this.#maxQueuedBytes;
   }
 
   writeParts(head: Uint8Array, headBytes: number, body: Uint8Array): boolean {

@@ -2,7 +2,7 @@
  * Maps error codes to gRPC statuses. Clients compare error messages byte for byte, and etcd's client identifies an
  * error by its message alone. So other code must take these messages from here, and never build them itself.
  */
-import { StatusCode } from "@quorate/base";
+import { HOLDS_TOO_MUCH, StatusCode } from "@quorate/base";
 import { MACHINE_ERROR_TEXTS, memberBehavior } from "@quorate/machine";
 import { type FailureCode, MEMBER_ERROR_TEXTS } from "@quorate/member";
 import type { Call } from "./call.ts";
@@ -45,8 +45,7 @@ const SERVICE_ERROR_TEXTS = {
   HistoryPending: "quorate: the member does not know its history ID yet",
   CatchingUp: "quorate: the member is catching up with the cluster",
   AccessWithdrawn: "quorate: access to the watched keys was withdrawn: log in and watch again",
-  ClientHoldsTooMuch:
-    "quorate: this client holds too much memory here: close the watches, streams and connections that it does not need",
+  ClientHoldsTooMuch: HOLDS_TOO_MUCH as string,
 } as const;
 
 /** Every error that a service may return. */

@@ -119,7 +119,7 @@ export class MethodRegistry {
       else if (call.client.wantsLeader) this.leaderGate.admit(call, isStream, () => gates.admit(request, call));
       else gates.admit(request, call);
     };
-    const kind = needs.holds ?? (isStream ? "streams" : undefined);
+    const kind = needs.holds;
     const onHeld: RequestHandler<Req, Res> = (request, call) => {
       if (this.#holds(call, kind!)) onRequest(request, call);
     };

@@ -1,22 +1,19 @@
 /**
- * What clients hold open, and the memory that each such thing takes. The costs were measured on Node 20 and 24 and
- * rounded up. docs/adr/0025 has the method.
+ * What clients hold open, and the memory that each such thing takes. docs/adr/0025 says how the costs are measured. The
+ * transports know the costs of their calls, header fields and requests.
  */
 
 /**
  * - `streams`: the calls that stay open, except those of the next three kinds.
  * - `renewals`: the streams that renew leases.
  * - `locks`: the calls of Lock and Campaign.
- * - `events`: the responses that wait because their client does not read them.
  */
-export const HELD_KINDS = ["connections", "streams", "renewals", "locks", "observers", "watches", "events"] as const;
+export const HELD_KINDS = ["connections", "streams", "renewals", "locks", "observers", "watches"] as const;
 export type HeldKind = (typeof HELD_KINDS)[number];
 
 export type ClientCosts = {
-  /** The bytes on the JavaScript heap for one thing of each kind. */
-  readonly heap: Readonly<Record<HeldKind, number>>;
-  /** The further bytes on the heap for a call of the JSON gateway or the REST API. */
-  readonly httpCall: number;
+  /** The bytes on the JavaScript heap for one thing of each kind, for a queued watch response, and for its events. */
+  readonly heap: Readonly<Record<HeldKind | "responses" | "events", number>>;
   /** The bytes outside the heap for a connection, including the kernel's. */
   readonly socket: Readonly<Record<"plain" | "tls", number>>;
   /** What the program needs without any clients or data. */
@@ -33,9 +30,9 @@ export const MEMBER_COSTS: ClientCosts = {
     locks: 4_500,
     observers: 3_000,
     watches: 400,
-    events: 200,
+    responses: 150,
+    events: 500,
   },
-  httpCall: 4_000,
   socket: { plain: 8_000, tls: 60_000 },
   base: { heap: 20 * MIB, process: 100 * MIB },
 };

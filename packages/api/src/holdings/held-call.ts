@@ -16,12 +16,10 @@ export function holdCall<Req, Res>(
   identities: Identities,
 ): void {
   const { credentials, origin } = call.client;
-  const isHttp = origin?.front === "json" || origin?.front === "rest";
   identities.identify(call.client, (caller) => {
     if (call.isFinished) return;
     const user = identities.areAsked ? (caller?.user ?? "") : certificateNameOf(credentials);
-    const heapBytes = isHttp ? memory.costs.httpCall : (call.metadata?.byteLength ?? 0);
-    call.holding = memory.open({ user, address: origin?.address ?? "" }, kind, heapBytes);
+    call.holding = memory.open({ user, address: origin?.address ?? "" }, kind, call.handOver?.());
     if (call.holding !== undefined) return;
     if (caller !== undefined) call.client = { ...call.client, caller };
     const { onCancel } = call;

@@ -1,56 +1,62 @@
 /**
  * Counts the watches of one stream in the budget of its client, and also the events that queue up while the client does
- * not read. If too much is unread, that queue takes no more. Its watches then catch up from the store later.
+ * not read. If much is unread, that queue takes no more. Its watches then catch up from the store later.
  */
+import { RingQueue } from "@quorate/base";
 import type { EventBatch, WatchStream } from "@quorate/mvcc";
-import type { Holding } from "./client-memory.ts";
+import type { ClientMemory } from "./client-memory.ts";
+import type { Holding } from "./holding.ts";
 
 export class HeldWatches {
   /** The call may get its `holding` only after the stream has opened. */
   readonly #call: { readonly holding?: Holding | undefined };
   readonly #stream: WatchStream;
-  // These fields have what is counted in the budget.
-  #watches = 0;
-  #keyBytes = 0;
-  #events = 0;
-  #eventBytes = 0;
+  readonly #memory: ClientMemory | undefined;
+  /**
+   * The events that are counted: those that blocked the call, followed by those in the stream's queue, which bounds
+   * them. It exists from when the call blocks until the queue is empty.
+   */
+  #pinned: RingQueue<EventBatch> | undefined;
 
-  constructor(call: { readonly holding?: Holding | undefined }, stream: WatchStream) {
+  constructor(call: { readonly holding?: Holding | undefined }, stream: WatchStream, memory: ClientMemory | undefined) {
     this.#call = call;
     this.#stream = stream;
+    this.#memory = memory;
   }
 
   get admitsWatch(): boolean {
-    return this.#call.holding?.admits("watches") ?? true;
+    return this.#call.holding?.admitsWatch ?? true;
   }
 
-  /** Call it after a request was handled or responses were sent. `isBlocked` means that the call takes no more now. */
-  update(isBlocked: boolean): void {
+  /**
+   * Call it after a request was handled, responses were sent, or the stream was closed.
+   * @param isBlocked the call takes no more now.
+   * @param lastSent the events that were just given to the call, if any.
+   */
+  update(isBlocked: boolean, lastSent?: EventBatch): void {
     const { holding } = this.#call;
     const stream = this.#stream;
     if (holding === undefined) return;
-    if (stream.size !== this.#watches || stream.keyBytes !== this.#keyBytes) {
-      holding.add("watches", stream.size - this.#watches, stream.keyBytes - this.#keyBytes, 0);
-      this.#watches = stream.size;
-      this.#keyBytes = stream.keyBytes;
-    }
-    if (!isBlocked && stream.onQueued === undefined) return;
-    stream.onQueued = isBlocked ? (stream.onQueued ?? ((batch) => this.#queued(holding, batch))) : undefined;
-    stream.isFrozen = isBlocked ? (stream.isFrozen ?? (() => !holding.admitsQueuedEvents())) : undefined;
-    const [events, bytes] = isBlocked ? [stream.queued, Math.min(this.#eventBytes, stream.queuedBytes)] : [0, 0];
-    this.#addEvents(holding, events - this.#events, bytes - this.#eventBytes);
+    holding.setWatches(stream.size, stream.keyBytes);
+    if (isBlocked) this.#pinned ??= this.#pinAll(holding, lastSent);
+    const pinned = this.#pinned;
+    if (pinned === undefined) return;
+    while (pinned.length > stream.queuedEvents + (isBlocked ? 1 : 0)) holding.pin(pinned.shift()!, -1);
+    stream.isFrozen = isBlocked ? () => this.#memory?.hasMuchUnread === true : undefined;
+    if (isBlocked || pinned.length > 0) return;
+    this.#pinned = undefined;
+    stream.onQueued = undefined;
   }
 
-  /** Many streams may share the same events. Only the first one pays for their bytes. */
-  #queued(holding: Holding, batch: EventBatch): void {
-    this.#addEvents(holding, 1, batch.isCounted ? 0 : batch.encoded().length);
-    batch.isCounted = true;
-  }
-
-  #addEvents(holding: Holding, count: number, bytes: number): void {
-    this.#events += count;
-    this.#eventBytes += bytes;
-    // The events are in memory twice: as rows, and encoded for the response.
-    holding.add("events", count, 0, 2 * bytes);
+  #pinAll(holding: Holding, lastSent: EventBatch | undefined): RingQueue<EventBatch> {
+    const pinned = new RingQueue<EventBatch>(Number.MAX_SAFE_INTEGER);
+    const pin = (batch: EventBatch): void => {
+      pinned.push(batch);
+      holding.pin(batch, 1);
+    };
+    if (lastSent !== undefined) pin(lastSent);
+    for (const batch of this.#stream.batches()) pin(batch);
+    this.#stream.onQueued = pin;
+    return pinned;
   }
 }

@@ -47,7 +47,7 @@ import type { MethodDefinition, MethodRegistry } from "../gates/method-registry.
 import { METHODS } from "../methods.ts";
 import { dropEmptyEnd, dropEmptyEnds } from "./empty-range-end.ts";
 import { KvEncoder, sizeRead } from "./encoding.ts";
-import { respondInParts } from "./long-response.ts";
+import { memoryToSend, respondInParts } from "./long-response.ts";
 import { awaitPhysicalCompaction } from "./physical-compaction.ts";
 import { decodePut, PlainPut } from "./plain-put.ts";
 import { decodeTxn, PlainTxn } from "./plain-txn.ts";
@@ -139,8 +139,9 @@ export class KvService {
     outcome: Outcome,
     again: () => void,
   ): void {
-    if (call.defersRead(sizeRead(outcome), again)) return;
     const parts = this.#encoder.parts(outcome);
+    if (parts !== undefined) call.keep?.(0);
+    if (call.defersRead(parts === undefined ? sizeRead(outcome) : memoryToSend(parts), again)) return;
     if (parts === undefined) return call.respond(outcome);
     call.account?.settle(outcome);
     respondInParts(this.#server, this.#reads, call, parts);

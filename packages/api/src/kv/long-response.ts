@@ -25,6 +25,15 @@ const PARTS_AHEAD = 2;
 /** All pins together may keep the bytes of this many parts, which is 128 MiB. */
 const KEPT_PARTS = 1_024;
 
+/** Returns the most memory that a response takes while it is sent: its parts, and the rows that are read ahead. */
+export function memoryToSend({ parts }: ResponseParts): number {
+  const ahead = parts
+    .values()
+    .filter(isBatch)
+    .take(PARTS_AHEAD + 1);
+  return ahead.reduce((sum, { byteLength }) => sum + byteLength, sumOfParts(parts));
+}
+
 /** Responds with `parts`, and takes ownership of them. Call it within the read that has made them. */
 export function respondInParts<Req, Res>(
   server: EtcdServer,
@@ -50,6 +59,8 @@ class LongResponse {
   readonly #pins = new Map<RangeScope, RowPin>();
   /** For a single batch, the way to the thread and back takes longer than it saves. */
   readonly #usesThread: boolean;
+  /** The memory of `#parts`, and of the rows that are being read. */
+  #keptBytes: number;
   #sent = 0;
   #prepared = 0;
   #hasCapacity = true;
@@ -61,6 +72,7 @@ class LongResponse {
     this.#reads = reads;
     this.#call = call;
     this.#parts = parts;
+    this.#keptBytes = sumOfParts(parts);
     this.#storePins = server.machine.parts.store.pins;
     const batches = parts.filter(isBatch);
     this.#usesThread = batches.length > 1;
@@ -86,16 +98,19 @@ class LongResponse {
       const part = parts[this.#sent];
       if (part === undefined || (isBatch(part) && this.#state === "sending")) break;
       parts[this.#sent++] = undefined;
+      this.#keptBytes -= bytesOf(part);
       this.#hasCapacity = this.#call.writeSlice(isBatch(part) ? fillerOf(part) : part);
     }
     if (this.#call.isFinished) this.#stop("over");
     const end = Math.min(parts.length, this.#sent + PARTS_AHEAD);
     while (this.#state === "sending" && this.#prepared < end) this.#prepare(this.#prepared++);
+    this.#call.keep?.(this.#keptBytes);
   }
 
   #prepare(at: number): void {
     const batch = this.#parts[at];
     if (batch === undefined || !isBatch(batch)) return;
+    this.#keptBytes += batch.byteLength - bytesOf(batch);
     const encode = (copied?: CopiedRows): void =>
       this.#reads.addRows(this.#call, (store) => this.#encode(at, batch, store, copied));
     const { backend } = this.#server.machine.parts.store;
@@ -131,6 +146,14 @@ class LongResponse {
     this.#pins.clear();
     if (state === "over") this.#parts.length = 0;
   }
+}
+
+function sumOfParts(parts: ResponseParts["parts"]): number {
+  return parts.reduce((sum, part) => sum + bytesOf(part), 0);
+}
+
+function bytesOf(part: Uint8Array | RowBatch): number {
+  return isBatch(part) ? part.places.byteLength : part.length;
 }
 
 function isBatch(part: Uint8Array | RowBatch | undefined): part is RowBatch {

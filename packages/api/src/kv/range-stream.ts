@@ -21,7 +21,6 @@ const FIRST_KEYS = 10;
  * rows, and later rows may be much larger.
  */
 const MAX_PIECE_BYTES = 16 * 1024 * 1024;
-const RETRY_MS = 500;
 const NUL: Uint8Array = bytesFromLatin1("\0");
 
 type StreamCall = Call<RangeRequest, Uint8Array>;
@@ -35,6 +34,8 @@ type Progress = {
   left: number;
   /** The key limit of the next piece. */
   ask: number;
+  /** The size that the next piece will probably have. */
+  expectedBytes: number;
   /** The result of the first piece. It has the revision for all later pieces, and the key count of the whole range. */
   first: RangeOutcome | undefined;
 };
@@ -55,7 +56,7 @@ export class RangeStreams {
     if (code !== undefined) return failCall(call, code);
     call.onCancel = () => {};
     const left = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;
-    const progress: Progress = { request, key: request.key, left, ask: FIRST_KEYS, first: undefined };
+    const progress: Progress = { request, key: request.key, left, ask: FIRST_KEYS, expectedBytes: 0, first: undefined };
     call.onDrain = () => this.#send(progress, call);
     if (request.serializable && !this.#isLagging) this.#send(progress, call);
     else this.#sendWhenCurrent(progress, call);
@@ -80,26 +81,18 @@ export class RangeStreams {
     });
   }
 
-  /** @param isReserved the connection has reserved memory for the next piece, which therefore must not wait. */
-  #send(progress: Progress, call: StreamCall, isReserved = false): void {
-    this.#reads.add(call, (store) => this.#sending(store, progress, call, isReserved));
-  }
-
-  /** The client has left too much unread on its other calls. */
-  #sendLater(progress: Progress, call: StreamCall): void {
-    this.#server.timers.after(RETRY_MS, () => {
-      if (!call.isFinished) this.#send(progress, call);
-    });
+  #send(progress: Progress, call: StreamCall): void {
+    this.#reads.add(call, (store) => this.#sending(store, progress, call));
   }
 
   /** Sends pieces until the client's buffers are full. */
-  *#sending(store: Store, progress: Progress, call: StreamCall, isReserved: boolean): Work<void> {
+  *#sending(store: Store, progress: Progress, call: StreamCall): Work<void> {
     if (!mayRange(this.#server, progress.request, call)) return;
-    for (let mayWait = !isReserved; !call.isFinished; mayWait = true) {
-      if (mayWait && call.holding?.admits("events") === false) return this.#sendLater(progress, call);
+    const again = (): void => this.#send(progress, call);
+    while (!call.isFinished && !call.defersRead(progress.expectedBytes, again)) {
       const before = { ...progress };
       const piece = yield* this.#reading(store, progress);
-      if (call.defersRead(byteLength(piece.rows), () => this.#send(progress, call, true))) {
+      if (call.defersRead(byteLength(piece.rows), again)) {
         // The piece is dropped, and read again when the connection has capacity.
         Object.assign(progress, before);
         return;
@@ -132,7 +125,9 @@ export class RangeStreams {
     progress.first ??= piece;
     const { rows } = piece;
     progress.left -= rows.length;
-    progress.ask = nextLimit(progress.ask, byteLength(rows), this.#server.limits.maxRequestBytes);
+    const [bytes, { ask }] = [byteLength(rows), progress];
+    progress.ask = nextLimit(ask, bytes, this.#server.limits.maxRequestBytes);
+    progress.expectedBytes = Math.ceil((bytes * progress.ask) / ask);
     const last = rows.at(-1);
     if (last !== undefined) progress.key = concatBytes([decodeKeyValue(last).key, NUL]);
     return piece;

@@ -117,6 +117,7 @@ export class KvReads {
     const read = this.#running;
     if (read === undefined) return;
     read.heldBytes += bytes;
+    read.call.keep?.(read.heldBytes);
     if (read.heldBytes >= this.#pace.largeBytes) this.#large.add(read);
   };
 
@@ -181,6 +182,9 @@ export class KvReads {
 
   /** Counts a turn of `read`, and returns the read that runs in it. */
   #takerOfSlice(read: Read): Read {
+    // While memory is short, only one large response grows, whichever client it is for.
+    if (read.heldBytes > 2 * this.partBytes && this.#server.clientMemory?.hasMuchUnread === true)
+      return this.#large.values().next().value ?? read;
     if (read.heldBytes < this.#pace.largeBytes || ++read.slices % SLICES_PER_KEPT === 0) return read;
     for (const older of this.#large) if (older.client === read.client) return older;
     return read;

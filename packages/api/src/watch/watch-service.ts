@@ -6,6 +6,7 @@
 import type { Cancel } from "@quorate/base";
 import {
   DEFAULT_WATCH_STREAM_OPTIONS,
+  type EventBatch,
   type KeyRange,
   type WatchCreate,
   type WatchReply,
@@ -112,7 +113,7 @@ class ServedStream implements PumpedStream, KeyReader {
     const { call, stream } = parts;
     this.#call = call;
     this.#stream = stream;
-    this.#held = new HeldWatches(call, stream);
+    this.#held = new HeldWatches(call, stream, deps.server.clientMemory);
     this.#progressMs = parts.progressMs;
     this.#pump = deps.pump;
     this.#encoder = deps.encoder;
@@ -179,10 +180,12 @@ class ServedStream implements PumpedStream, KeyReader {
     const call = this.#call;
     const stream = this.#stream;
     const pump = this.#pump;
+    let lastSent: EventBatch | undefined;
     this.#server.observer?.watchSendStarted();
     while (stream.queued > 0 && !this.#isBlocked && !call.isFinished && pump.maySend(this) && this.#mayReadNext()) {
       const reply = stream.take()!;
       const { batch } = reply;
+      lastSent = batch;
       if (batch === undefined) {
         if (reply.canceled) this.#reportCancel(reply);
         const bytes = this.#encoder.control(reply, this.#historyQuery, this.#stopHeartbeats !== undefined);
@@ -195,7 +198,7 @@ class ServedStream implements PumpedStream, KeyReader {
       }
     }
     this.#server.observer?.watchSendEnded();
-    this.#held.update(this.#isBlocked);
+    this.#held.update(this.#isBlocked, lastSent);
   }
 
   #mayReadNext(): boolean {
@@ -300,6 +303,7 @@ class ServedStream implements PumpedStream, KeyReader {
     this.#stream.onReady = undefined;
     this.#stream.onFull = undefined;
     this.#stream.close();
+    this.#held.update(false);
   }
 }
 

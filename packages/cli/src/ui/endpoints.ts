@@ -1,5 +1,5 @@
 /** The HTTP endpoints of `quorate ui`: /ui/ and /v3/, behind the checks of `guard.ts`. WebSockets are not served. */
-import { dashboardHandler, JsonGateway, ResponseBudget } from "@quorate/fronts";
+import { dashboardHandler, JsonGateway } from "@quorate/fronts";
 import {
   getOnly,
   type Handler,
@@ -40,7 +40,6 @@ export function uiEndpoints(deps: UiDeps): { readonly handler: Handler; readonly
     maxRequestBytes: MAX_REQUEST_BYTES,
     maxCalls: MAX_CALLS,
     timers: nodeTimers,
-    budget: new ResponseBudget(nodeTimers),
   });
   return {
     handler: (request, respond) => {

@@ -53,7 +53,7 @@ export class ResourcePolicies {
     deps: ResourcePolicyDeps,
   ) {
     this.defragmenter = new Defragmenter(autoDefrag, deps);
-    this.clientMemory = new ClientMemory(clientCosts, deps.logger);
+    this.clientMemory = new ClientMemory(clientCosts, deps);
     this.#guard = guardsMemory ? new MemoryGuard(deps.memory, deps, this.clientMemory) : undefined;
     this.#retention = deps.retention && new RetentionAdvisor(deps.retention, deps);
     this.#peers = new PeerMemory(deps.cluster, deps);
@@ -86,6 +86,7 @@ export class ResourcePolicies {
   stop(): void {
     this.#cancel?.();
     this.defragmenter.stop();
+    this.clientMemory.stop();
   }
 
   #sample(guard: MemoryGuard): void {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { ClientMemory, MEMBER_COSTS } from "@quorate/api";
+import { labMemory } from "@quorate/api/testing";
 import { MemoryGuard } from "./memory-guard.ts";
 
 const LIMIT_BYTES = 2 ** 30;
@@ -8,7 +8,7 @@ const logger = { info() {}, warn() {}, error() {} };
 
 describe("control/memory guard", () => {
   it("refuses no writes because of a leak, until the data would not fit beside it", () => {
-    const clients = new ClientMemory(MEMBER_COSTS, logger);
+    const clients = labMemory().memory;
     let dataBytes = 0.25 * LIMIT_BYTES;
     const sample = () => ({
       heap: { usedBytes: dataBytes + clients.held.heap, dataBytes, limitBytes: LIMIT_BYTES },

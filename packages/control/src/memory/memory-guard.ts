@@ -76,8 +76,9 @@ export class MemoryGuard {
   }
 
   tick(): void {
-    const sample = this.#sample();
-    this.#clients?.update(sample);
+    const measured = this.#memory.sample();
+    this.#clients?.update(measured);
+    const sample = this.#withoutClients(measured);
     for (const kind of MEMORY_KINDS) this.#update(kind, sample);
     this.#collected = this.#needsCollection(sample) ? this.#collect() : undefined;
   }
@@ -110,11 +111,10 @@ export class MemoryGuard {
     const startedMs = now();
     this.#memory.collectGarbage();
     this.#recheckAtMs = now() + Math.max(RECHECK_MS, (now() - startedMs) / RECHECK_DUTY);
-    return this.#sample();
+    return this.#withoutClients(this.#memory.sample());
   }
 
-  #sample(): MemorySample {
-    const sample = this.#memory.sample();
+  #withoutClients(sample: MemorySample): MemorySample {
     const withoutClients = (kind: MemoryKind): MemoryUsage => {
       const { usedBytes, limitBytes } = sample[kind];
       const held = Math.min(this.#clients?.held[kind] ?? 0, MAX_CLIENT_SHARE[kind] * limitBytes);

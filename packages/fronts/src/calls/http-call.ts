@@ -16,12 +16,9 @@ import {
 import { type Cancel, MAX_TIMER_MS, type Timers } from "@quorate/base";
 import { type MethodObserver, type RunningWork, StatusCode } from "@quorate/grpc";
 import type { ResponseStream } from "@quorate/http";
-import { isAdmitted, type Reservation, type ResponseBudget } from "./response-budget.ts";
 
 /** Once this many bytes are queued for a client, encoding pauses and the service must wait for the client to read. */
 export const MAX_QUEUED_BYTES: number = 256 * 1024;
-/** Responses up to this size do not count against the shared memory budget, only against their connection's limits. */
-const SMALL_RESPONSE_BYTES = 64 * 1024;
 /** If a client leaves more response bytes than this unread, the server stops reading that client's requests. */
 const MAX_UNREAD_BYTES = 1024 * 1024;
 
@@ -46,7 +43,7 @@ export interface ResponseWriter extends CallSink {
 
 export type HttpCallOptions = {
   readonly client: Client;
-  readonly budget: ResponseBudget;
+  readonly stream: ResponseStream;
   readonly observer?: MethodObserver | undefined;
 };
 
@@ -59,23 +56,24 @@ export class HttpCall extends MessageCall {
   /** The request of `takeFirst`, while the call is paused. */
   #firstRequest: Uint8Array | undefined = undefined;
   readonly #writer: ResponseWriter;
-  readonly #budget: ResponseBudget;
   readonly #observer: MethodObserver | undefined;
-  /** The call's HTTP stream. It is undefined until `start`, which client-streaming calls do not use. */
-  #stream: ResponseStream | undefined = undefined;
+  readonly #stream: ResponseStream;
   /** An HTTP/2 connection runs only a limited number of calls at once. This is the slot that this call occupies. */
   #work: RunningWork | undefined = undefined;
-  /** The part of the `ResponseBudget` that this call holds or waits for, if its response is large. */
-  #reservation: Reservation | undefined = undefined;
+  /** True while a read waits for the memory of its response. */
+  #isDeferred = false;
+  /** What the service has set with `keep`. */
+  #keptBytes = 0;
   /** The remaining bytes of a large response that is being written in slices. */
   #bytesLeft = 0;
 
-  constructor(method: ServedMethod, writer: ResponseWriter, { client, budget, observer }: HttpCallOptions) {
+  constructor(method: ServedMethod, writer: ResponseWriter, { client, stream, observer }: HttpCallOptions) {
     super(counting(method, writer), writer, { client, maxQueuedBytes: MAX_QUEUED_BYTES });
     this.#writer = writer;
-    this.#budget = budget;
+    this.#stream = stream;
     this.#observer = observer;
     writer.onDrain = () => {
+      this.#count();
       this.drained();
       this.onResume();
     };
@@ -110,10 +108,10 @@ export class HttpCall extends MessageCall {
    * Starts a call that has a single request, as soon as its connection's limits allow another call to run.
    * @param take passes the request to the call.
    */
-  start(stream: ResponseStream, requestBytes: number, take: () => void): void {
-    this.#stream = stream;
-    if (stream.connection === undefined) return take();
-    stream.connection.schedule(requestBytes, (work) => {
+  start(requestBytes: number, take: () => void): void {
+    const { connection } = this.#stream;
+    if (connection === undefined) return take();
+    connection.schedule(requestBytes, (work) => {
       this.#work = work;
       if (!this.isFinished) take();
       // A cancellable call, such as Lock, may wait forever. Free its slot, so that it does not block other calls.
@@ -126,30 +124,32 @@ export class HttpCall extends MessageCall {
     this.onWait?.();
   }
 
-  override defersRead(byteLength = 0, retry: () => void = () => {}): boolean {
-    const stream = this.#stream;
-    if (this.isFinished || stream === undefined || this.#reservation !== undefined) return false;
-    if (byteLength <= SMALL_RESPONSE_BYTES) return this.#work?.defersRead(byteLength, retry) ?? false;
-    this.#reservation = this.#budget.reserve(byteLength, {
-      connection: stream.connection?.id,
-      retry,
-      // Include the bytes that are not encoded yet. The stream's queue is refilled as the client reads, so its length
-      // alone would not show progress.
-      unreadBytes: () => (stream.queuedBytes() === 0 ? 0 : stream.queuedBytes() + this.queuedBytes + this.#bytesLeft),
-      abort: stream.abort,
-    });
-    return !isAdmitted(this.#reservation);
+  override defersRead(byteLength = 0, again: () => void = () => {}): boolean {
+    const resume = (): void => {
+      this.#isDeferred = false;
+      again();
+    };
+    this.#isDeferred = !this.isFinished && this.#stream.memory?.defersRead(byteLength, resume) === true;
+    return this.#isDeferred;
+  }
+
+  keep(byteLength: number): void {
+    this.#keptBytes = byteLength;
+    this.#count();
   }
 
   /** Releases the call's resources, after the client has read the response or has disconnected. */
   over(): void {
     this.cancel();
-    const reservation = this.#reservation;
-    this.#reservation = undefined;
     // Free the call's slot on the connection only if the call has really stopped. That is true if it was cancellable,
     // or was still waiting for response memory. Any other call keeps running, and frees the slot when it responds.
-    if (this.onCancel !== undefined || (reservation !== undefined && !isAdmitted(reservation))) this.#work?.finish();
-    if (reservation !== undefined) this.#budget.release(reservation);
+    if (this.onCancel !== undefined || this.#isDeferred) this.#work?.finish();
+  }
+
+  /** Reports the responses that the service and the writer have not yet passed to the stream. */
+  #count(): void {
+    const unwrittenBytes = Math.max(0, this.queuedBytes - this.#stream.queuedBytes());
+    this.#stream.memory?.keep((this.isFinished ? 0 : this.#keptBytes) + unwrittenBytes);
   }
 
   /**
@@ -170,6 +170,13 @@ export class HttpCall extends MessageCall {
   override respond(response: unknown): void {
     this.#work?.finish();
     super.respond(response);
+    this.#count();
+  }
+
+  override writeBytes(bytes: Uint8Array): boolean {
+    const hasCapacity = super.writeBytes(bytes);
+    this.#count();
+    return hasCapacity;
   }
 
   override fail(code: ServiceCode, message: string): void {
@@ -189,6 +196,7 @@ export class HttpCall extends MessageCall {
     if (this.isFinished) return false;
     this.#bytesLeft -= bytes.length;
     this.#writer.more(bytes);
+    this.#count();
     if (this.#bytesLeft > 0) return !this.#writer.isFull;
     this.end();
     return false;

@@ -4,6 +4,7 @@ import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { labMemory } from "@quorate/api/testing";
 import { get, LabClient } from "@quorate/harness";
 import { nodeTimers } from "@quorate/http";
 import { encodeRangeRequest, KVService } from "@quorate/proto";
@@ -145,18 +146,18 @@ describe("fronts/calls/node-bounds: single fronts", () => {
     assert.deepEqual([successes, Math.floor(bytes / LARGE.length)], [120, 120]);
   });
 
-  it("cuts off stalled HTTP clients that use up the whole budget, while others wait", async (t) => {
-    const checks = [];
-    const after = (ms, wake) => (ms === 1_000 ? void checks.push(wake) : nodeTimers.after(ms, wake));
-    const { lab, holdsAtMost, servesOthers } = await start(t, { timers: { ...nodeTimers, after } });
-    for (let i = 0; i < 9; i++) open(t, lab, kv.get("large"), 23);
-    await until(() => checks.length > 0, "a read that waits");
-    await holdsAtMost(280);
-    let isServed = false;
-    const served = servesOthers().finally(() => (isServed = true));
-    await until(() => checks.shift()?.() ?? isServed, "the other clients");
-    await served;
-  });
+  for (const front of FRONTS) {
+    it(`cuts off stalled clients that use up the whole budget, and serves others: ${front.name}`, async (t) => {
+      const { memory, pass } = labMemory(40 * MIB);
+      const { lab, holdsAtMost, servesOthers } = await start(t, { memory });
+      for (let i = 0; i < 30; i++) front.open(t, lab.port).send(front.requests.get("large"), 20);
+      await holdsAtMost(100);
+      let isServed = false;
+      const served = servesOthers().finally(() => (isServed = true));
+      await until(() => pass(100) ?? isServed, "the other clients");
+      await served;
+    });
+  }
 
   it("serves pipelined requests in their order", async (t) => {
     const { lab } = await start(t);

@@ -25,7 +25,7 @@ describe("fronts/calls/node-chunking", () => {
   it("one JSON request", () =>
     checkChunking(FILE, async (splitter, payload) => {
       let received: Uint8Array;
-      const call = { start: (_stream, _bytes, run) => run(), take: (json) => (received = json.subarray(1, -1)) };
+      const call = { start: (_bytes, run) => run(), take: (json) => (received = json.subarray(1, -1)) };
       await splitter.feed(asJsonStrings(payload, /.+/).subarray(0, -1), new UnaryBodyReader(call, DEPS).data);
       return received;
     }));

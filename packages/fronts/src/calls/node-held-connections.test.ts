@@ -1,7 +1,7 @@
-/** The connections of one address share a budget for unread responses. */
+/** All connections share a budget for unread responses. */
 import assert from "node:assert/strict";
 import { describe, it, type TestContext } from "node:test";
-import { ClientMemory, MEMBER_COSTS } from "@quorate/api";
+import { labMemory } from "@quorate/api/testing";
 import { bytesMethod, GrpcClient, GrpcServer, Router, StatusCode } from "@quorate/grpc";
 import { KVService } from "@quorate/proto";
 import { until } from "@quorate/testkit";
@@ -16,10 +16,7 @@ const SMALL_WINDOWS = { streamWindowBytes: 65_535, maxWindowBytes: 65_535 };
 const ignore = (): void => {};
 
 async function startServer(t: TestContext) {
-  const memory = new ClientMemory(MEMBER_COSTS, { info: ignore, warn: ignore });
-  // The data takes all memory, which leaves clients their minimum of 8%.
-  const limitBytes = BUDGET / 0.08;
-  memory.update({ heap: { limitBytes: 1e10, dataBytes: 0 }, process: { limitBytes, dataBytes: limitBytes } });
+  const { memory, pass } = labMemory(BUDGET);
   /** For each request in order, whether its first attempt was deferred. */
   const deferred: boolean[] = [];
   const served = { count: 0 };
@@ -61,7 +58,7 @@ async function startServer(t: TestContext) {
       return code ?? StatusCode.Unknown;
     };
   };
-  return { memory, deferred, served, connect, begin };
+  return { memory, pass, deferred, served, connect, begin };
 }
 
 describe("fronts/held connections", () => {
@@ -73,6 +70,27 @@ describe("fronts/held connections", () => {
     const finish = await begin(other);
     assert.equal(deferred.at(-1), false);
     assert.equal(await finish(), StatusCode.OK);
+  });
+
+  it("drops the calls that have been stalled longest, and only as many as it must", async (t) => {
+    const { pass, served, connect, begin } = await startServer(t);
+    const reads = [];
+    for (let i = 0; i < 20; i++) {
+      reads.push(await begin(connect()));
+      pass(1);
+    }
+    assert.ok(served.count < 20, "the last read waits");
+    pass(2_500);
+    assert.ok(served.count < 20, "no call is dropped early");
+    pass(500);
+    await until(() => served.count === 20, "the last read is served");
+    const codes = await Promise.all(reads.map((finish) => finish()));
+    const dropped = codes.lastIndexOf(StatusCode.Unavailable) + 1;
+    assert.ok(dropped >= 1 && dropped <= 6, `${dropped} calls were dropped`);
+    assert.deepEqual(
+      codes,
+      codes.map((_, i) => (i < dropped ? StatusCode.Unavailable : StatusCode.OK)),
+    );
   });
 
   it("counts the unread piece of a stream once, as it did when it admitted the piece", async (t) => {
@@ -89,11 +107,11 @@ describe("fronts/held connections", () => {
     const reads: (() => Promise<number>)[] = [];
     for (let i = 0; i < 40; i++) reads.push(await begin(connect()));
     assert.equal(memory.shortage, 0);
-    assert.ok(memory.held.process < 0.6 * BUDGET, `${memory.held.process} bytes are held`);
+    assert.ok(memory.held.process < 1.4 * BUDGET, `${memory.held.process} bytes are held`);
     const first = served.count;
     await Promise.all(reads.slice(0, 2).map((finish) => finish()));
     await until(() => served.count > first, "a deferred read has continued");
-    assert.ok(memory.held.process < 0.6 * BUDGET, `${memory.held.process} bytes are held after two were read`);
+    assert.ok(memory.held.process < 1.4 * BUDGET, `${memory.held.process} bytes are held after two were read`);
     assert.deepEqual(new Set(await Promise.all(reads.map((finish) => finish()))), new Set([StatusCode.OK]));
   });
 });

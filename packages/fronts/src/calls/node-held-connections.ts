@@ -1,6 +1,7 @@
-/** Counts the connections of client ports, and their unread responses, in the budget of their addresses. */
+/** Counts the connections of client ports in the budget of their addresses, and gives each one its account. */
 import type { Socket } from "node:net";
-import type { ClientMemory, Holding } from "@quorate/api";
+import type { ClientMemory } from "@quorate/api";
+import type { ConnectionBudget } from "@quorate/base";
 import type { GrpcServerOptions } from "@quorate/grpc";
 import { originOf } from "./origin.ts";
 
@@ -10,42 +11,40 @@ const REFUSAL = "this address holds too much memory here";
  * The open connections of this process, by their two ends. A TLS socket has the same ends as the socket that it wraps,
  * and a port that serves both schemes passes a socket from one server to another.
  */
-const holdings = new Map<string | Socket, Holding>();
+const accounts = new Map<string | Socket, ConnectionBudget>();
+const keys = new WeakMap<Socket, string | Socket>();
 
 /** Returns the options that a server needs for that. */
 export function heldConnections(
   memory: ClientMemory,
   isSecure: boolean,
 ): Pick<GrpcServerOptions, "objection" | "budgetOf"> {
-  const otherBytes = memory.costs.socket[isSecure ? "tls" : "plain"];
   return {
     objection(socket) {
       const key = keyOf(socket);
-      if (holdings.has(key) || socket.destroyed) return undefined;
+      if (accounts.has(key) || socket.destroyed) return undefined;
       const { address } = originOf("grpc", { address: socket.remoteAddress });
-      const holding = memory.open({ user: "", address }, "connections", 0, otherBytes);
-      if (holding === undefined) return REFUSAL;
-      holdings.set(key, holding);
+      // After an orderly close, the kernel would keep what the client has not read. A Unix socket cannot be reset.
+      const close = (): unknown => (key === socket || socket.destroyed ? socket.destroy() : socket.resetAndDestroy());
+      const account = memory.connect(address, isSecure ? "tls" : "plain", close);
+      if (account === undefined) return REFUSAL;
+      accounts.set(key, account);
       socket.once("close", () => {
-        holdings.delete(key);
-        holding.release();
+        accounts.delete(key);
+        account.release();
       });
       return undefined;
     },
-    budgetOf(socket) {
-      const holding = holdings.get(keyOf(socket));
-      if (holding === undefined) return undefined;
-      return {
-        admitsMore: (unreadBytes) => holding.admitsResponse(unreadBytes),
-        onceRead: (wake) => holding.onceRead(wake),
-        addUnread: (bytes) => holding.add("events", 0, 0, bytes),
-      };
-    },
+    budgetOf: (socket) => accounts.get(keyOf(socket)),
   };
 }
 
 /** The ends of a Unix socket have no names. */
 function keyOf(socket: Socket): string | Socket {
+  const known = keys.get(socket);
+  if (known !== undefined) return known;
   const { remoteAddress, remotePort, localAddress, localPort } = socket;
-  return remotePort === undefined ? socket : `${remoteAddress} ${remotePort} ${localAddress} ${localPort}`;
+  const key = remotePort === undefined ? socket : `${remoteAddress} ${remotePort} ${localAddress} ${localPort}`;
+  keys.set(socket, key);
+  return key;
 }

@@ -44,7 +44,7 @@ export class UnaryBodyReader implements BodyReader {
     if (this.#values === undefined) return;
     this.#values.push(chunk);
     this.#receivedBytes += chunk.length;
-    this.#stream.connection?.hold(this.#receivedBytes);
+    this.#stream.memory?.hold(this.#receivedBytes);
     this.#read(false);
   };
 
@@ -62,7 +62,7 @@ export class UnaryBodyReader implements BodyReader {
       const request = values.next(isLast) ?? (isLast ? EMPTY_BYTES : undefined);
       if (request === undefined) return;
       this.over();
-      this.#call.start(this.#stream, request.length, () => this.#orRefuse(() => this.#call.take(request)));
+      this.#call.start(request.length, () => this.#orRefuse(() => this.#call.take(request)));
     });
   }
 
@@ -124,6 +124,7 @@ export class StreamBodyReader implements BodyReader {
     } finally {
       this.#isReading = false;
     }
+    this.#deps.stream.memory?.hold(this.#isClosed ? 0 : this.#values.heldBytes);
     const isFull = !this.#isClosed && this.#values.unreadBytes > MAX_UNREAD_BYTES;
     if (isFull === this.#isHeld) return;
     this.#isHeld = isFull;

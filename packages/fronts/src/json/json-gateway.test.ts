@@ -5,7 +5,6 @@ import { Router } from "@quorate/grpc";
 import { nodeTimers, type ResponseStream } from "@quorate/http";
 import { encodeUtf8, LeaseService } from "@quorate/proto";
 import { until } from "@quorate/testkit";
-import { ResponseBudget } from "../calls/response-budget.ts";
 import { ServiceRouter } from "../grpc/grpc.ts";
 import { JsonGateway } from "./json-gateway.ts";
 
@@ -34,7 +33,7 @@ describe("fronts/json/json-gateway", () => {
         call.onEnd = () => call.end();
       },
     );
-    const deps = { timers: nodeTimers, budget: new ResponseBudget(nodeTimers) };
+    const deps = { timers: nodeTimers };
     const gateway = new JsonGateway({ methods: registry, maxRequestBytes: 1_000, maxCalls: 1, ...deps });
     let queuedBytes = 0;
     let isPaused = false;

@@ -17,7 +17,6 @@ import { JSON_PATHS, type JsonMessage, messagesOf } from "@quorate/protojson";
 import { CallQueue } from "../calls/call-queue.ts";
 import { HttpCall, type HttpMethods } from "../calls/http-call.ts";
 import { originOf } from "../calls/origin.ts";
-import type { ResponseBudget } from "../calls/response-budget.ts";
 import type { HttpFront } from "../endpoints/client-handlers.ts";
 import { StreamBodyReader, UnaryBodyReader } from "./json-body.ts";
 import { jsonClientOf, jsonTimeoutOf } from "./json-client.ts";
@@ -37,8 +36,6 @@ export type JsonGatewayDeps = {
   /** The size limit of a request after its conversion to protobuf. */
   readonly maxRequestBytes: number;
   readonly timers: Timers;
-  /** The memory budget for large responses, which is shared with the REST API. */
-  readonly budget: ResponseBudget;
   /** The limit on concurrent calls. */
   readonly maxCalls: number;
   /** If true, errors are formatted as in etcd 3.5, which uses grpc-gateway v1. */
@@ -129,7 +126,7 @@ export class JsonGateway implements HttpFront {
   }
 
   #open(route: Route, parsed: { request: RequestHead; stream: ResponseStream; timeoutMs: number }): StreamListener {
-    const { timers, maxRequestBytes, budget } = this.#deps;
+    const { timers, maxRequestBytes } = this.#deps;
     const { stream, timeoutMs } = parsed;
     const { isClientStreaming, isServerStreaming } = route.method.definition;
     const { response: message, observer } = route;
@@ -143,7 +140,7 @@ export class JsonGateway implements HttpFront {
     });
     const { header, commonName, remote } = parsed.request;
     const client = jsonClientOf(header, commonName?.(), originOf("json", remote));
-    const options = { client, budget, observer };
+    const options = { client, stream, observer };
     const key = idempotencyKeyOf(header, route.method);
     const keyed =
       key === undefined ? undefined : new KeyedCall(route.method, writer, { ...options, key, memory: this.#writes });

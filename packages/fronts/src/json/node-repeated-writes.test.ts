@@ -4,7 +4,6 @@ import { SingleMember } from "@quorate/api/testing";
 import { Router } from "@quorate/grpc";
 import { nodeTimers } from "@quorate/http";
 import { encodeUtf8, KVService, newKeyValue } from "@quorate/proto";
-import { ResponseBudget } from "../calls/response-budget.ts";
 import { ServiceRouter } from "../grpc/grpc.ts";
 import { JsonGateway } from "./json-gateway.ts";
 
@@ -17,7 +16,7 @@ function open(t: TestContext) {
   const methods = new ServiceRouter(new Router(), new SingleMember());
   const row = { permission: "anybody", describe: () => ({ kind: "read" }) };
   for (const method of [KVService.put, KVService.range]) methods.unary(method, row, (_, call) => calls.push(call));
-  const deps = { timers: nodeTimers, budget: new ResponseBudget(nodeTimers) };
+  const deps = { timers: nodeTimers };
   const gateway = new JsonGateway({ methods, maxRequestBytes: 1_000, maxCalls: 10, ...deps });
 
   function post(key, { path = "/v3/kv/put", body = '{"key":"YQ=="}', authorization = "ann" } = {}) {

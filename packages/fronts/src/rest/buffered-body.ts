@@ -67,7 +67,7 @@ export class BufferedBody implements BodyReader {
 
   #keep(buffer: Uint8Array): void {
     this.#buffer = buffer;
-    this.#options.stream.connection?.hold(buffer.length);
+    this.#options.stream.memory?.hold(buffer.length);
   }
 
   #done(body: Uint8Array | undefined): void {

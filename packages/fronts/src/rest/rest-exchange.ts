@@ -5,7 +5,6 @@ import { type RequestHead, type ResponseStream, respondTo, type StreamListener }
 import { type BasicLogins, basicUserOf } from "../calls/basic-logins.ts";
 import { expireAfter, type HttpMethods } from "../calls/http-call.ts";
 import { originOf } from "../calls/origin.ts";
-import type { ResponseBudget } from "../calls/response-budget.ts";
 import { jsonClientOf } from "../json/json-client.ts";
 import { BufferedBody } from "./buffered-body.ts";
 import { watchFailure } from "./event-source.ts";
@@ -22,8 +21,6 @@ export type RestDeps = {
   /** The size limit of a value. */
   readonly maxRequestBytes: number;
   readonly timers: Timers;
-  /** The memory budget for large responses, which is shared with the JSON gateway. */
-  readonly budget: ResponseBudget;
 };
 
 export type ParsedRequest = {
@@ -101,8 +98,8 @@ export class RestExchange implements StreamListener {
 
   #taskOf(client: Client, value: Uint8Array): RestTask {
     const { operation, head, stream } = this.#parsed;
-    const { methods, timers, budget } = this.#deps;
-    const context = { client, stream, methods, timers, budget };
+    const { methods, timers } = this.#deps;
+    const context = { client, stream, methods, timers };
     if (operation.kind === "watch") return new RestWatch({ ...context, head }, operation);
     if (operation.kind === "put" && operation.ttl > 0) return new ExpiringPut(context, operation, value);
     return new CallTask(context, callOf(operation, value, context));

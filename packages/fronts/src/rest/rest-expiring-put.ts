@@ -61,7 +61,7 @@ export class ExpiringPut implements RestTask {
       else this.refuse(code, message);
     });
     // The value stays in memory during the grant, so its size counts against the connection's limits.
-    grant.call.start(this.#context.stream, this.#value.length, () => grant.startNow());
+    grant.call.start(this.#value.length, () => grant.startNow());
   }
 
   drained(): void {}

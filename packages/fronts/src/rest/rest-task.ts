@@ -4,14 +4,12 @@ import { assert, type Timers } from "@quorate/base";
 import type { MethodObserver, StatusCode } from "@quorate/grpc";
 import type { ResponseStream } from "@quorate/http";
 import { HttpCall, type HttpMethods, type ResponseWriter } from "../calls/http-call.ts";
-import type { ResponseBudget } from "../calls/response-budget.ts";
 
 export type TaskContext = {
   readonly client: Client;
   readonly stream: ResponseStream;
   readonly methods: HttpMethods;
   readonly timers: Timers;
-  readonly budget: ResponseBudget;
 };
 
 export interface RestTask {
@@ -35,27 +33,25 @@ export type RestCall = {
 /** A task that makes a single gRPC call. The other tasks are built from several of these. */
 export class CallTask implements RestTask {
   readonly call: HttpCall;
-  readonly #stream: ResponseStream;
   readonly #request: Uint8Array;
   readonly #isClientStreaming: boolean;
   readonly #observer: MethodObserver | undefined;
   readonly #writer: ResponseWriter;
 
-  constructor({ client, stream, methods, budget }: TaskContext, { path, request, newWriter }: RestCall) {
+  constructor({ client, stream, methods }: TaskContext, { path, request, newWriter }: RestCall) {
     const method = methods.find(path);
     assert(method !== undefined, "the methods of /kv/ are served");
-    this.#stream = stream;
     this.#request = request;
     this.#isClientStreaming = method.definition.isClientStreaming;
     this.#observer = methods.observerOf?.(path);
     this.#writer = newWriter(this.#observer);
-    this.call = new HttpCall(method, this.#writer, { client, budget, observer: this.#observer });
+    this.call = new HttpCall(method, this.#writer, { client, stream, observer: this.#observer });
   }
 
   /** Starts the call. Unless it is client-streaming, it first waits until its connection may run another call. */
   start(): void {
     if (this.#isClientStreaming) this.startNow();
-    else this.call.start(this.#stream, this.#request.length, () => this.startNow());
+    else this.call.start(this.#request.length, () => this.startNow());
   }
 
   startNow(): void {

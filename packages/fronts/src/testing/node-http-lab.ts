@@ -1,7 +1,7 @@
 /** The services of one in-memory member, served by gRPC and the HTTP fronts on one port, as in the server. */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { Limits, Services } from "@quorate/api";
+import { type ClientMemory, Limits, Services } from "@quorate/api";
 import { labPasswords, SingleMember, type SingleMemberOptions } from "@quorate/api/testing";
 import type { Timers } from "@quorate/base";
 import { GrpcServer, Router } from "@quorate/grpc";
@@ -16,7 +16,7 @@ import {
 import { newSha256, sha1 } from "@quorate/storage";
 import { type Reply, request } from "@quorate/testkit";
 import { BasicLogins } from "../calls/basic-logins.ts";
-import { ResponseBudget } from "../calls/response-budget.ts";
+import { heldConnections } from "../calls/node-held-connections.ts";
 import { type AccessRules, clientStreams } from "../endpoints/client-handlers.ts";
 import { ServiceRouter } from "../grpc/grpc.ts";
 import { JsonGateway } from "../json/json-gateway.ts";
@@ -34,6 +34,7 @@ export type HttpLabOptions = SingleMemberOptions & {
   readonly rules?: AccessRules;
   readonly tls?: { readonly cert: string; readonly key: string };
   readonly timers?: Timers;
+  readonly memory?: ClientMemory;
   /** With this callback the member has a limiter, which starts without rules. */
   readonly onLimited?: ConstructorParameters<typeof Limits>[1];
 };
@@ -70,7 +71,7 @@ export class HttpLab {
 
 export async function openHttpLab(
   t: TestContext,
-  { rules = ANYBODY, tls, timers = nodeTimers, onLimited, ...options }: HttpLabOptions = {},
+  { rules = ANYBODY, tls, timers = nodeTimers, memory, onLimited, ...options }: HttpLabOptions = {},
 ): Promise<HttpLab> {
   const member = new SingleMember(options);
   const router = new Router();
@@ -92,17 +93,19 @@ export async function openHttpLab(
     unixSeconds: () => 0,
     random: () => 0,
   });
-  const deps = { methods: registry, timers, budget: new ResponseBudget(timers) };
+  const deps = { methods: registry, timers };
   const gateway = new JsonGateway({ ...deps, maxRequestBytes: MAX_REQUEST_BYTES, maxCalls: 1_000 });
   const { maxRequestBytes } = member.limits;
   const keys = new RestFront({ ...deps, maxRequestBytes, logins: new BasicLogins(registry, newSha256) });
   const streams = clientStreams([gateway, keys], rules);
   const isSecure = tls !== undefined;
+  const held = memory && heldConnections(memory, isSecure);
   const server = new GrpcServer({
+    ...held,
     router,
     http: createHttpHandler(other, isSecure),
     httpStreams: createHttpStreams(streams, isSecure),
-    http1: createHandlerServer(other, isSecure, { streams }),
+    http1: createHandlerServer(other, isSecure, { streams, budgetOf: held?.budgetOf }),
     ...(tls === undefined ? {} : { tls }),
   });
   t.after(async () => {

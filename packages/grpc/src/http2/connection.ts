@@ -93,6 +93,7 @@ export class Connection<C, H> implements FrameEvents {
       wake: deps.wake,
       onEnded: (stream) => this.#onLocalEnd(stream),
       onDrained: (stream) => deps.role.onDrained(stream),
+      onQueueChanged: (stream, hasSent) => deps.role.onQueueChanged?.(stream, hasSent),
     });
     this.intake = new Intake(
       { limits, maxRequestBytes, holdings: deps.holdings ?? newSharedUsage() },
@@ -129,16 +130,21 @@ export class Connection<C, H> implements FrameEvents {
     return this.#input.hasSettings && this.streams.size < this.sender.peer.maxConcurrentStreams;
   }
 
-  /** Handles bytes from the socket. Their memory may be reused afterwards, unless `Role.onData` kept a view of it. */
-  receive(chunk: Uint8Array): void {
-    if (this.#reason !== undefined) return;
+  /**
+   * Handles bytes from the socket. Their memory may be reused afterwards, unless `Role.onData` kept a view of it.
+   * @param isOverdue is asked between frames whether to stop.
+   * @returns how many bytes were handled. The caller must pass the rest again.
+   */
+  receive(chunk: Uint8Array, isOverdue?: () => boolean): number {
+    if (this.#reason !== undefined) return chunk.length;
     this.#chunks++;
     this.pings.read(this.#deps.now());
     try {
-      this.#input.push(chunk);
+      return this.#input.push(chunk, isOverdue);
     } catch (error) {
-      if (error instanceof ConnectionError) this.fail(error.http2Code, error.message);
-      else throw error;
+      if (!(error instanceof ConnectionError)) throw error;
+      this.fail(error.http2Code, error.message);
+      return chunk.length;
     }
   }
 

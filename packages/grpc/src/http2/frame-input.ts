@@ -66,15 +66,15 @@ export class FrameInput {
   }
 
   /**
-   * Processes a chunk from the socket.
+   * Processes a chunk from the socket, as `FrameReader.push` does.
    * @throws ConnectionError
    */
-  push(chunk: Uint8Array): void {
+  push(chunk: Uint8Array, isOverdue?: () => boolean): number {
     let from = 0;
     while (this.#prefaceAt < PREFACE.length && from < chunk.length) {
       if (chunk[from++] !== PREFACE[this.#prefaceAt++]) throw protocolError("not an HTTP/2 preface");
     }
-    if (from < chunk.length) this.#reader.push(chunk, from);
+    return from < chunk.length ? this.#reader.push(chunk, from, isOverdue) : from;
   }
 
   #onFrame(type: number, flags: number, id: number, bytes: Uint8Array, start: number, end: number): void {

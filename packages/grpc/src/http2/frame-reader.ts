@@ -29,10 +29,11 @@ export class FrameReader {
   }
 
   /**
-   * Reads `chunk` from offset `from`, and passes each complete frame to the handler.
+   * Reads `chunk` from offset `from`, and passes each complete frame to the handler. Returns the offset at which it
+   * has stopped, which is the end of the chunk unless `isOverdue` returned true after a frame.
    * @throws ConnectionError
    */
-  push(chunk: Uint8Array, from: number): void {
+  push(chunk: Uint8Array, from: number, isOverdue?: () => boolean): number {
     let at = this.#partialLength > 0 ? this.#complete(chunk, from) : from;
     const end = chunk.length;
     while (end - at >= FRAME_HEADER_BYTES) {
@@ -40,8 +41,10 @@ export class FrameReader {
       if (frameEnd > end) break;
       this.#frame(chunk, at, frameEnd);
       at = frameEnd;
+      if (at < end && isOverdue?.() === true) return at;
     }
     if (at < end) this.#keep(chunk, at);
+    return end;
   }
 
   /** Continues the partial frame, and returns the position after it in the chunk. */

@@ -23,4 +23,6 @@ export interface Role<C, H> {
   onCapacity(): void;
   /** The connection ended, and with it all its streams. */
   onClosed(): void;
+  /** Bytes have joined a stream's send queue, or have been sent from it. */
+  onQueueChanged?(stream: Stream<C>, hasSent: boolean): void;
 }

@@ -4,7 +4,7 @@
  * turns frame by frame, so a small response never waits for a large response to end.
  *
  * A stream whose window is used up leaves its queue until the window opens. Large responses are queued by reference,
- * and this file does not limit their size. The caller must watch `finishedBytes` to bound the memory.
+ * and this file does not limit their size. On a server, unread-responses.ts does.
  */
 import { ChunkQueue, freeBytes } from "@quorate/base";
 import type { Stream } from "./stream.ts";
@@ -15,8 +15,6 @@ const SMALL_BYTES = 16 * 1024;
 export class SendQueue<C> {
   /** The total of the bytes queued on all streams. */
   bytes = 0;
-  /** The part of `bytes` that belongs to complete responses. */
-  finishedBytes = 0;
   readonly #small = new Set<Stream<C>>();
   readonly #large = new Set<Stream<C>>();
   /** Which queue is next if neither is empty. */
@@ -34,12 +32,6 @@ export class SendQueue<C> {
     stream.queuedBytes += bytes.length;
     this.bytes += bytes.length;
     this.schedule(stream);
-  }
-
-  /** Marks the data queued on `stream` as complete. The trailers follow it. */
-  finish(stream: Stream<C>, trailers: Stream<C>["trailers"]): void {
-    stream.trailers = trailers;
-    this.finishedBytes += stream.queuedBytes;
   }
 
   /** Schedules a stream that has queued data and an open send window. Scheduling it again does not reset its turn. */
@@ -98,6 +90,5 @@ export class SendQueue<C> {
   #left(stream: Stream<C>, length: number): void {
     stream.queuedBytes -= length;
     this.bytes -= length;
-    if (stream.trailers !== undefined) this.finishedBytes -= length;
   }
 }

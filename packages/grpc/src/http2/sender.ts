@@ -45,6 +45,8 @@ export type SenderDeps<C> = {
   readonly onEnded: (stream: Stream<C>) => void;
   /** Called when the queue of a stream with `wantsDrain` has become empty. */
   readonly onDrained: (stream: Stream<C>) => void;
+  /** Called when bytes have joined a stream's queue, or have been sent from it. */
+  readonly onQueueChanged?: (stream: Stream<C>, hasSent: boolean) => void;
 };
 
 export class Sender<C> {
@@ -97,7 +99,7 @@ export class Sender<C> {
       this.#prefix(stream, message.length, false);
       this.#enqueue(stream, message);
       stream.wantsDrain = !isEnd;
-      if (isEnd) this.queue.finish(stream, []);
+      if (isEnd) stream.trailers = [];
       return false;
     }
     const at = this.#frame(length, FrameType.Data, isEnd ? Flag.EndStream : 0, stream.id);
@@ -180,7 +182,7 @@ export class Sender<C> {
   /** Ends the stream after its queued data: with trailers, or with an empty DATA frame if there are none. */
   end(stream: Stream<C>, trailers: readonly HeaderField[]): void {
     stream.wantsDrain = false;
-    if (stream.queuedBytes > 0) this.queue.finish(stream, trailers);
+    if (stream.queuedBytes > 0) stream.trailers = trailers;
     else this.#end(stream, trailers);
   }
 
@@ -308,6 +310,7 @@ export class Sender<C> {
     const at = this.#frame(length, FrameType.Data, isLast ? Flag.EndStream : 0, stream.id);
     this.queue.move(stream, length, this.out.bytes, at);
     this.#sent(stream, length);
+    this.#deps.onQueueChanged?.(stream, true);
     if (stream.queuedBytes > 0) return this.queue.schedule(stream);
     if (isLast) this.#ended(stream);
     else if (stream.trailers !== undefined) this.#end(stream, stream.trailers);
@@ -330,6 +333,7 @@ export class Sender<C> {
   #enqueue(stream: Stream<C>, bytes: Uint8Array): void {
     if (bytes.length === 0) return;
     this.queue.push(stream, bytes);
+    this.#deps.onQueueChanged?.(stream, false);
     this.#deps.wake();
   }
 

@@ -7,8 +7,17 @@
  *       +--END_STREAM received--> half-closed (remote) --END_STREAM sent-> closed <-- RST_STREAM from any state
  */
 
-import type { ChunkQueue } from "@quorate/base";
+import type { Backlog, ChunkQueue } from "@quorate/base";
 import type { HeaderField } from "../hpack/header-field.ts";
+
+/** What a server counts of a stream's responses, while there are any. `UnreadResponses` owns it. */
+export type Unread = {
+  /** The memory for a response that is being built. */
+  reservedBytes: number;
+  /** The bytes that count towards the connection's limit. */
+  limitedBytes: number;
+  readonly backlog: Backlog | undefined;
+};
 
 export class Stream<C> {
   readonly id: number;
@@ -46,6 +55,9 @@ export class Stream<C> {
   trailers: readonly HeaderField[] | undefined = undefined;
   /** True if the stream's call was told to stop writing, and must be notified when the send queue is empty. */
   wantsDrain = false;
+  unread: Unread | undefined = undefined;
+  /** The heap that a server's `Workload` counts for this stream. */
+  heapBytes = 0;
 
   constructor(id: number, sendWindow: number, receiveWindow: number) {
     this.id = id;

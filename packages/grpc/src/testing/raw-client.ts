@@ -1,6 +1,6 @@
 /** A client that writes raw frames, without a socket and on simulated time, to test input that no library sends. */
 import { Deadlines } from "../deadlines.ts";
-import type { Gzip } from "../gzip.ts";
+import type { Gzip } from "../gzip-queue.ts";
 import { HpackEncoder } from "../hpack/encoder.ts";
 import { HeaderField } from "../hpack/header-field.ts";
 import { Flag, FrameType, PREFACE, readUint24, readUint32, writeFrameHeader, writeUint32 } from "../http2/frame.ts";

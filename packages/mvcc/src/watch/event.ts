@@ -75,8 +75,6 @@ export class WatchEvent {
 /** The events of one watch response, in revision order. Watchers that get the same events share one batch. */
 export class EventBatch {
   readonly events: readonly WatchEvent[];
-  /** The server sets this flag once it has counted the memory of these events, which many streams may share. */
-  isCounted = false;
   readonly #prevKv: boolean;
   #encoded: Uint8Array | undefined = undefined;
   /** Caches the last result of `split`, because all watchers that share this batch split it in the same way. */

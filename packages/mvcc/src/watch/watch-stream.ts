@@ -151,9 +151,17 @@ export class WatchStream implements WatcherQueue {
     return this.#keyBytes;
   }
 
-  /** The encoded size of the queued events. */
-  get queuedBytes(): number {
-    return this.#queuedBytes;
+  /** The number of queued responses with events. */
+  get queuedEvents(): number {
+    return this.#queuedEvents;
+  }
+
+  /** Yields the events of the queued responses, oldest first. */
+  *batches(): Generator<EventBatch, void> {
+    for (let i = 0; i < this.#queue.length; i++) {
+      const { batch } = this.#queue.at(i);
+      if (batch !== undefined) yield batch;
+    }
   }
 
   /** The number of queued responses. */

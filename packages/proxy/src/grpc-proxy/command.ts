@@ -48,6 +48,7 @@ const PROXY_FLAGS: readonly Flag[] = [
   flag("string", "advertise-client-url", "127.0.0.1:23790", "address of the proxy in the member list that clients get"),
   flag("string", "resolver-prefix", "", "key prefix under which this and other proxies register"),
   flag("int", "resolver-ttl", "0", "seconds after which the registration of a dead proxy expires"),
+  flag("int", "memory-limit-bytes", "0", "memory that the proxy may use; 0: detect the limit; negative: no limit"),
   flag("string", "metrics-addr", "", "additional URL for metrics and health"),
   flag("bool", "enable-pprof", "false", "serve profiles under /debug/pprof/"),
   flag("bool", "debug", "false", "enable debug logging"),

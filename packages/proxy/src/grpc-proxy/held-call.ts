@@ -9,13 +9,13 @@ import type { GrpcPeer } from "@quorate/http";
 
 /** Fails the call and returns undefined if its client holds too much. */
 export function holdCall(
-  call: Pick<ServerCall, "peer" | "metadata" | "holding" | "fail">,
+  call: Pick<ServerCall, "peer" | "handOver" | "holding" | "fail">,
   kind: HeldKind,
   memory: ClientMemory,
 ): Holding | undefined {
   const peer = call.peer as GrpcPeer;
   const name = { user: peer.commonName ?? "", address: originOf("grpc", peer).address };
-  const holding = memory.open(name, kind, call.metadata.byteLength);
+  const holding = memory.open(name, kind, call.handOver());
   const { code, message } = statusOf("ClientHoldsTooMuch");
   if (holding === undefined) call.fail(code, message);
   call.holding = holding;

@@ -1,6 +1,8 @@
 /** Sets up the proxy's budget for the memory that its clients hold. It works like a member's. */
+import { getHeapStatistics } from "node:v8";
 import { type ClientCosts, ClientMemory, MEMBER_COSTS } from "@quorate/api";
-import { heapLimitBytes, processLimitBytes, type StructuredLogger } from "@quorate/telemetry";
+import { nodeTimers } from "@quorate/http";
+import { anonymousBytes, heapLimitBytes, processLimitBytes, type StructuredLogger } from "@quorate/telemetry";
 
 /** A watch costs far more than at a member, because it has its own call to a member. */
 const COSTS: ClientCosts = {
@@ -9,11 +11,25 @@ const COSTS: ClientCosts = {
 };
 const UPDATE_MS = 1_000;
 
-export function openClientMemory(logger: StructuredLogger): { readonly memory: ClientMemory; stop(): void } {
-  const memory = new ClientMemory(COSTS, logger);
-  const heap = { limitBytes: heapLimitBytes(), dataBytes: 0 };
-  const update = (): void => memory.update({ heap, process: { limitBytes: processLimitBytes(), dataBytes: 0 } });
+/** @param limitBytes the value of --memory-limit-bytes. */
+export function openClientMemory(
+  limitBytes: number,
+  logger: StructuredLogger,
+): { readonly memory: ClientMemory; stop(): void } {
+  const memory = new ClientMemory(COSTS, { logger, timers: nodeTimers, now: () => performance.now() });
+  const update = (): void => {
+    if (limitBytes < 0) return;
+    const usedBytes = anonymousBytes() ?? process.memoryUsage.rss();
+    memory.update({
+      heap: { limitBytes: heapLimitBytes(), usedBytes: getHeapStatistics().used_heap_size, dataBytes: 0 },
+      process: { limitBytes: processLimitBytes(limitBytes), usedBytes, dataBytes: 0 },
+    });
+  };
   const timer = setInterval(update, UPDATE_MS).unref();
   update();
-  return { memory, stop: () => clearInterval(timer) };
+  const stop = (): void => {
+    clearInterval(timer);
+    memory.stop();
+  };
+  return { memory, stop };
 }

@@ -41,6 +41,7 @@ export class ProxyPorts {
     const isSecure = side.tls !== undefined;
     const tls = clientHandshakeOf({ clientTls: side.tls }, logger);
     const onRefused = rejectionLog(logger, "client", () => performance.now());
+    const held = heldConnections(memory, isSecure);
     this.#server = new GrpcServer({
       router,
       turn,
@@ -48,9 +49,9 @@ export class ProxyPorts {
       keepalive: side.pings,
       maxReceiveBytes: side.maxRequestBytes,
       onRefused,
-      ...heldConnections(memory, isSecure),
+      ...held,
       describePeer: grpcPeerOf,
-      http1: createHandlerServer(handler, isSecure),
+      http1: createHandlerServer(handler, isSecure, { budgetOf: held.budgetOf }),
       http: createHttpHandler(handler, isSecure),
       ...(tls === undefined ? {} : { tls }),
     });

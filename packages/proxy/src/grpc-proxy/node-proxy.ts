@@ -45,7 +45,7 @@ export async function startProxy(request: ProxyRequest, logger: StructuredLogger
   };
   const self: RegisteredProxy = { address: advertiseUrl, name: hostname() };
   const calls = new GrpcMetrics(false);
-  const { memory, stop } = openClientMemory(logger);
+  const { memory, stop } = openClientMemory(request.memoryLimitBytes, logger);
   const router = proxyRouter({
     memory,
     logger,

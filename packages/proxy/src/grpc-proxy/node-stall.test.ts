@@ -1,8 +1,10 @@
 /** Tests what the proxy does with the watches of a client that does not read. */
 import assert from "node:assert/strict";
 import { describe, it, type TestContext } from "node:test";
-import { ClientMemory, MEMBER_COSTS, statusOf } from "@quorate/api";
+import { labMemory } from "@quorate/api/testing";
+import { RESPONSE_DROPPED } from "@quorate/base";
 import { ClientCore, grpcDial, type Host, ignore, realHost } from "@quorate/client";
+import { heldConnections } from "@quorate/fronts";
 import { GrpcClient, GrpcServer, Router, type ServerCall, type Status } from "@quorate/grpc";
 import {
   ClusterService,
@@ -26,8 +28,8 @@ const BUDGET = 8_000_000;
 const KEY = Uint8Array.of(1);
 const VALUE = new Uint8Array(10_000);
 
-async function listen(t: TestContext, router: Router): Promise<number> {
-  const server = new GrpcServer({ router });
+async function listen(t: TestContext, router: Router, options = {}): Promise<number> {
+  const server = new GrpcServer({ router, ...options });
   t.after(() => server.close(0));
   return (await server.listen(0, HOST)).port;
 }
@@ -71,24 +73,22 @@ function manualHost(): Host & { fire(): void } {
 }
 
 async function startProxy(t: TestContext, memberPort: number) {
-  const memory = new ClientMemory(MEMBER_COSTS, { info: ignore, warn: ignore });
-  // The data takes all memory, which leaves clients their minimum of 8%.
-  const limitBytes = BUDGET / 0.08;
-  memory.update({ heap: { limitBytes: 1e10, dataBytes: 0 }, process: { limitBytes, dataBytes: limitBytes } });
+  const host = manualHost();
+  const { memory, pass } = labMemory(BUDGET);
   const credentials = { kind: "none" } as const;
   const options = { endpoints: [`http://${HOST}:${memberPort}`], credentials, timeoutMs: 60_000 };
   const core = new ClientCore(options, realHost, grpcDial());
   t.after(() => core.pool.close());
-  const host = manualHost();
   const router = new Router().handleStream(WatchService.watch, (call) => {
-    const peer = { address: HOST };
-    const holding = holdCall({ peer, metadata: call.metadata, holding: undefined, fail: ignore }, "streams", memory);
-    assert.ok(holding);
-    call.holding = holding;
+    const holding = holdCall(call, "streams", memory);
     const deps = { host, pool: core.pool, onNoRoom: ignore };
     new ProxiedWatches(call, { caller: core.actAs(credentials), holding }, deps).begin();
   });
-  return { port: await listen(t, router), memory, fire: host.fire };
+  const fire = () => {
+    host.fire();
+    pass(200);
+  };
+  return { port: await listen(t, router, heldConnections(memory, false)), memory, fire };
 }
 
 /** Opens a stream of watches through a proxy, and stalls it for long with five events for each watch. */
@@ -130,6 +130,6 @@ describe("proxy/grpc-proxy/stall", () => {
     assert.ok(memory.held.process < BUDGET / 8, "the buffers no longer count");
     call.resume();
     await until(() => seen.status !== undefined, "the stream has ended");
-    assert.equal(seen.status?.message, statusOf("ClientHoldsTooMuch").message);
+    assert.equal(seen.status?.message, RESPONSE_DROPPED);
   });
 });

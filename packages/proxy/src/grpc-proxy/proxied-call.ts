@@ -3,7 +3,6 @@
  * request. A failed call is retried on another member only if it is a read or certainly had no effect. Otherwise the
  * client gets the member's status.
  */
-import { type Holding, statusOf } from "@quorate/api";
 import type { Cancel } from "@quorate/base";
 import { classify, type GrpcChannel, type Host, ignore } from "@quorate/client";
 import {
@@ -12,12 +11,14 @@ import {
   type MethodDescriptor,
   NO_METADATA,
   type ServerCall,
+  SMALL_RESPONSE_BYTES,
   type Status,
   StatusCode,
 } from "@quorate/grpc";
 import { kindOf, type RequestKind } from "@quorate/proto";
 import { NOT_SENT } from "./caller.ts";
 import type { Member, MemberNeeds, MemberPicker } from "./member-picker.ts";
+import { RelayedResponse } from "./relayed-response.ts";
 import { Stall } from "./stall.ts";
 
 export type ProxiedCallDeps = {
@@ -30,6 +31,8 @@ export type ForwardedMethod = {
   readonly upstream: MethodDescriptor<Uint8Array, Uint8Array>;
   /** Decodes the request, to decide whether it can be retried on another member or sent to a learner. */
   readonly decodeRequest: (bytes: Uint8Array) => unknown;
+  /** Whether `upstream` rewrites the keys of a response. */
+  readonly isRewritten: boolean;
 };
 
 type BytesCall = ServerCall<Uint8Array, Uint8Array>;
@@ -47,11 +50,13 @@ export class ProxiedCall implements MemberNeeds {
   readonly #call: BytesCall;
   readonly #request: Uint8Array;
   readonly #deps: ProxiedCallDeps;
-  /** The response of a unary call, which is held until the member's status arrives. */
-  #response: Uint8Array | undefined;
+  /** It is undefined if the method streams its responses. */
+  readonly #response: RelayedResponse | undefined;
   #upstream: ClientCall<Uint8Array, Uint8Array> | undefined;
   #hasResponded = false;
   #hasLeft = false;
+  /** True from when a read's response had to wait until the read is sent again. */
+  #isDeferred = false;
   #stopWaiting: Cancel = ignore;
   #stall: Stall | undefined;
 
@@ -60,24 +65,17 @@ export class ProxiedCall implements MemberNeeds {
     this.#call = call;
     this.#request = request;
     this.#deps = deps;
+    this.#response = method.upstream.isServerStreaming ? undefined : new RelayedResponse(call);
   }
 
   readonly acceptsLearner = (): boolean => ON_LEARNER.test(this.#method.upstream.path) && this.#kind() === "local";
 
-  /** @param holding is set if the call counts in the budget of its client. */
-  begin(holding?: Holding): void {
-    const cancel = (): void => {
+  begin(): void {
+    this.#call.onCancel = () => {
       this.#stopWaiting();
       this.#stall?.end();
       this.#upstream?.cancel();
     };
-    const heldBytes = (): number => this.#upstream?.heldBytes ?? 0;
-    const onTooMuch = (): void => {
-      this.#end(statusOf("ClientHoldsTooMuch"));
-      cancel();
-    };
-    this.#stall = holding && new Stall(holding, this.#deps.client.host, { heldBytes, onTooMuch });
-    this.#call.onCancel = cancel;
     this.#call.onDrain = () => {
       this.#stall?.end();
       this.#upstream?.resume();
@@ -101,20 +99,22 @@ export class ProxiedCall implements MemberNeeds {
     const options = Number.isFinite(deadlineMs) ? { metadata, timeoutMs } : { metadata };
     const untrack = this.#method.upstream.isServerStreaming ? ignore : connection.trackCall();
     const offLeave = connection.onLeave(() => this.#leave());
-    this.#hasLeft = false;
+    this.#hasLeft = this.#isDeferred = false;
     this.#upstream = connection.channel.client.stream(this.#method.upstream, options, {
       onHead: (head) => {
         this.#hasResponded = true;
-        call.sendHead(head.own);
+        if (!call.isHeadSent) call.sendHead(head.own);
       },
+      onLength: (byteLength) => this.#onLength(byteLength),
       onMessage: (message) => {
         connection.responded();
-        if (!this.#method.upstream.isServerStreaming) this.#response = message;
-        else if (!call.write(message)) this.#pause();
+        if (this.#response === undefined) call.keep(0);
+        if (!(this.#response?.take(message) ?? call.write(message))) this.#pause();
       },
       onStatus: (status, trailers) => {
         untrack();
         offLeave();
+        if (this.#isDeferred) return;
         if (this.#hasLeft) this.#onUnavailable(member, LEFT, NO_METADATA);
         else if (status.code === StatusCode.Unavailable) this.#onUnavailable(member, status, trailers);
         else this.#end(status, trailers);
@@ -123,9 +123,27 @@ export class ProxiedCall implements MemberNeeds {
     this.#upstream.send(this.#request);
   }
 
+  /** Counts a message that has begun to arrive. Returns true if it is passed on in slices. */
+  #onLength(byteLength: number): boolean {
+    if (byteLength <= SMALL_RESPONSE_BYTES) return false;
+    if (this.#response === undefined) {
+      this.#call.keep(byteLength);
+      return false;
+    }
+    const traits = { isRead: this.#kind() !== "write", isRewritten: this.#method.isRewritten };
+    const way = this.#response.begin(byteLength, traits, () => this.#sendOrWait());
+    this.#isDeferred = way === "deferred";
+    if (this.#isDeferred) {
+      this.#hasResponded = false;
+      this.#upstream?.cancel();
+    }
+    return way === "sliced";
+  }
+
   #pause(): void {
     this.#upstream?.pause();
-    this.#stall?.begin();
+    this.#stall ??= new Stall(this.#call, this.#deps.client.host, () => this.#upstream?.heldBytes ?? 0);
+    this.#stall.begin();
   }
 
   /**
@@ -159,12 +177,11 @@ export class ProxiedCall implements MemberNeeds {
     }
   }
 
-  #end({ code, message }: Status, trailers: Metadata = NO_METADATA): void {
+  #end(status: Status, trailers: Metadata = NO_METADATA): void {
     this.#stall?.end();
     this.#call.setTrailers(trailers.own);
-    if (code !== StatusCode.OK) this.#call.fail(code, message);
-    else if (this.#method.upstream.isServerStreaming) this.#call.end();
-    else if (this.#response !== undefined) this.#call.respond(this.#response);
-    else this.#call.fail(StatusCode.Internal, "cardinality violation: no response");
+    if (this.#response !== undefined) this.#response.end(status);
+    else if (status.code === StatusCode.OK) this.#call.end();
+    else this.#call.fail(status.code, status.message);
   }
 }

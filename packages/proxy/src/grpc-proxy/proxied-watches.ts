@@ -68,6 +68,7 @@ export class ProxiedWatches {
   readonly #call: WatchCall;
   readonly #caller: Caller;
   readonly #holding: Holding;
+  readonly #counted = { watches: 0, keyBytes: 0 };
   readonly #stall: Stall;
   readonly #host: Host;
   readonly #pool: ClientCore["pool"];
@@ -93,10 +94,7 @@ export class ProxiedWatches {
     this.#call = call;
     this.#caller = caller;
     this.#holding = holding;
-    this.#stall = new Stall(holding, host, {
-      heldBytes: () => this.#heldBytes(),
-      onTooMuch: () => this.#fail(TOO_MUCH),
-    });
+    this.#stall = new Stall(call, host, () => this.#heldBytes());
     this.#host = host;
     this.#pool = pool;
     this.#onNoRoom = onNoRoom;
@@ -125,7 +123,7 @@ export class ProxiedWatches {
 
   #create(received: WatchCreateRequest): void {
     if (received.watchId !== 0 && this.#watches.has(received.watchId)) return this.#refuse(DUPLICATE_ID);
-    if (!this.#holding.admits("watches")) return this.#refuseTooMuch();
+    if (!this.#holding.admitsWatch) return this.#refuseTooMuch();
     // The keys are views of a chunk of the connection's input, which they must not keep in memory.
     const request = { ...received, key: received.key.slice(), rangeEnd: received.rangeEnd.slice() };
     const watch: Watch = {
@@ -138,7 +136,7 @@ export class ProxiedWatches {
       outage: undefined,
       refusals: 0,
     };
-    this.#holding.add("watches", 1, 0, keyBytesOf(watch));
+    this.#count(watch, 1);
     this.#creating = watch;
     this.#call.pause();
     this.#onOutage(watch, undefined);
@@ -357,9 +355,15 @@ export class ProxiedWatches {
     return this.#nextId++;
   }
 
+  #count({ request }: Watch, change: 1 | -1): void {
+    this.#counted.watches += change;
+    this.#counted.keyBytes += change * (request.key.length + request.rangeEnd.length);
+    this.#holding.setWatches(this.#counted.watches, this.#counted.keyBytes);
+  }
+
   #remove(watch: Watch): void {
     watch.control?.close();
-    this.#holding.add("watches", -1, 0, -keyBytesOf(watch));
+    this.#count(watch, -1);
     this.#endOutage(watch);
     this.#paused.delete(watch);
     if (watch.id !== undefined) this.#watches.delete(watch.id);
@@ -382,8 +386,4 @@ export class ProxiedWatches {
 
 function isTooMuch({ message }: ClientError): boolean {
   return message.startsWith(TOO_MUCH.message);
-}
-
-function keyBytesOf({ request }: Watch): number {
-  return request.key.length + request.rangeEnd.length;
 }

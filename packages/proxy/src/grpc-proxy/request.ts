@@ -52,6 +52,8 @@ export type ProxyRequest = {
    */
   readonly advertiseUrl: string;
   readonly registration: Registration | undefined;
+  /** With 0, the limit is detected. A negative value turns the budget of clients off. */
+  readonly memoryLimitBytes: number;
 };
 
 /** As in etcd, these limits apply if --max-send-bytes or --max-recv-bytes is 0 or less. */
@@ -78,6 +80,7 @@ export function readRequest(flags: FlagValues, host: ProxyTlsHost): Parsed<Proxy
       namespace: flags.text("namespace"),
       advertiseUrl: flags.text("advertise-client-url"),
       registration: registration.value,
+      memoryLimitBytes: flags.number("memory-limit-bytes"),
     },
   };
 }

@@ -7,6 +7,7 @@ import { type Caller, type ClientCore, type Host, ignore, type Translation } fro
 import { bytesMethod, type MethodObserver, Router, type ServerCall } from "@quorate/grpc";
 import {
   ElectionService,
+  HealthService,
   LeaseService,
   LockService,
   type Method,
@@ -41,13 +42,16 @@ export type RouterDeps = ProxiedCallDeps & {
 type Decoder = "decodeRequest" | "decodeResponse";
 type AnyMethod = Method<unknown, unknown>;
 
-/** How these calls count in the budget of their client. Other calls count only if they stream. */
+/** How these calls count in the budget of their client. Other calls end by themselves, and count for their connection. */
 const HELD_AS: ReadonlyMap<string, HeldKind> = new Map([
   [LockService.lock.path, "locks"],
   [ElectionService.campaign.path, "locks"],
   [ElectionService.observe.path, "observers"],
+  [HealthService.watch.path, "streams"],
 ]);
 
+/** The memory of a call to a member, without its request. */
+const FORWARDED_BYTES = 4_000;
 const NO_ROOM_WARNING_MS = 60_000;
 
 export function proxyRouter(deps: RouterDeps): Router {
@@ -124,11 +128,16 @@ function addForwarded(router: Router, method: AnyMethod, deps: RouterDeps): void
   const translation = deps.namespace?.translations.get(path);
   // Keys are rewritten for --namespace inside the decoders, so that a malformed message fails only its own call.
   const { decodeRequest, decodeResponse } = translation === undefined ? plain : decodersOf(method, translation);
-  const forwarded = { upstream: { ...plain, decodeResponse }, decodeRequest: method.decodeRequest };
-  const kind = HELD_AS.get(path) ?? (method.isServerStreaming ? "streams" : undefined);
+  const forwarded = {
+    upstream: { ...plain, decodeResponse },
+    decodeRequest: method.decodeRequest,
+    isRewritten: translation !== undefined,
+  };
+  const kind = HELD_AS.get(path);
   const forward: LocalHandler = (request, call) => {
-    const holding = kind && holdCall(call, kind, deps.memory);
-    if (kind === undefined || holding !== undefined) new ProxiedCall(forwarded, call, request, deps).begin(holding);
+    if (kind === undefined) call.keepRequest(request.length + FORWARDED_BYTES);
+    else if (holdCall(call, kind, deps.memory) === undefined) return;
+    new ProxiedCall(forwarded, call, request, deps).begin();
   };
   const handler = guarded(path, deps.own.get(path) ?? forward, deps);
   router.handle({ ...plain, decodeRequest }, handler, observerOf(path, deps.metrics));

@@ -18,7 +18,6 @@ import {
   JsonGateway,
   metricsHandlers,
   peerHandlers,
-  ResponseBudget,
   RestFront,
 } from "@quorate/fronts";
 import { GrpcServer, type GrpcServerOptions, type Router, type Turn } from "@quorate/grpc";
@@ -260,7 +259,7 @@ export class Ports {
     ];
     const handler = clientHandlers(health, rules, more, this.#dashboardOf(health, optional));
     if (methods === undefined) return { handler, streams: undefined };
-    const deps = { methods, timers: nodeTimers, budget: new ResponseBudget(nodeTimers) };
+    const deps = { methods, timers: nodeTimers };
     const limits = { maxRequestBytes: maxRequestBytes + GRPC_OVERHEAD_BYTES, maxCalls: maxConcurrentStreams };
     const hasV1Errors = memberBehavior(health.server.serverVersion).hasGatewayV1Errors;
     const gateway = new JsonGateway({ ...deps, ...limits, hasV1Errors });
@@ -310,18 +309,23 @@ export class Ports {
       ...(endpoints === undefined
         ? {}
         : {
-            http1: createHandlerServer(endpoints.handler, isSecure, this.#boundsOf(endpoints)),
+            http1: createHandlerServer(
+              endpoints.handler,
+              isSecure,
+              this.#boundsOf({ ...endpoints, clientMemory: memory }),
+            ),
             http: createHttpHandler(endpoints.handler, isSecure),
             httpStreams: endpoints.streams && createHttpStreams(endpoints.streams, isSecure),
           }),
     });
   }
 
-  #boundsOf({ streams }: HttpEndpoints): HandlerOptions {
+  #boundsOf({ streams, clientMemory }: HttpEndpoints): HandlerOptions {
     const { takesCommonNames } = this.#options.auth;
     const maxRequestBytes = this.#options.maxRequestBytes + GRPC_OVERHEAD_BYTES;
     return {
       streams,
+      budgetOf: clientMemory && heldConnections(clientMemory, false).budgetOf,
       maxRequestBytes,
       commonNameOf: takesCommonNames ? (socket) => grpcPeerOf(socket).commonName : undefined,
     };

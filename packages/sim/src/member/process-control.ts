@@ -24,6 +24,8 @@ const MAX_COPY_MS = 3_000;
 const SWITCH_MS = 10;
 const FAILURE_CHANCE = 0.1;
 
+type HeldBytes = Readonly<Record<"heap" | "process", number>>;
+
 export type ControlDeps = PeerClient &
   HistoryDeps & {
     readonly clusterId: bigint;
@@ -82,6 +84,7 @@ export function controlOptionsOf({ settings, host }: Process, deps: ControlDeps)
 export function controlPortsOf(
   process: Process,
   deps: ControlDeps,
+  heldByClients: () => HeldBytes,
 ): Omit<ControlPorts, "services" | "disk" | "signedTokens"> {
   const { clock, settings, host } = process;
   const random = deps.random.fork("control");
@@ -96,7 +99,7 @@ export function controlPortsOf(
     },
     get: peerGetOf(deps.clusterId, () => [...host.machine.parts.cluster.list(), ...history.firstMembers], deps),
     whenConnected: (done) => process.whenConnected(done),
-    memory: memoryOf(process, deps.control),
+    memory: memoryOf(process, deps.control, heldByClients),
     backend: backendOf(process, deps.control, random),
   };
 }
@@ -118,21 +121,30 @@ function backendOf(process: Process, world: ControlWorld, random: Prng): Control
 
 /** The simulator's memory limits are some kilobytes. With these costs, its few clients sometimes reach their budget. */
 const CLIENT_COSTS: ClientCosts = {
-  heap: { connections: 0, streams: 600, renewals: 400, locks: 900, observers: 600, watches: 400, events: 200 },
-  httpCall: 0,
+  heap: {
+    connections: 0,
+    streams: 600,
+    renewals: 400,
+    locks: 900,
+    observers: 600,
+    watches: 400,
+    responses: 200,
+    events: 0,
+  },
   socket: { plain: 0, tls: 0 },
   base: { heap: 0, process: 0 },
 };
 
 /** Every row takes memory, and a deleted one remains as garbage until a collection. */
-function memoryOf({ host }: Process, world: ControlWorld): MemoryPort {
+function memoryOf({ host }: Process, world: ControlWorld, heldByClients: () => HeldBytes): MemoryPort {
   let usedBytes = 0;
   return {
     sample() {
       const dataBytes = host.backend.liveBytes;
       usedBytes = Math.max(usedBytes, dataBytes);
-      const usage = { usedBytes, dataBytes, limitBytes: world.memoryLimitBytes() };
-      return { heap: usage, process: usage };
+      const usageWith = (held: number) => ({ usedBytes: usedBytes + held, dataBytes, limitBytes });
+      const [limitBytes, { heap, process }] = [world.memoryLimitBytes(), heldByClients()];
+      return { heap: usageWith(heap), process: usageWith(process) };
     },
     collectGarbage() {
       usedBytes = 0;

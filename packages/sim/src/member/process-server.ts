@@ -57,7 +57,7 @@ export class ProcessServer extends ControlledMember<SimBackend, SimBackend> {
     const observeHandOver = () => disk.counting(deps.checkHandOver(this));
     const ports = {
       observeHandOver,
-      ...controlPortsOf(process, deps),
+      ...controlPortsOf(process, deps, () => this.clientMemory.held),
       disk: disk.port,
       signedTokens: auth.signedTokens,
     };
