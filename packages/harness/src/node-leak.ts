@@ -81,8 +81,8 @@ export class Leak {
         const refusal = await this.#attempt(kind);
         if (this.#isClosed) return;
         if (this.#client.isClosing && kind !== "tls") throw new Error(`the connection has ended: ${refusal}`);
-        this[refusal === undefined ? "opened" : "refused"]++;
-        this.refusal = refusal ?? this.refusal;
+        if (refusal === undefined) this.opened++;
+        else this.#countRefusal(refusal);
       }
     };
     await Promise.all(Array.from({ length: AT_ONCE }, loop));
@@ -92,6 +92,11 @@ export class Leak {
     this.#isClosed = true;
     this.#client.close();
     for (const close of this.#closers) close();
+  }
+
+  #countRefusal(reason: string): void {
+    this.refused++;
+    this.refusal = reason;
   }
 
   #attempt(kind: LeakKind): Attempt {
@@ -137,12 +142,19 @@ export class Leak {
 
   #connect(tls: Pick<GrpcClientOptions, "tls">, use?: (client: GrpcClient) => void): Attempt {
     return new Promise((resolve) => {
+      let isOpen = false;
       const close = (): void => client.close();
       const onClosed = (): void => {
         this.#closers.delete(close);
         resolve("closed");
+        // A connection beyond the budget may be accepted, and closed when the next one comes.
+        if (isOpen && !this.#isClosed) this.#countRefusal("closed");
       };
-      const client = new GrpcClient({ ...this.#options, ...tls, onReady: () => resolve(undefined), onClosed });
+      const onReady = (): void => {
+        isOpen = true;
+        resolve(undefined);
+      };
+      const client = new GrpcClient({ ...this.#options, ...tls, onReady, onClosed });
       this.#closers.add(close);
       use?.(client);
     });

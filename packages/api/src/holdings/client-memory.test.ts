@@ -108,9 +108,10 @@ describe("api/client memory", () => {
       const [calls, waiting, woken] = [new Map(), new Map(), new Set()];
       let nowMs = 0;
       const read = (connection, bytes) => {
-        waiting.set(connection, bytes);
-        if (!connection.admitsResponse(bytes)) return connection.onceAdmitted(bytes, () => woken.add(connection));
-        waiting.delete(connection);
+        if (!connection.admitsResponse(bytes)) {
+          waiting.set(connection, bytes);
+          return connection.onceAdmitted(bytes, () => woken.add(connection));
+        }
         const backlog = connection.openBacklog(() => {
           assert.equal([...calls.keys()][0], backlog);
           assert.ok(nowMs - calls.get(backlog).sinceMs >= STALL_MS);
@@ -124,8 +125,12 @@ describe("api/client memory", () => {
       const settle = (ms) => {
         nowMs += ms;
         pass(ms);
-        for (const connection of [...woken])
-          if (woken.delete(connection) && waiting.has(connection)) read(connection, waiting.get(connection));
+        for (const connection of [...woken]) {
+          const bytes = waiting.get(connection);
+          woken.delete(connection);
+          waiting.delete(connection);
+          read(connection, bytes);
+        }
         assert.ok(memory.held.process < 1_400_000);
       };
       for (const { kind, connection, call, bytes } of steps) {

@@ -71,14 +71,14 @@ describe("server/process: a client that leaks", { skip: skipWithoutLinux("127.0.
     assert.match(member.log, /clients hold nearly all the memory.*"address":"127\.0\.0\.2"/);
   });
 
-  it("is refused soon if it leaves large responses unread on many connections", async (t) => {
+  it("loses its calls if it leaves large responses unread on many connections", async (t) => {
     const flags = [`--memory-limit-bytes=${160 * 2 ** 20}`];
     const member = await (await LabCluster.startFor(t, { mode: "spawned", size: 1, flags })).leader();
     await member.client.ok(KVService.put, put(`${LEAK_PREFIX}large`, "v".repeat(1_000_000)));
     const leak = new Leak(member.place.clientPort);
     t.after(() => leak.close());
-    await leak.run("unread-reads", () => leak.refused > 0 || leak.opened > 400);
-    assert.equal(leak.refusal, "closed");
+    await leak.run("unread-reads", () => leak.opened > 200);
+    await member.wait("calls are dropped", () => member.log.match(/did not read them.*"address":"127\.0\.0\.2"/)?.[0]);
     await member.client.ok(KVService.range, get(`${LEAK_PREFIX}large`));
   });
 
