@@ -56,6 +56,25 @@ const BULK_CHUNK_BYTES = 1_000;
 const HAS_LEADER = "Grpc-Metadata-Hasleader";
 const OK: Status = { code: StatusCode.OK, message: "" };
 
+/** The part of undici's `Dispatcher` that `fetch` calls. */
+type Dispatcher = { dispatch(options: object, handler: object): boolean };
+
+/**
+ * Options that make Node's `fetch` use HTTP/1.1. Other runtimes ignore them. With HTTP/2, all calls would share one
+ * socket. Node keeps using that socket for minutes after it has died, and `fetch` has no way to close it.
+ *
+ * The request still goes through the process's global dispatcher, which may have a proxy or certificates. undici before
+ * version 8, which a program may pass as its `fetch`, has another kind of handler and its own global dispatcher.
+ */
+const WITHOUT_HTTP2: object = {
+  dispatcher: {
+    dispatch(options, handler) {
+      const name = Symbol.for(`undici.globalDispatcher.${"onRequestStart" in handler ? 2 : 1}`);
+      return (Reflect.get(globalThis, name) as Dispatcher).dispatch({ ...options, allowH2: false }, handler);
+    },
+  } satisfies Dispatcher,
+};
+
 /** The number of open streams to each origin, counted over all clients in this page. */
 const streamsByOrigin = new Map<string, number>();
 
@@ -262,8 +281,9 @@ export class FetchChannel implements Channel {
   ): Promise<Response> {
     const { url, fetch } = this.#options;
     const headers = { "Content-Type": "application/json", ...more };
+    const pool = !this.isInBrowser && url.startsWith("https:") && WITHOUT_HTTP2;
     // Do not follow redirects. A redirect could carry a password to another host, or turn the POST into a GET.
-    return fetch(url + path, { method: "POST", headers, body, signal, redirect: "manual" });
+    return fetch(url + path, { method: "POST", headers, body, signal, redirect: "manual", ...pool });
   }
 
   /**

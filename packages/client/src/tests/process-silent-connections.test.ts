@@ -6,7 +6,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { ETCD_RELEASES, LabCluster, LabProxy, spawnMember, suiteCluster, urlOf } from "@quorate/harness";
+import { setDefaultCACertificates } from "node:tls";
+import { ETCD_RELEASES, LabCluster, LabProxy, spawnMember, suiteCluster, tlsFlags, urlOf } from "@quorate/harness";
 import {
   encodeUtf8,
   KVService,
@@ -15,7 +16,7 @@ import {
   newWatchCreateRequest,
   WatchService,
 } from "@quorate/proto";
-import { freePort, SlowLink, tempFolder, until } from "@quorate/testkit";
+import { createCertificateAuthority, freePort, SlowLink, tempFolder, until } from "@quorate/testkit";
 import { connect as connectByFetch } from "../fetch-connect.ts";
 import { connect } from "../node-connect.ts";
 import { grpcDial } from "../node-grpc.ts";
@@ -93,6 +94,28 @@ describe("client/process-silent-connections", { concurrency: true }, () => {
       await db.put("k", "", { guard: lock.guard });
     });
   }
+
+  it("keeps a lock and reads in time over fetch with HTTPS, where Node would use one socket", async (t) => {
+    const authority = createCertificateAuthority("ours");
+    setDefaultCACertificates([authority.ca]);
+    const [port, cluster] = [await freePort(), await LabCluster.placeFor(t, { mode: "spawned", size: 1 })];
+    const [member] = cluster.members;
+    const urls = `--listen-client-urls=${member.clientUrl},https://127.0.0.1:${port}`;
+    await cluster.boot(member, [urls, ...tlsFlags(authority.issue("member"))]);
+    const near = await clientAt(t, member.place.clientPort);
+    const withHeader = (url, init) => fetch(url, { ...init, headers: { ...init.headers, "X-Mine": "1" } });
+    const survives = async (fetch, name) => {
+      const link = new SlowLink({}, t);
+      const endpoints = `https://127.0.0.1:${await link.open(port)}`;
+      const db = await clientAt(t, port, (options) => connectByFetch({ ...options, endpoints, fetch }));
+      const lock = await db.lock(`${name}`);
+      link.forget();
+      await Promise.all([db.get("k", { timeoutMs: 8_000 }), ttlPasses(near, `clock-${name}`)]);
+      lock.signal.throwIfAborted();
+      await db.put("k", "", { guard: lock.guard });
+    };
+    await Promise.all([undefined, withHeader].map(survives));
+  });
 
   it("resumes a view over fetch when only its own connection is forgotten, and leaves an idle one alone", async (t) => {
     const { link, db, near } = await behindRelay(t, connectByFetch);
