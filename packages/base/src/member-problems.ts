@@ -32,4 +32,5 @@ export const PROBLEM_KINDS = [
 export type ProblemKind = (typeof PROBLEM_KINDS)[number];
 
 /** The settings in which all members should agree. */
-export type SettingName = "quota" | "request" | "client_crl" | "peer_crl" | "token" | "cert_auth" | "compaction";
+export type SettingName =
+  "quota" | "request" | "client_crl" | "peer_crl" | "token" | "cert_auth" | "compaction" | "heartbeat" | "election";

@@ -83,6 +83,8 @@ const SETTINGS: Readonly<Record<SettingName, readonly [flag: string, advice: str
   token: ["--auth-token", `Some members refuse the tokens of others. ${RESTART}`],
   cert_auth: ["--client-cert-auth", `A certificate identifies its user only at some members. ${RESTART}`],
   compaction: ["--auto-compaction-retention", `Only the value of the current leader applies. ${RESTART}`],
+  heartbeat: ["--heartbeat-interval", `A leader with rare heartbeats can lose its leadership. ${RESTART}`],
+  election: ["--election-timeout", `Members with a short timeout can depose a healthy leader. ${RESTART}`],
 };
 
 /** Members that report the same problem share one entry. */

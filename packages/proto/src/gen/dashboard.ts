@@ -1334,7 +1334,7 @@ export function decodeProblemReport(bytes: Uint8Array): ProblemReport {
 }
 
 export type SettingReport = {
-  /** "quota", "request", "client_crl", "peer_crl", "token", "cert_auth" or "compaction". */
+  /** "quota", "request", "client_crl", "peer_crl", "token", "cert_auth", "compaction", "heartbeat" or "election". */
   name: string;
   /** A text that is equal on members that agree. Releases are compared with each other, so its form must not change. */
   value: string;

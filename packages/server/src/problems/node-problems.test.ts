@@ -43,11 +43,16 @@ describe("server/problems/node-problems", () => {
     });
   }
 
-  it("reports auto-compaction and --client-cert-auth, but not at a read replica", () => {
+  it("reports auto-compaction, --client-cert-auth and the timers, but not at a read replica", () => {
     const sample = (autoCompaction, clientTls, isReplica = false) => {
       const member = { machine: { parts: { cluster: { isReplica: () => isReplica } } } };
       const auth = { token: { kind: "simple" }, takesCommonNames: false };
-      const settings = settingsSampler(member, { auth, autoCompaction, clientTls }, {})();
+      const timers = { heartbeatIntervalMs: 100, electionTimeoutMs: 1_000 };
+      const settings = settingsSampler(member, { auth, autoCompaction, clientTls, ...timers }, {})();
+      assert.equal(
+        settings.filter(({ name }) => name === "heartbeat" || name === "election").length,
+        isReplica ? 0 : 2,
+      );
       return ["compaction", "cert_auth"].map((kind) => settings.find(({ name }) => name === kind)?.value);
     };
     assert.deepEqual(sample({ mode: "off" }, { clientCertAuth: true }), ["off", "false"]);

@@ -19,9 +19,10 @@ const described = new WeakMap<RevokedSerials, string>();
 /** Returns a function that lists the current settings, without those that have no effect on this member. */
 export function settingsSampler(
   member: MemberServer,
-  { quotaBackendBytes, maxRequestBytes, auth, clientTls, peerTls, autoCompaction }: Config,
+  config: Config,
   files: Readonly<Record<"client" | "peer", TlsFiles | undefined>>,
 ): () => SettingReport[] {
+  const { quotaBackendBytes, maxRequestBytes, auth, clientTls, peerTls, autoCompaction } = config;
   const token = describeTokens(auth.token);
   const quota = Number.isFinite(quotaBackendBytes) ? `${quotaBackendBytes}` : "none";
   return () => {
@@ -34,6 +35,8 @@ export function settingsSampler(
       // A read replica may serve other clients than the voters do, and it never leads.
       cert_auth: isReplica(member) || clientTls === undefined ? undefined : `${auth.takesCommonNames}`,
       compaction: isReplica(member) ? undefined : describeCompaction(autoCompaction),
+      heartbeat: isReplica(member) ? undefined : `${config.heartbeatIntervalMs}`,
+      election: isReplica(member) ? undefined : `${config.electionTimeoutMs}`,
     };
     return Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [{ name, value }]));
   };

@@ -122,24 +122,30 @@ describe("server/process-problems", { concurrency: 2 }, () => {
     await cluster.boot(third, [
       ...[`--listen-peer-urls=${url}`, `--initial-advertise-peer-urls=${url}`],
       ...["--quota-backend-bytes=50000000", "--max-request-bytes=100000"],
+      ...["--heartbeat-interval=150", "--election-timeout=3000"],
       `--auth-token=jwt,sign-method=ES256,priv-key=${writeIn(tempFolder(), "key", authority.issue("jwt").key)}`,
     ]);
     await untilDialFails(first);
     const hasSettled = async () => !decodeReportedMember(await stateOf(third)).report.health.hasJustStarted;
     await third.ready();
     await third.wait("its start is over", async () => (await hasSettled()) || undefined);
-    const differences = Array(3).fill("warning SettingsDiffer");
+    const differences = Array(5).fill("warning SettingsDiffer");
     const { problems, text } = await untilStatus(cluster, [...differences, "warning MemberProblem"], third);
     assert.match(text, /2147483648 at m1, m2; 50000000 at m3.*100000 at m3.*simple at m1, m2; ES256 key \w+ at m3/);
+    assert.match(
+      text,
+      /--heartbeat-interval: 100 at m1, m2; 150 at m3.*--election-timeout: 2000 at m1, m2; 3000 at m3/,
+    );
     assert.doesNotMatch(text, /firewall/);
     assert.doesNotMatch(first.log, /runs twice/);
-    await quorate(first, ...problems[3].advice[0].command);
+    await quorate(first, ...problems[5].advice[0].command);
     await untilKinds(third, "");
     await untilStatus(cluster, differences, first);
   });
 
   for (const [name, { program, skip }, releases] of [
     ["this release", {}, `Release: Quorate ${VERSION}.`],
+    ["0.7.0", release("bb4a519"), `Releases: Quorate ${VERSION} (m1); Quorate 0.7.0 (m2).`],
     ["an older release", release("1466ccf"), `Releases: Quorate ${VERSION} (m1); Quorate 0.6.0 (m2).`],
     ["etcd", etcdRelease("3.7"), `Releases: Quorate ${VERSION} (m1); etcd 3.7.`],
   ]) {
@@ -148,8 +154,11 @@ describe("server/process-problems", { concurrency: 2 }, () => {
       const cluster = await LabCluster.placeFor(t, { mode: "spawned", size: 2, flags });
       const [first, original] = cluster.members;
       if (program !== undefined) original.use(program);
-      await Promise.all(cluster.members.map((member) => cluster.boot(member).then(() => member.healthy())));
+      await Promise.all([cluster.boot(first, [PATIENT]), cluster.boot(original)]);
+      await Promise.all(cluster.members.map((member) => member.healthy()));
       const table = await quorate(first, "status");
+      // The others do not report their timers.
+      assert.equal(table.includes("differ in --election-timeout"), program === undefined, table);
       assert.ok(table.includes(`\n\n${releases}`), table);
 
       // The next commit would end whichever process misses it. Two voters that never start prevent that.
