@@ -52,7 +52,8 @@ export function tlsReason(error: VerifyError): string {
   const { reason, code = "" } = error;
   if (REFUSALS.has(code)) return refusalOf(error).why;
   if (typeof reason !== "string") return error.message;
-  const alert = /^(?:sslv3|tlsv1|tlsv13) alert (.*)$/.exec(reason)?.[1];
+  // Newer OpenSSL says "ssl/tls" for "sslv3". Some alerts, such as "tlsv1 unrecognized name", lack the word "alert".
+  const alert = /^(?:(?:sslv3|ssl\/tls|tlsv13?) alert|tlsv1) (.*)$/.exec(reason)?.[1];
   if (alert !== undefined) return `remote error: tls: ${alert}`;
   return `tls: ${GO_MESSAGES.get(reason) ?? reason}`;
 }

@@ -11,7 +11,7 @@ import {
   listenOnLoopback,
   until,
 } from "@quorate/testkit";
-import { Acceptor, type AcceptorOptions, guardHttp, handshakeOf } from "./index.ts";
+import { Acceptor, type AcceptorOptions, guardHttp, handshakeOf, tlsReason } from "./index.ts";
 
 const HOST = "127.0.0.1";
 const BOUNDS = { maxConnections: 100, maxNewcomers: 100, handshakeTimeoutMs: 60_000 };
@@ -89,6 +89,22 @@ describe("tls/node-acceptor, certificates", () => {
       for (const line of refused) assert.match(line, why);
       assert.equal(await receive(t, port, client(authority.issue("x"))), "hello");
     });
+
+  it("words an alert of the other side as Go does", async (t) => {
+    for (const [alert, text] of [
+      [42, "bad certificate"],
+      [45, "certificate expired"],
+      [48, "unknown ca"],
+      [112, "unrecognized name"],
+      [116, "certificate required"],
+    ]) {
+      const record = new Uint8Array([21, 3, 3, 0, 2, 2, alert]);
+      const server = createNetServer((raw) => raw.on("error", () => {}).once("data", () => raw.end(record)));
+      t.after(() => server.close());
+      const [error] = await once(tls.connect({ host: HOST, port: await listenOnLoopback(server) }), "error");
+      assert.equal(tlsReason(error), `remote error: tls: ${text}`);
+    }
+  });
 
   for (const version of ["TLSv1.2", "TLSv1.3"] as const)
     it(`resumes no session where a certificate has to be judged, which may have ended since (${version})`, async (t) => {
