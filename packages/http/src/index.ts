@@ -38,7 +38,7 @@ export {
   listenOn,
   uniqueUrls,
 } from "./listen/node-listen.ts";
-export { renewedTls, type TlsFiles } from "./listen/node-renewed-tls.ts";
+export { renewedTls, type TlsFiles, weakChainFault } from "./listen/node-renewed-tls.ts";
 export { type RejectionLog, rejectionLog } from "./listen/rejection-log.ts";
 export { NODE_BASE64 } from "./node-base64.ts";
 export {

@@ -60,7 +60,7 @@ export function peerTlsOf(
   if (peerTls === undefined) return serverName === undefined ? undefined : { clientCertAuth: false, serverName };
   const { clientCertAuth, minVersion, maxVersion } = peerTls;
   const ciphers = withTls13(peerTls.ciphers);
-  const { rules, files, ...renewed } = renewedTls(peerTls, logger);
+  const { rules, files, ...renewed } = renewedTls(peerTls, logger, "peers");
   const verifiesNobody = peerTls.own !== undefined;
   const verifying = { clientCertAuth, skipClientSanVerification, verifiesNobody, rules, serverName };
   return { ...verifying, renewed, files, minVersion, maxVersion, ciphers };

@@ -8,6 +8,7 @@ export {
   type Certificate,
   type CertificateAuthority,
   createCertificateAuthority,
+  createWeakAuthority,
 } from "./network/node-certificates.ts";
 export { DnsServer } from "./network/node-dns-server.ts";
 export { canListen, freePort, freePortRange } from "./network/node-free-port.ts";

@@ -14,6 +14,10 @@ import {
   RenewedFiles,
   type RevokedSerials,
   revokedSerials,
+  type Verifiers,
+  validityOf,
+  weakCas,
+  weakIssuerOf,
 } from "@quorate/tls";
 import { readAutoCertificate } from "./node-auto-tls.ts";
 
@@ -35,18 +39,28 @@ export type RenewedTls = {
   readonly files?: TlsFiles | undefined;
 };
 
-export function renewedTls(config: TlsConfig, logger: StructuredLogger): RenewedTls {
+const KEEPING_OLD = "cannot reload certificates; keeping the old ones";
+
+export function renewedTls(config: TlsConfig, logger: StructuredLogger, verifiers: Verifiers = "clients"): RenewedTls {
   if (config.own !== undefined) return autoTls(config.own);
-  const own = renewed(config, ["cert", "key"], logger);
-  const dialling = config.clientCert === undefined ? own : renewed(config, ["clientCert", "clientKey"], logger);
-  const authorities = renewed(config, ["ca"], logger);
+  const { files } = config;
+  warnOfWeakCas(config.ca, files.ca, logger);
+  const cas = renewed(config, ["ca"], logger);
+  const join = (cert: keyof TlsTexts, key: keyof TlsTexts): JoinedFiles =>
+    new JoinedFiles(
+      [renewed(config, [cert, key], logger), cas],
+      (credentials) => weakChainFault(credentials, { cert: files[cert], ca: files.ca }, verifiers),
+      logger,
+    );
+  const own = join("cert", "key");
+  const dialling = config.clientCert === undefined ? own : join("clientCert", "clientKey");
   const list = config.crl === undefined ? undefined : revocations(config, config.crl, logger);
-  const all = [...new Set([own, dialling, authorities, list])];
+  const all = [...new Set([own, dialling, list])];
   return {
-    serving: together(own, authorities),
-    dialling: together(dialling, authorities),
+    serving: own.current,
+    dialling: dialling.current,
     rules: rulesOf(config, list, logger),
-    files: { areUsable: () => all.every((files) => files?.areUsable() ?? true), revoked: () => list?.current() },
+    files: { areUsable: () => all.every((one) => one?.areUsable() ?? true), revoked: () => list?.current() },
   };
 }
 
@@ -113,23 +127,79 @@ function renewed(config: TlsConfig, names: readonly (keyof TlsTexts)[], logger: 
       if (fault !== undefined) throw new Error(`${config.files[fault.in]} ${fault.what}`);
       return texts;
     },
-    onRenewed: () => logger.info("reloaded certificates", { files: paths }),
-    onFailure: (error) => logger.warn("cannot reload certificates; keeping the old ones", { files: paths, error }),
+    onRenewed: (texts) => {
+      logger.info("reloaded certificates", { files: paths });
+      warnOfWeakCas(texts[given.indexOf("ca")], config.files.ca, logger);
+    },
+    onFailure: (error) => logger.warn(KEEPING_OLD, { files: paths, error }),
   });
 }
 
 type Texts = readonly (string | undefined)[];
 
-function together(pair: RenewedFiles<Texts>, authorities: RenewedFiles<Texts>): CredentialSource {
-  let [ofPair, ofAuthorities] = [pair.current(), authorities.current()];
-  const join = (): Credentials => ({ cert: ofPair[0], key: ofPair[1], ca: ofAuthorities[0] });
-  let joined = join();
-  return () => {
-    const [newPair, newAuthorities] = [pair.current(), authorities.current()];
-    if (newPair !== ofPair || newAuthorities !== ofAuthorities) {
-      [ofPair, ofAuthorities] = [newPair, newAuthorities];
-      joined = join();
-    }
-    return joined;
+/** Joins a certificate and its key with the CAs. It keeps all old files if a weak CA would break their handshakes. */
+class JoinedFiles {
+  readonly #pair: RenewedFiles<Texts>;
+  readonly #cas: RenewedFiles<Texts>;
+  /** Returns why the handshakes would fail. */
+  readonly #faultOf: (credentials: Credentials) => string | undefined;
+  readonly #logger: StructuredLogger;
+  /** The newest valid files. They are in use unless they differ from `#used`. */
+  #newest: Credentials;
+  #used: Credentials;
+
+  constructor(
+    [pair, cas]: readonly [RenewedFiles<Texts>, RenewedFiles<Texts>],
+    faultOf: (credentials: Credentials) => string | undefined,
+    logger: StructuredLogger,
+  ) {
+    this.#pair = pair;
+    this.#cas = cas;
+    this.#faultOf = faultOf;
+    this.#logger = logger;
+    this.#newest = this.#read();
+    this.#used = this.#newest;
+  }
+
+  readonly current: CredentialSource = () => {
+    const next = this.#read();
+    const { cert, key, ca } = this.#newest;
+    if (next.cert === cert && next.key === key && next.ca === ca) return this.#used;
+    this.#newest = next;
+    const error = this.#faultOf(next);
+    // A member that has started with a weak CA, because it has no peers, loses nothing by the new files.
+    if (error === undefined || this.#faultOf(this.#used) !== undefined) this.#used = next;
+    else this.#logger.warn(KEEPING_OLD, { error });
+    return this.#used;
   };
+
+  areUsable(): boolean {
+    return this.current() === this.#newest && this.#pair.areUsable() && this.#cas.areUsable();
+  }
+
+  #read(): Credentials {
+    const [cert, key] = this.#pair.current();
+    return { cert, key, ca: this.#cas.current()[0] };
+  }
+}
+
+/** Describes the weak CA that makes the handshakes with a certificate fail. Returns undefined if there is none. */
+export function weakChainFault(
+  { cert, ca }: Credentials,
+  paths: { readonly cert: string; readonly ca: string },
+  verifiers: Verifiers,
+): string | undefined {
+  const subject = cert === undefined || ca === undefined ? undefined : weakIssuerOf(cert, ca, verifiers);
+  if (subject === undefined) return undefined;
+  return `${paths.ca} holds the CA "${subject}" of ${paths.cert}, and its key is too weak for OpenSSL`;
+}
+
+function warnOfWeakCas(ca: string | undefined, file: string, logger: StructuredLogger): void {
+  for (const one of ca === undefined ? [] : weakCas(ca)) {
+    const fields = { file, subject: validityOf(one).subject };
+    logger.warn(
+      "a trusted CA's key is too weak for OpenSSL, which refuses the certificates that it has signed",
+      fields,
+    );
+  }
 }

@@ -9,7 +9,15 @@ import { connect } from "node:tls";
 import { pathToFileURL } from "node:url";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { createCertificateAuthority, findInstalled, freePort, notInstalled, tempFolder, until } from "@quorate/testkit";
+import {
+  createCertificateAuthority,
+  createWeakAuthority,
+  findInstalled,
+  freePort,
+  notInstalled,
+  tempFolder,
+  until,
+} from "@quorate/testkit";
 import * as current from "../library.ts";
 import { loggerInto } from "../testing/cluster.ts";
 
@@ -108,11 +116,11 @@ describe("replicate/node-operations", () => {
     assert.equal(one.status()?.certificateExpiresAt, renewed.untilMs);
   });
 
-  it("uses an expired certificate, one from an unknown CA and an http URL, each with a warning", async () => {
+  it("uses an expired certificate, one from an unknown or weak CA and an http URL, each with a warning", async () => {
     const tlsFiles = { cert: join(root, "doubtful.crt"), key: join(root, "doubtful.key"), ca: join(root, "known.crt") };
     const issuer = createCertificateAuthority("known");
     const install = (pair: object) => {
-      for (const name of ["cert", "key", "ca"]) writeFileSync(tlsFiles[name], { ...pair, ca: issuer.ca }[name]);
+      for (const name of ["cert", "key", "ca"]) writeFileSync(tlsFiles[name], { ca: issuer.ca, ...pair }[name]);
     };
     install(issuer.issue("replica"));
     const lines: string[] = [];
@@ -127,8 +135,12 @@ describe("replicate/node-operations", () => {
     assert.ok(one.status()!.certificateExpiresAt! < Date.now());
     install(createCertificateAuthority("unknown").issue("replica"));
     assert.ok(one.status()!.certificateExpiresAt! > Date.now());
+    const weak = createWeakAuthority("weak");
+    install({ ...weak.issue("replica"), ca: weak.ca });
+    assert.ok(one.status()!.certificateExpiresAt! > Date.now());
     await one.addMember(2, (await twoMembers())[2]);
-    assert.deepEqual(lines.join().match(/expired|not issued|without TLS/g), ["expired", "not issued", "without TLS"]);
+    const warnings = lines.join().match(/expired|not issued|too weak|without TLS/g);
+    assert.deepEqual(warnings, ["expired", "not issued", "too weak", "without TLS"]);
   });
 
   it("holds each command once on a follower", async () => {

@@ -1,7 +1,14 @@
 /** The certificates of the HTTP transport: reloads their files when they change, and knows when they expire. */
 import { readFileSync } from "node:fs";
 import { type Logger, messageOf } from "@quorate/base";
-import { certificatesFault, parseCertificates, RenewedFiles, readKeyPair, validityOf } from "@quorate/tls";
+import {
+  certificatesFault,
+  parseCertificates,
+  RenewedFiles,
+  readKeyPair,
+  validityOf,
+  weakIssuerOf,
+} from "@quorate/tls";
 import { bad } from "../check-options.ts";
 
 type Pem = { readonly cert: string; readonly key: string; readonly ca: string };
@@ -59,6 +66,8 @@ function examine(pem: Pem, logger: Logger): ReturnType<Certificates> {
   const warn = (problem: string): void =>
     logger.warn(`this replica's certificate ${problem}, so peers may refuse new connections`);
   if (issuers.length === 0) warn("was not issued by any of the configured CAs");
+  const weak = weakIssuerOf(String(pem.cert), String(pem.ca), "peers");
+  if (weak !== undefined) warn(`is from the CA "${weak}", whose key is too weak for OpenSSL`);
   if (expiresAt < Date.now()) warn(`or its CA expired at ${new Date(expiresAt).toISOString()}`);
   if (validAt > Date.now()) warn(`is not valid before ${new Date(validAt).toISOString()}`);
   return { pem, expiresAt };

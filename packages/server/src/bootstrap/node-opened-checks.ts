@@ -1,4 +1,4 @@
-/** The start-up checks that need the opened WAL and backend: cluster version, history ID, lost entries, and KV hash. */
+/** The start-up checks that need the opened WAL and backend: peer TLS, version, history ID, lost entries, KV hash. */
 import { formatLabel } from "@quorate/control";
 import { textsOf } from "@quorate/flags";
 import { type ClusterMember, withoutOtherReplicas } from "@quorate/machine";
@@ -12,6 +12,7 @@ import { askClusterVersion } from "./node-join.ts";
 import { type KnownPeers, verifyRestart } from "./node-lost-disk.ts";
 import type { StartPlan } from "./node-start-plan.ts";
 import { claimInDirectory } from "./node-stored-version.ts";
+import { checkPeerChain } from "./node-weak-chains.ts";
 
 /** A nearby peer that does not accept a connection within this time counts as down. */
 const CONNECT_MS = 500;
@@ -37,6 +38,7 @@ export async function checkOpened(
   const { id, clusterId, history, state } = opened;
   const { cluster } = state.machine.parts;
   const members = cluster.members.size > 0 ? cluster.list() : plan.peers;
+  checkPeerChain(config, members);
   const peers = { client: deps.peerClient, id, others: withoutOtherReplicas(members, id) };
   const version = plan.version ?? (await claim(config, cluster.version, deps));
   deps.claimed?.(version);

@@ -24,6 +24,8 @@ import { claimInDirectory } from "./node-stored-version.ts";
 const NO_BACKUP_PORT =
   "--restore-from works only in the quorate command; for an embedded member, run `quorate backup restore` first";
 
+import { checkChainsEarly } from "./node-weak-chains.ts";
+
 export type StartPlan = Identity & {
   /**
    * The temporary listener that tells the peers about this member's --force-new-cluster. It is present only if the flag
@@ -48,6 +50,7 @@ export async function planStart(
   const locks = new DirectoryLocks(dir.wal);
   const paths = dir.wal === dataDir(dir.root).wal ? [dir.root] : [dir.root, dir.wal];
   const hadLog = hasLogIn(dir);
+  checkChainsEarly(options, hadLog);
   // A join changes the cluster and a restore writes files, so they need a usable directory first.
   const locksFirst = options.join !== undefined || options.restore !== undefined;
   if (options.restore !== undefined && deps.backups === undefined) throw new StartError("BadCluster", NO_BACKUP_PORT);

@@ -2,6 +2,7 @@
  * Generates certificates for tests, so that no private key is committed and no certificate expires: CAs, leaf
  * certificates for loopback, and revocation lists.
  */
+import { generateKeyPairSync } from "node:crypto";
 import {
   type EcPair,
   type Holder,
@@ -56,6 +57,12 @@ type Signer = (content: Content) => string;
 export function createCertificateAuthority(name: string, terms: LeafTerms = {}): CertificateAuthority {
   const pair = newEcPair();
   return authorityOf(name, pair, signer(name, pair), terms);
+}
+
+/** A CA with an RSA key of 1,024 bits, which Go accepts and OpenSSL refuses. */
+export function createWeakAuthority(name: string): CertificateAuthority {
+  const pair = generateKeyPairSync("rsa", { modulusLength: 1_024 });
+  return authorityOf(name, pair, signer(name, pair));
 }
 
 /** @param signedBy signs the CA's own certificate. */
