@@ -27,6 +27,7 @@ const CAUSES: Causes = [
     /issuer certificate|self-signed|verify the first|signature failure/,
     "its certificate is not signed by a trusted CA",
   ],
+  [/ too weak$/, "its certificate, or the CA's, is too weak for OpenSSL: replace it"],
   [/^certificate has expired/, "its certificate, or the CA's, has expired: renew it"],
   [/^certificate is not yet valid/, "its certificate, or the CA's, is not yet valid: check the clocks"],
 ];

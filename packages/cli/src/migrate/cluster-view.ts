@@ -21,6 +21,12 @@ export type HttpInfo = {
   readonly v2: "off" | "empty" | "keys";
 };
 
+/**
+ * Which key of a chain is too weak for OpenSSL: one that the member presents, that of the CA which has signed the
+ * member's certificate, or that of a root CA above an intermediate one.
+ */
+export type Weakness = "key" | "issuer" | "root";
+
 export type MemberState = {
   /** The URL at which the member responded. */
   readonly url: string;
@@ -28,6 +34,8 @@ export type MemberState = {
   /** The result of a linearizable read. "refused" means that there is a quorum, but this client lacks permission. */
   readonly read: Result<"done" | "refused">;
   readonly http: HttpInfo;
+  /** The weakness of the certificate at each port, if it has one and we could read it. */
+  readonly weak?: Readonly<Record<"server" | "peer", Weakness | undefined>>;
 };
 
 export type MemberView = { readonly member: Member; readonly seen: Result<MemberState> };

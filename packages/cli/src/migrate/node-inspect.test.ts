@@ -8,11 +8,22 @@ import { pipeline } from "node:stream";
 import { describe, it } from "node:test";
 import { createServer as createTls } from "node:tls";
 import { nodeTlsHost } from "@quorate/flags";
-import { enableAuth, LabCluster, LabMember, newPlace, SERVER_MAIN, startEtcd, tlsFlags } from "@quorate/harness";
+import {
+  enableAuth,
+  LabCluster,
+  LabMember,
+  newPlace,
+  SERVER_MAIN,
+  startEtcd,
+  tlsFlags,
+  writeIn,
+} from "@quorate/harness";
 import { AuthService, ClusterService, newMemberAddRequest } from "@quorate/proto";
 import {
   createCertificateAuthority,
+  createWeakAuthority,
   DnsServer,
+  etcdRelease,
   freePort,
   listenOnLoopback,
   runCommand,
@@ -64,6 +75,28 @@ describe("cli/migrate", () => {
     assert.equal(textOf(report, "flags"), "Quorate accepts all visible flags");
     const commands = report.steps.flatMap((step) => step.commands);
     assert.ok(commands.some((line) => line.startsWith("quorate --name=default --data-dir=")));
+  });
+
+  const { program, skip } = etcdRelease("3.7");
+  it("reports a CA that is too weak, although the members do not present it", { skip }, async (t) => {
+    const weak = createWeakAuthority("weak");
+    const cluster = await LabCluster.placeFor(t, { mode: "spawned", size: 2, program });
+    const urls = cluster.members.map(({ peerUrl }) => peerUrl.replace("http", "https"));
+    const secure = `https://127.0.0.1:${await freePort()}`;
+    for (const [i, member] of cluster.members.entries()) {
+      await cluster.boot(member, [
+        `--initial-cluster=m1=${urls[0]},m2=${urls[1]}`,
+        ...[`--listen-peer-urls=${urls[i]}`, `--initial-advertise-peer-urls=${urls[i]}`],
+        ...tlsFlags(weak.issue("peer"), weak.ca, "peer-"),
+        ...(i === 0 ? [`--listen-client-urls=${member.clientUrl},${secure}`, ...tlsFlags(weak.issue("m1"))] : []),
+      ]);
+    }
+    await Promise.all(cluster.members.map((member) => member.healthy()));
+    const { stdout } = await check(secure, "--insecure-skip-tls-verify");
+    assert.match(stdout, /^stop +tls +m1 and m2: the CA of the peer certificate has a key that is too weak/m);
+    assert.match(stdout, /^look +tls +m1: the CA of the server certificate has a key that is too weak/m);
+    const { stderr } = await check(secure, `--cacert=${writeIn(tempFolder(), "ca", weak.ca)}`);
+    assert.match(stderr, /its certificate, or the CA's, is too weak for OpenSSL/);
   });
 
   it("finds the other members, and prints the steps back to etcd", async (t) => {

@@ -206,13 +206,20 @@ async function listMembers(client: MemberClient): Promise<readonly Member[]> {
 async function viewOf(member: Member, found: Result<Contacted>): Promise<MemberView> {
   if ("error" in found) return { member, seen: found };
   const { client } = found.value;
-  const [status, read, http] = await Promise.all([
+  const peerUrls = parseUrls(member.peerURLs.join(","));
+  const peerUrl = "value" in peerUrls ? peerUrls.value.find(({ secure, socket }) => secure && !socket) : undefined;
+  const [status, read, http, server, peer] = await Promise.all([
     client.call(MaintenanceService.status, newStatusRequest()),
     readAt(found.value),
     httpInfoOf(client, found.value.status),
+    client.weaknessAt(client.url, "server"),
+    peerUrl && client.weaknessAt(peerUrl, "peer"),
   ]);
   if ("error" in status) return { member, seen: status };
-  return { member, seen: { value: { url: client.url.text, status: status.value, read, http } } };
+  return {
+    member,
+    seen: { value: { url: client.url.text, status: status.value, read, http, weak: { server, peer } } },
+  };
 }
 
 /** Tests a read on a member. The read is linearizable, except on a learner, which serves only serializable reads. */

@@ -1,4 +1,5 @@
 /** How `quorate migrate check` queries one member: with the client library, and with HTTP GET. Errors become text. */
+import { X509Certificate } from "node:crypto";
 import type { ConnectionOptions } from "node:tls";
 import {
   ClientCore,
@@ -10,7 +11,9 @@ import {
   realHost,
 } from "@quorate/client";
 import { formatGoDuration, type MemberUrl } from "@quorate/flags";
-import type { ClockRange, Result } from "./cluster-view.ts";
+import { hasWeakKey, isSignedByWeakKey } from "@quorate/tls";
+import { chainAt } from "../ctl/admin/node-certificates.ts";
+import type { ClockRange, Result, Weakness } from "./cluster-view.ts";
 import type { Connection } from "./command.ts";
 
 export type HttpResponse = { readonly status: number; readonly text: string; readonly clock: ClockRange | undefined };
@@ -59,6 +62,18 @@ export class MemberClient {
     if (reply === undefined) return undefined;
     const { status, text, date, receivedMs } = reply;
     return { status, text, clock: clockOf(date, { sentMs, receivedMs }) };
+  }
+
+  /** Reads the chain at one of the member's ports, and returns its weakness. */
+  async weaknessAt(url: MemberUrl, use: "server" | "peer"): Promise<Weakness | undefined> {
+    // At its usual level of security, OpenSSL could end the handshake before we see a weak certificate.
+    const tls = { ...(use === "server" && this.#tls), ca: "", ciphers: "DEFAULT@SECLEVEL=0" };
+    const presented = await chainAt(url, use, { tls, timeoutMs: this.#connection.dialTimeoutMs });
+    const chain = presented.map((der) => new X509Certificate(der));
+    if (hasWeakKey(chain.join("\n"))) return "key";
+    const index = chain.findIndex(isSignedByWeakKey);
+    if (index < 0) return undefined;
+    return index === 0 ? "issuer" : "root";
   }
 
   close(): void {

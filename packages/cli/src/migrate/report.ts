@@ -4,6 +4,7 @@ import { counted } from "../ctl/text.ts";
 import { checkData, checkDisk } from "./check-data.ts";
 import { checkFlags } from "./check-flags.ts";
 import { checkMembers } from "./check-members.ts";
+import { checkTls } from "./check-tls.ts";
 import type { ClusterView, MemberState } from "./cluster-view.ts";
 import type { CheckRequest } from "./command.ts";
 import { bytesInUse, MAX_COPIED_BYTES } from "./costs.ts";
@@ -38,7 +39,7 @@ export function reportOn(cluster: ClusterView, { isBack, variables, user, token 
   if (user !== undefined && token !== undefined) findings.push(IGNORED_TOKEN);
   const isCopied = bytesInUse(cluster) <= MAX_COPIED_BYTES;
   if (direction === "to-quorate" || !isCopied) findings.push(checkDisk(cluster));
-  if (direction === "to-quorate") findings.push(...checkFlags(cluster));
+  if (direction === "to-quorate") findings.push(...checkFlags(cluster), ...checkTls(cluster));
   const canGo = findings.every(({ mark }) => mark !== "stop");
   const steps = canGo ? [...stepsFor(cluster, direction, variables)] : [];
   if (steps.length > 0 && user === undefined && token !== undefined) steps.unshift(LOG_IN);

@@ -1,4 +1,4 @@
-/** Reads the validity periods of the certificates that a TLS port presents, and of the user's client certificate. */
+/** Reads the certificates that a TLS port presents, and the validity periods of those and of the user's own. */
 import type { ConnectionOptions, DetailedPeerCertificate } from "node:tls";
 import type { MemberUrl } from "@quorate/base";
 import type { ObservedCertificate } from "@quorate/diagnosis";
@@ -6,16 +6,24 @@ import { CERTIFICATE_ONLY, clientOptions, lookup, validityOf } from "@quorate/tl
 
 export type Dialing = { readonly tls: ConnectionOptions; readonly timeoutMs: number };
 
+export async function certificatesAt(
+  url: MemberUrl,
+  use: "server" | "peer",
+  dialing: Dialing,
+): Promise<ObservedCertificate[]> {
+  return (await chainAt(url, use, dialing)).map((certificate, i) => observed(certificate, i === 0 ? use : "ca"));
+}
+
 /**
- * Returns the certificate chain of a port, or an empty list if the port has no TLS or the handshake fails. The chain is
- * not verified, because expired certificates must be reported too. No application data is sent over this unverified
- * connection.
+ * Returns the certificate chain of a port in DER, or an empty list if the port has no TLS or the handshake fails. The
+ * chain is not verified, because expired certificates must be reported too. No application data is sent over this
+ * unverified connection.
  */
-export function certificatesAt(
+export function chainAt(
   { host, port, socket: path, secure }: MemberUrl,
   use: "server" | "peer",
   { tls, timeoutMs }: Dialing,
-): Promise<ObservedCertificate[]> {
+): Promise<readonly Uint8Array[]> {
   if (!secure) return Promise.resolve([]);
   return new Promise((resolve) => {
     const address = path === undefined ? { host, port, lookup } : { path };
@@ -30,7 +38,7 @@ export function certificatesAt(
     const finish = (): void => {
       clearTimeout(timer);
       socket.destroy();
-      resolve(chain.map((certificate, i) => observed(certificate, i === 0 ? use : "ca")));
+      resolve(chain);
     };
     socket.on("error", finish).on("secureConnect", () => {
       chain = chainOf(socket.getPeerCertificate(true));
