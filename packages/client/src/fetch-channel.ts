@@ -33,6 +33,8 @@ export type FetchChannelOptions = {
 type Exchange = {
   readonly signal: AbortSignal;
   isSent: boolean;
+  /** The request was sent twice, so one attempt may still be open when the call has succeeded. */
+  isRepeated?: boolean;
   chunks: number;
   readonly end: (status: Status) => void;
 };
@@ -53,6 +55,8 @@ const MAX_MESSAGE_BYTES = 2 ** 31 - 1;
  * them would hide that the other sockets are dead.
  */
 const BULK_CHUNK_BYTES = 1_000;
+/** A read is sent again if its response has not begun after this time. */
+const REPEAT_READ_MS = 4_000;
 const HAS_LEADER = "Grpc-Metadata-Hasleader";
 const OK: Status = { code: StatusCode.OK, message: "" };
 
@@ -209,7 +213,7 @@ export class FetchChannel implements Channel {
     const controller = new AbortController();
     const end = (status: Status): void => {
       if (!this.#open.delete(exchange)) return;
-      if (status !== OK) controller.abort();
+      if (status !== OK || exchange.isRepeated) controller.abort();
       onEnd(status);
       this.#reportIfClosed();
     };
@@ -243,14 +247,20 @@ export class FetchChannel implements Channel {
     const message = requestOf(method, request);
     const headers: Record<string, string> = token === undefined ? {} : { Authorization: token };
     // A browser may repeat the request unnoticed. A member recognizes the repeat by this key, which etcd ignores.
-    if (kindOf(method.path, request) === "write")
+    const isWrite = kindOf(method.path, request) === "write";
+    if (isWrite)
       headers["Accept"] = `application/json; idempotency-key=${crypto.getRandomValues(new Uint32Array(4)).join("-")}`;
     if (requiresLeader && (!this.#isCrossOrigin || (await this.#maySendHasLeader()))) headers[HAS_LEADER] = "true";
     if (this.#closing !== undefined) throw new StatusError(StatusCode.Unavailable, this.#closing);
     exchange.signal.throwIfAborted();
     exchange.isSent = true;
-    this.#idle.take();
-    const response = await this.#post(message, headers, exchange.signal);
+    const post = (): Promise<Response> => {
+      this.#idle.take();
+      return this.#post(message, headers, exchange.signal);
+    };
+    // A browser cannot be made to use a new socket, and has few of them.
+    const mayRepeat = !isWrite && method.path.startsWith("/etcdserverpb.KV/") && !this.isInBrowser;
+    const response = await (mayRepeat ? this.#repeatIfLate(exchange, post) : post());
     if (response.status === 200) return response;
     const error = errorOf(response.status, await response.text());
     this.#idle.release();
@@ -261,6 +271,22 @@ export class FetchChannel implements Channel {
     // Status 502 means that a reverse proxy cannot reach the member.
     if (response.status === 502) this.#closing ??= error.message;
     throw error;
+  }
+
+  /**
+   * If a read has taken the only dead socket, the probes use new ones and find no fault. So a late read is sent once
+   * more, on a new socket. The first attempt stays open, because the member may only be slow.
+   */
+  #repeatIfLate(exchange: Exchange, post: () => Promise<Response>): Promise<Response> {
+    const { promise, resolve, reject } = Promise.withResolvers<Response>();
+    post().then(resolve, reject);
+    const cancel = realHost.after(REPEAT_READ_MS, () => {
+      if (this.isClosing) return;
+      exchange.isRepeated = true;
+      this.discardIdleSockets();
+      post().then(resolve, reject);
+    });
+    return promise.finally(cancel);
   }
 
   async *#chunksOf(exchange: Exchange, { body }: Response): AsyncGenerator<Uint8Array, void> {

@@ -81,6 +81,21 @@ describe("client/fetch-channel", () => {
     }
   });
 
+  it("repeats a read, but no write, if only its own socket is dead", async (t) => {
+    const held: ServerResponse[] = [];
+    const db = await behindProxy(t, (response) => (held.push(response) > 2 ? response.end("{}") : undefined));
+    const put = db.put("key", "value");
+    await until(() => held.length === 1, "the write");
+    assert.equal(await db.get("key", { timeoutMs: 8_000 }), undefined);
+    await until(() => held[1].destroyed, "the dead socket is closed");
+    assert.deepEqual(
+      held.map(({ req }) => req.url),
+      ["/etcd/v3/kv/put", "/etcd/v3/kv/range", "/etcd/v3/kv/range"],
+    );
+    held[0].end("{}");
+    await put;
+  });
+
   it("bounds the requests in flight, and knows that a waiting write was not sent", async (t) => {
     const held: ServerResponse[] = [];
     const db = await behindProxy(t, (response) => held.push(response));
