@@ -33,6 +33,8 @@ export type FetchChannelOptions = {
 type Exchange = {
   readonly signal: AbortSignal;
   isSent: boolean;
+  /** The request was sent twice, so one attempt may still be open when the call has succeeded. */
+  isRepeated?: boolean;
   chunks: number;
   readonly end: (status: Status) => void;
 };
@@ -53,8 +55,29 @@ const MAX_MESSAGE_BYTES = 2 ** 31 - 1;
  * them would hide that the other sockets are dead.
  */
 const BULK_CHUNK_BYTES = 1_000;
+/** A read is sent again if its response has not begun after this time. */
+const REPEAT_READ_MS = 4_000;
 const HAS_LEADER = "Grpc-Metadata-Hasleader";
 const OK: Status = { code: StatusCode.OK, message: "" };
+
+/** The part of undici's `Dispatcher` that `fetch` calls. */
+type Dispatcher = { dispatch(options: object, handler: object): boolean };
+
+/**
+ * Options that make Node's `fetch` use HTTP/1.1. Other runtimes ignore them. With HTTP/2, all calls would share one
+ * socket. Node keeps using that socket for minutes after it has died, and `fetch` has no way to close it.
+ *
+ * The request still goes through the process's global dispatcher, which may have a proxy or certificates. undici before
+ * version 8, which a program may pass as its `fetch`, has another kind of handler and its own global dispatcher.
+ */
+const WITHOUT_HTTP2: object = {
+  dispatcher: {
+    dispatch(options, handler) {
+      const name = Symbol.for(`undici.globalDispatcher.${"onRequestStart" in handler ? 2 : 1}`);
+      return (Reflect.get(globalThis, name) as Dispatcher).dispatch({ ...options, allowH2: false }, handler);
+    },
+  } satisfies Dispatcher,
+};
 
 /** The number of open streams to each origin, counted over all clients in this page. */
 const streamsByOrigin = new Map<string, number>();
@@ -190,7 +213,7 @@ export class FetchChannel implements Channel {
     const controller = new AbortController();
     const end = (status: Status): void => {
       if (!this.#open.delete(exchange)) return;
-      if (status !== OK) controller.abort();
+      if (status !== OK || exchange.isRepeated) controller.abort();
       onEnd(status);
       this.#reportIfClosed();
     };
@@ -224,14 +247,20 @@ export class FetchChannel implements Channel {
     const message = requestOf(method, request);
     const headers: Record<string, string> = token === undefined ? {} : { Authorization: token };
     // A browser may repeat the request unnoticed. A member recognizes the repeat by this key, which etcd ignores.
-    if (kindOf(method.path, request) === "write")
+    const isWrite = kindOf(method.path, request) === "write";
+    if (isWrite)
       headers["Accept"] = `application/json; idempotency-key=${crypto.getRandomValues(new Uint32Array(4)).join("-")}`;
     if (requiresLeader && (!this.#isCrossOrigin || (await this.#maySendHasLeader()))) headers[HAS_LEADER] = "true";
     if (this.#closing !== undefined) throw new StatusError(StatusCode.Unavailable, this.#closing);
     exchange.signal.throwIfAborted();
     exchange.isSent = true;
-    this.#idle.take();
-    const response = await this.#post(message, headers, exchange.signal);
+    const post = (): Promise<Response> => {
+      this.#idle.take();
+      return this.#post(message, headers, exchange.signal);
+    };
+    // A browser cannot be made to use a new socket, and has few of them.
+    const mayRepeat = !isWrite && method.path.startsWith("/etcdserverpb.KV/") && !this.isInBrowser;
+    const response = await (mayRepeat ? this.#repeatIfLate(exchange, post) : post());
     if (response.status === 200) return response;
     const error = errorOf(response.status, await response.text());
     this.#idle.release();
@@ -242,6 +271,22 @@ export class FetchChannel implements Channel {
     // Status 502 means that a reverse proxy cannot reach the member.
     if (response.status === 502) this.#closing ??= error.message;
     throw error;
+  }
+
+  /**
+   * If a read has taken the only dead socket, the probes use new ones and find no fault. So a late read is sent once
+   * more, on a new socket. The first attempt stays open, because the member may only be slow.
+   */
+  #repeatIfLate(exchange: Exchange, post: () => Promise<Response>): Promise<Response> {
+    const { promise, resolve, reject } = Promise.withResolvers<Response>();
+    post().then(resolve, reject);
+    const cancel = realHost.after(REPEAT_READ_MS, () => {
+      if (this.isClosing) return;
+      exchange.isRepeated = true;
+      this.discardIdleSockets();
+      post().then(resolve, reject);
+    });
+    return promise.finally(cancel);
   }
 
   async *#chunksOf(exchange: Exchange, { body }: Response): AsyncGenerator<Uint8Array, void> {
@@ -262,8 +307,9 @@ export class FetchChannel implements Channel {
   ): Promise<Response> {
     const { url, fetch } = this.#options;
     const headers = { "Content-Type": "application/json", ...more };
+    const pool = !this.isInBrowser && url.startsWith("https:") && WITHOUT_HTTP2;
     // Do not follow redirects. A redirect could carry a password to another host, or turn the POST into a GET.
-    return fetch(url + path, { method: "POST", headers, body, signal, redirect: "manual" });
+    return fetch(url + path, { method: "POST", headers, body, signal, redirect: "manual", ...pool });
   }
 
   /**
