@@ -22,7 +22,7 @@ import {
 } from "@quorate/proto";
 import type { Alarms } from "./alarms.ts";
 import type { Applied, ApplyOptions, NormalEntry, Outcome } from "./applied.ts";
-import { applyAuthChange } from "./auth/auth-changes.ts";
+import { applyAuthChange, deletingRole } from "./auth/auth-changes.ts";
 import { type AuthStore, isNameTooLong } from "./auth/auth-store.ts";
 import { checkMayApply, type Requester } from "./auth/permissions.ts";
 import { failureCode, MachineError } from "./errors.ts";
@@ -309,12 +309,14 @@ export class Machine {
         if (isNameTooLong(body.value.name)) throw new UnknownEntryError(index, "a role whose name is too long");
         applyAuthChange(auth, body);
         break;
+      case "authRoleDelete":
+        yield* deletingRole(auth, body.value, this.#budget);
+        break;
       case "authEnable":
       case "authDisable":
       case "authUserDelete":
       case "authUserGrantRole":
       case "authUserRevokeRole":
-      case "authRoleDelete":
       case "authRoleGrantPermission":
       case "authRoleRevokePermission":
         applyAuthChange(auth, body);

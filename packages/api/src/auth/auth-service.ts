@@ -3,7 +3,7 @@
  * applies them (machine, auth-changes.ts). Reads are linearizable. A password never enters the log: only its hash does.
  */
 import { base64Encode, EMPTY_BYTES, equalBytes, fail } from "@quorate/base";
-import { checkRoot, isNameTooLong, memberBehavior, nameOf } from "@quorate/machine";
+import { checkRoot, isNameTooLong, memberBehavior } from "@quorate/machine";
 import {
   type AuthenticateRequest,
   type AuthenticateResponse,
@@ -80,7 +80,7 @@ export class AuthService {
       .unary(AuthMethods.userAdd, auth.userAdd, (request, call) => this.#addUser(request, call))
       .unary(AuthMethods.userGet, auth.userGet, (request, call) => this.#getUser(request, call))
       .unary(AuthMethods.userList, auth.userList, (_request, call) =>
-        this.#asRoot(call, () => call.respond({ header: this.#header(), users: this.#auth.users().map(nameOf) })),
+        this.#asRoot(call, () => call.respond({ header: this.#header(), users: this.#auth.userNames() })),
       )
       .unary(AuthMethods.userDelete, auth.userDelete, this.#changing("authUserDelete"))
       .unary(AuthMethods.userChangePassword, auth.userChangePassword, (request, call) =>
@@ -95,7 +95,7 @@ export class AuthService {
       })
       .unary(AuthMethods.roleGet, auth.roleGet, (request, call) => this.#getRole(request, call))
       .unary(AuthMethods.roleList, auth.roleList, (_request, call) =>
-        this.#asRoot(call, () => call.respond({ header: this.#header(), roles: this.#auth.roles().map(nameOf) })),
+        this.#asRoot(call, () => call.respond({ header: this.#header(), roles: this.#auth.roleNames() })),
       )
       .unary(AuthMethods.roleDelete, auth.roleDelete, this.#changing("authRoleDelete"))
       .unary(AuthMethods.roleGrantPermission, auth.roleGrantPermission, (request, call) => this.#grant(request, call))

@@ -120,7 +120,7 @@ describe("machine/auth/auth-changes", () => {
     assert.deepEqual(auth.user("a").roles, ["r", "s"]);
     done({ kind: "authRoleDelete", value: proto.newAuthRoleDeleteRequest({ role: "r" }) });
     assert.deepEqual(
-      auth.users().map(({ roles }) => roles),
+      auth.userNames().map((name) => auth.user(name).roles),
       [["s"], [], []],
     );
   });

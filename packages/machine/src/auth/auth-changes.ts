@@ -3,6 +3,7 @@
  * because every member must store the same hash.
  */
 import { base64Decode, compareBytes, EMPTY_BYTES, equalBytes } from "@quorate/base";
+import type { Budget } from "@quorate/mvcc";
 import {
   type AuthRoleDeleteRequest,
   type AuthRoleGrantPermissionRequest,
@@ -20,7 +21,8 @@ import {
   type User,
 } from "@quorate/proto";
 import { MachineError } from "../errors.ts";
-import { type AuthStore, ROOT } from "./auth-store.ts";
+import type { Work } from "../kv/work.ts";
+import { type AuthStore, ROOT, withoutRole } from "./auth-store.ts";
 
 type Kind =
   | "authEnable"
@@ -31,7 +33,6 @@ type Kind =
   | "authUserGrantRole"
   | "authUserRevokeRole"
   | "authRoleAdd"
-  | "authRoleDelete"
   | "authRoleGrantPermission"
   | "authRoleRevokePermission";
 
@@ -61,8 +62,6 @@ export function applyAuthChange(auth: AuthStore, change: AuthChange): void {
       return revokeRole(auth, change.value);
     case "authRoleAdd":
       return addRole(auth, change.value.name);
-    case "authRoleDelete":
-      return deleteRole(auth, change.value);
     case "authRoleGrantPermission":
       return grantPermission(auth, change.value);
     case "authRoleRevokePermission":
@@ -121,14 +120,11 @@ function addRole(auth: AuthStore, name: string): void {
   auth.saveRole(newRole({ name: encodeUtf8(name) }));
 }
 
-function deleteRole(auth: AuthStore, { role }: AuthRoleDeleteRequest): void {
+/** Deletes a role. That rewrites all of its users, so it yields whenever the budget is used up. */
+export function* deletingRole(auth: AuthStore, { role }: AuthRoleDeleteRequest, budget: Budget): Work<void> {
   if (auth.isEnabled && role === ROOT) throw new MachineError("InvalidAuthMgmt");
   findRole(auth, role);
-  const holders = auth.users().filter(({ roles }) => roles.includes(role));
-  auth.deleteRole(
-    role,
-    holders.map((user) => withoutRole(user, role)),
-  );
+  yield* auth.deletingRole(role, budget);
 }
 
 function grantPermission(auth: AuthStore, { name, perm }: AuthRoleGrantPermissionRequest): void {
@@ -164,10 +160,6 @@ function findRole(auth: AuthStore, name: string): Role {
   const role = auth.role(name);
   if (role === undefined) throw new MachineError("RoleNotFound");
   return role;
-}
-
-function withoutRole(user: User, role: string): User {
-  return { ...user, roles: user.roles.filter((other) => other !== role) };
 }
 
 /**

@@ -3,8 +3,8 @@
  * computed on first use and cached until the next change. The auth revision counts the changes. A caller that was
  * authenticated at an older auth revision must be checked again.
  */
-import { type Backend, crc32c, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
-import { keyRange } from "@quorate/mvcc";
+import { type Backend, bytesFromLatin1, crc32c, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
+import { type Budget, keyRange, rowUnits, WRITE_UNITS } from "@quorate/mvcc";
 import {
   decodeRole,
   decodeUser,
@@ -17,6 +17,7 @@ import {
   type Role,
   type User,
 } from "@quorate/proto";
+import type { Work } from "../kv/work.ts";
 import { AUTH_ENABLED_KEY } from "../schema.ts";
 import { openAuthRevision, saveAuthRevision } from "./auth-revision.ts";
 import { KeySpans } from "./key-spans.ts";
@@ -49,6 +50,8 @@ export type Access = {
   readonly firstPasswordStamp: number;
 };
 
+type RoleAccess = Pick<Access, "reads" | "writes">;
+
 export class AuthStore {
   readonly #backend: Backend;
   /** The simple tokens that were issued. It is undefined if the cluster uses signed tokens (JWT). */
@@ -57,6 +60,13 @@ export class AuthStore {
   #revision: number;
   /** Cached permissions by user name. Unknown names are never cached, so clients cannot make this map grow. */
   readonly #access = new Map<string, Access>();
+  /** Cached permissions by role name, which the role's users share. It is cleared when a role changes. */
+  readonly #roleAccess = new Map<string, RoleAccess>();
+  /**
+   * While a role is being deleted, the previous rows of the users that have already lost it. Readers see these rows
+   * until the deletion ends. Names and rows are latin1 strings, which take less memory than arrays.
+   */
+  readonly #previousUsers = new Map<string, string>();
   /** By user name, for `Access.firstPasswordStamp`. */
   readonly #firstPasswordStamps = new Map<string, number>();
 
@@ -102,13 +112,14 @@ export class AuthStore {
   }
 
   user(name: string): User | undefined {
-    const row = this.#row("authUsers", name);
+    const previous = this.#previousUsers.get(latin1FromBytes(encodeUtf8(name)));
+    const row = previous === undefined ? this.#row("authUsers", name) : bytesFromLatin1(previous);
     return row === undefined ? undefined : decodeUser(row);
   }
 
-  /** Returns all users, sorted by name. */
-  users(): User[] {
-    return this.#rows("authUsers", decodeUser);
+  /** Returns the names of all users, sorted. */
+  userNames(): string[] {
+    return this.#names("authUsers");
   }
 
   role(name: string): Role | undefined {
@@ -116,14 +127,14 @@ export class AuthStore {
     return row === undefined ? undefined : decodeRole(row);
   }
 
-  /** Returns all roles, sorted by name. */
-  roles(): Role[] {
-    return this.#rows("authRoles", decodeRole);
+  /** Returns the names of all roles, sorted. */
+  roleNames(): string[] {
+    return this.#names("authRoles");
   }
 
-  /** Adds users, or replaces those of the same name, and increments the auth revision once. */
-  saveUser(...users: readonly User[]): void {
-    for (const user of users) this.#backend.put("authUsers", user.name, encodeUser(user));
+  /** Adds a user, or replaces the one of the same name. */
+  saveUser(user: User): void {
+    this.#backend.put("authUsers", user.name, encodeUser(user));
     this.#changed();
   }
 
@@ -135,16 +146,20 @@ export class AuthStore {
 
   saveRole(role: Role): void {
     this.#backend.put("authRoles", role.name, encodeRole(role));
+    this.#roleAccess.clear();
     this.#changed();
   }
 
-  /**
-   * Deletes a role.
-   * @param holders The users that had the role. The caller has already removed it from their lists of roles.
-   */
-  deleteRole(name: string, holders: readonly User[]): void {
+  /** Deletes a role, and takes it from its users. That counts as one change, and is invisible until it is complete. */
+  *deletingRole(name: string, budget: Budget): Work<void> {
+    for (let next = this.#revokeFrom(EMPTY_BYTES, name, budget); next !== undefined;) {
+      yield;
+      next = this.#revokeFrom(next, name, budget);
+    }
+    this.#previousUsers.clear();
     this.#backend.delete("authRoles", encodeUtf8(name));
-    this.saveUser(...holders);
+    this.#roleAccess.clear();
+    this.#changed();
   }
 
   /** Returns a user's permissions, or undefined if there is no such user. */
@@ -153,14 +168,14 @@ export class AuthStore {
     if (known !== undefined) return known;
     const user = this.user(name);
     if (user === undefined) return undefined;
-    const permissions = user.roles.flatMap((role) => this.role(role)?.keyPermission ?? []);
+    const roles = user.roles.flatMap((role) => this.#accessOfRole(role) ?? []);
     const passwordStamp = crc32c(user.password);
     const firstPasswordStamp = this.#firstPasswordStamps.get(name) ?? passwordStamp;
     this.#firstPasswordStamps.set(name, firstPasswordStamp);
     const access = {
       isRoot: user.roles.includes(ROOT),
-      reads: spansOf(permissions, PermissionType.READ),
-      writes: spansOf(permissions, PermissionType.WRITE),
+      reads: KeySpans.union(roles.map(({ reads }) => reads)),
+      writes: KeySpans.union(roles.map(({ writes }) => writes)),
       passwordStamp,
       firstPasswordStamp,
     };
@@ -190,6 +205,43 @@ export class AuthStore {
     return this.accessOf(user)?.passwordStamp === passwordStamp;
   }
 
+  #accessOfRole(name: string): RoleAccess | undefined {
+    const known = this.#roleAccess.get(name);
+    if (known !== undefined) return known;
+    const permissions = this.role(name)?.keyPermission;
+    if (permissions === undefined) return undefined;
+    const access = {
+      reads: spansOf(permissions, PermissionType.READ),
+      writes: spansOf(permissions, PermissionType.WRITE),
+    };
+    this.#roleAccess.set(name, access);
+    return access;
+  }
+
+  /**
+   * Takes a role from the users whose names are `first` or later, until the budget is used up. Returns the name at which
+   * to continue, or undefined after the last user.
+   */
+  #revokeFrom(first: Uint8Array, role: string, budget: Budget): Uint8Array | undefined {
+    const holders: User[] = [];
+    let next: Uint8Array | undefined;
+    this.#backend.range("authUsers", first, undefined, (name, row) => {
+      if (budget.left <= 0) {
+        next = Uint8Array.from(name);
+        return false;
+      }
+      const user = decodeUser(row);
+      budget.left -= rowUnits(row) + user.roles.length;
+      if (!user.roles.includes(role)) return true;
+      budget.left -= WRITE_UNITS;
+      holders.push(withoutRole(user, role));
+      this.#previousUsers.set(latin1FromBytes(name), latin1FromBytes(row));
+      return true;
+    });
+    for (const user of holders) this.#backend.put("authUsers", user.name, encodeUser(user));
+    return next;
+  }
+
   #changed(): void {
     this.#access.clear();
     this.#revision++;
@@ -201,14 +253,18 @@ export class AuthStore {
     return name === "" || isNameTooLong(name) ? undefined : this.#backend.get(bucket, encodeUtf8(name));
   }
 
-  #rows<T>(bucket: "authUsers" | "authRoles", decode: (row: Uint8Array) => T): T[] {
-    const found: T[] = [];
-    this.#backend.range(bucket, EMPTY_BYTES, undefined, (_name, row) => {
-      found.push(decode(row));
+  #names(bucket: "authUsers" | "authRoles"): string[] {
+    const names: string[] = [];
+    this.#backend.range(bucket, EMPTY_BYTES, undefined, (name) => {
+      names.push(nameOf(name));
       return true;
     });
-    return found;
+    return names;
   }
+}
+
+export function withoutRole(user: User, role: string): User {
+  return { ...user, roles: user.roles.filter((other) => other !== role) };
 }
 
 /** Returns true if the name is too long for the backend to store a user or role under it. */
@@ -217,7 +273,7 @@ export function isNameTooLong(name: string): boolean {
 }
 
 /** The name of a user or role. etcd 3.5 accepts any bytes; a name that is not UTF-8 is shown byte by byte. */
-export function nameOf({ name }: User | Role): string {
+function nameOf(name: Uint8Array): string {
   return decodeUtf8(name) ?? latin1FromBytes(name);
 }
 

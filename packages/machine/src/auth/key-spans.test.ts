@@ -22,6 +22,22 @@ describe("machine/auth/key-spans", () => {
     assert.ok(!spans.covers(range("e", "c")));
   });
 
+  it("says the same of a union as of its merged ranges, whether the sets are small or large", () => {
+    withSeed("key-spans-union", ({ prng }) => {
+      const key = (at: number): string => `${100 + at}`;
+      const draw = (from = prng.below(100)) => range(key(from), key(from + 1 + prng.below(3)));
+      for (let round = 0; round < 200; round++) {
+        const roles = Array.from({ length: prng.below(5) }, () => Array.from({ length: prng.below(40) }, () => draw()));
+        const union = KeySpans.union(roles.map((ranges) => new KeySpans(ranges)));
+        const merged = new KeySpans(roles.flat());
+        for (let from = 0; from < 100; from++) {
+          const asked = range(key(from), key(Math.max(0, from - 5 + prng.below(15))));
+          assert.equal(union.covers(asked), merged.covers(asked), JSON.stringify({ roles, asked }));
+        }
+      }
+    });
+  });
+
   it("says the same as a look at each key", () => {
     const keys = "abcdefgh";
     withSeed("key-spans", ({ prng }) => {

@@ -164,10 +164,8 @@ function enableAuth(backend: MemoryBackend): void {
     proto.newPermission({ permType, key: Uint8Array.of(1 + i), rangeEnd: Uint8Array.of(4 + i) }),
   );
   auth.saveRole(proto.newRole({ name: proto.encodeUtf8("some"), keyPermission }));
-  auth.saveUser(
-    proto.newUser({ name: proto.encodeUtf8("me"), roles: ["some"] }),
-    proto.newUser({ name: proto.encodeUtf8("root"), roles: ["root"] }),
-  );
+  auth.saveUser(proto.newUser({ name: proto.encodeUtf8("me"), roles: ["some"] }));
+  auth.saveUser(proto.newUser({ name: proto.encodeUtf8("root"), roles: ["root"] }));
   auth.enable();
 }
 

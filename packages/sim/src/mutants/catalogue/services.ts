@@ -43,13 +43,12 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "permission-cache-outlives-revocation",
-    bug: "The cached permissions of a user were kept when one of the user's roles changed.",
+    bug: "The cached permissions of a role were kept when the role changed.",
     expects: "auth wrongly allowed; auth wrongly denied; C6 members differ",
     hint: USERS,
     module: "machine/dist/auth/auth-store.js",
-    find: 'this.#backend.put("authRoles", role.name, encodeRole(role)); this.#changed();',
-    replace: `this.#backend.put("authRoles", role.name, encodeRole(role));
-        saveAuthRevision(this.#backend, ++this.#revision);`,
+    find: "encodeRole(role)); this.#roleAccess.clear();",
+    replace: "encodeRole(role));",
   },
   {
     name: "watch-outlives-permission",
