@@ -185,6 +185,16 @@ function writeAlways({ field, shape }: Shaped, f: string): string[] {
   }
 }
 
+/**
+ * The lists in clients' requests that no other limit bounds. Decoding fails if one is absurdly long. A message that is
+ * stored or in the log must not be listed here, because what was once written must stay readable.
+ */
+const BOUNDED_LISTS: ReadonlySet<string> = new Set([
+  "WatchCreateRequest.filters",
+  "MemberAddRequest.peerURLs",
+  "MemberUpdateRequest.peerURLs",
+]);
+
 export function emitRead({ name, members, shaped }: Layout): string {
   const hasZeros = shaped.some(({ hasBit }) => hasBit);
   const locals = members.map((member) =>
@@ -197,7 +207,7 @@ export function emitRead({ name, members, shaped }: Layout): string {
     locals.push("  let explicitZeros = 0;");
     values.push("    explicitZeros,");
   }
-  const cases = shaped.flatMap((one) => emitCases(one));
+  const cases = shaped.flatMap((one) => emitCases(one, BOUNDED_LISTS.has(`${name}.${one.field.name}`)));
   const { constant, known } = knownNumbers(name, shaped);
   const result = values.length === 0 ? "  return {};" : `  return {\n${values.join("\n")}\n  };`;
   return `${constant}/**
@@ -252,7 +262,7 @@ function emitLocal({ field, shape }: Shaped): string {
   }
 }
 
-function emitCases(shaped: Shaped): string[] {
+function emitCases(shaped: Shaped, isBounded: boolean): string[] {
   const { field, shape } = shaped;
   const { name, oneof } = field;
   const tag = tagOf(field, shape);
@@ -273,7 +283,7 @@ function emitCases(shaped: Shaped): string[] {
     case "byteStrings":
       return [emitCase(tag, [`${name}.push(r.view());`])];
     case "scalars": {
-      const push = `${name}.push(${shape.of.read});`;
+      const push = isBounded ? `r.bound(${name}.push(${shape.of.read}));` : `${name}.push(${shape.of.read});`;
       if (shape.of.wire === 2) return [emitCase(tag, [push])];
       // Written in one form, read in either.
       const base = field.number * 8;

@@ -25,6 +25,7 @@ export * from "./gen/v2.ts";
 export * from "./gen/walpb.ts";
 export * from "./gen/warnings.ts";
 export * from "./gen/watch.ts";
+export { isLongTxn, ListCounter } from "./long-txn.ts";
 export { kindOf, type MethodTraits, type RequestKind, traitsOf } from "./method-traits.ts";
 export { REFLECTION_METHODS, reflect } from "./reflection.ts";
 export { ProtoError, type ProtoErrorCode } from "./wire/errors.ts";

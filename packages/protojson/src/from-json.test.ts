@@ -14,6 +14,16 @@ const bytes = (text: string): Uint8Array => encoder.encode(text);
 const encode = (type: string, json: string | Uint8Array): Uint8Array =>
   wireOf(typeof json === "string" ? bytes(json) : json, jsonMessage(type));
 
+describe("protojson/from-json with long lists", () => {
+  it("stops at the limit, before the rest of the list is parsed", () => {
+    const json = bytes(`{"success":[{"request_txn":{"compare":[${"{},".repeat(30_000)} not JSON`);
+    const convert = (maxOps: number) =>
+      wireOf(json, jsonMessage("TxnRequest"), undefined, new proto.ListCounter(maxOps));
+    assert.throws(() => convert(128), { message: "etcdserver: too many operations in txn request" });
+    assert.throws(() => convert(40_000), { code: "BadJson" });
+  });
+});
+
 describe("protojson/from-json", () => {
   const put = (init: Partial<proto.PutRequest>): Uint8Array => proto.encodePutRequest(proto.newPutRequest(init));
   const range = (init: Partial<proto.RangeRequest>): Uint8Array =>

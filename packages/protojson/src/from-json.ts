@@ -7,9 +7,9 @@
  *
  * The output omits fields with zero values, except in a oneof.
  */
-import { MAX_DEPTH, sizeNumber, sizeString, Writer } from "@quorate/proto";
+import { type ListCounter, MAX_DEPTH, sizeNumber, sizeString, Writer } from "@quorate/proto";
 import { type Base64, decodedSize, WEB_BASE64 } from "./base64.ts";
-import { unknownEnum } from "./json-error.ts";
+import { tooManyOps, unknownEnum } from "./json-error.ts";
 import { Char } from "./json-extent.ts";
 import { type FieldType, type JsonField, type JsonMessage, jsonMessage } from "./json-schema.ts";
 import { JsonTokens } from "./json-tokens.ts";
@@ -29,10 +29,16 @@ type ScalarType = Exclude<FieldType, { readonly kind: "message" }>;
 
 /**
  * Converts a JSON message to the wire format.
+ * @param counter limits the lists of a request.
  * @throws JsonError
  */
-export function wireOf(json: Uint8Array, message: JsonMessage, base64: Base64 = WEB_BASE64): Uint8Array {
-  const encoder = new Encoder(json, base64);
+export function wireOf(
+  json: Uint8Array,
+  message: JsonMessage,
+  base64: Base64 = WEB_BASE64,
+  counter?: ListCounter,
+): Uint8Array {
+  const encoder = new Encoder(json, base64, counter);
   encoder.message(message);
   return encoder.finish();
 }
@@ -43,6 +49,7 @@ type Written = "value" | "zero" | "unknown" | "invalid";
 class Encoder {
   readonly #tokens: JsonTokens;
   readonly #codec: Base64;
+  readonly #counter: ListCounter | undefined;
   #w: Writer;
   #depth = 0;
   /** The length prefixes of nested messages, which `finish` inserts. */
@@ -50,8 +57,9 @@ class Encoder {
   /** The total encoded size of the prefixes in `#lengths`. */
   #lengthBytes = 0;
 
-  constructor(json: Uint8Array, base64: Base64) {
+  constructor(json: Uint8Array, base64: Base64, counter: ListCounter | undefined) {
     this.#codec = base64;
+    this.#counter = counter;
     this.#tokens = new JsonTokens(json);
     // Start with a buffer of the JSON's size, which is nearly always enough for the wire format.
     this.#w = new Writer(new Uint8Array(json.length + MAX_HEAD_BYTES));
@@ -109,8 +117,11 @@ class Encoder {
     const tokens = this.#tokens;
     tokens.expect(Char.OpenArray);
     if (tokens.consume(Char.CloseArray)) return;
-    do this.#value(field, true);
-    while (tokens.consume(Char.Comma));
+    let length = 0;
+    do {
+      if (this.#counter?.add(++length)) throw tooManyOps();
+      this.#value(field, true);
+    } while (tokens.consume(Char.Comma));
     tokens.expect(Char.CloseArray);
   }
 

@@ -1,7 +1,7 @@
 /** Errors in received JSON. The message says what is wrong, and where. */
 import { CodedError } from "@quorate/base";
 
-export type JsonErrorCode = "BadJson" | "TooLarge" | "UnknownEnum";
+export type JsonErrorCode = "BadJson" | "TooLarge" | "TooManyOps" | "UnknownEnum";
 
 export class JsonError extends CodedError<{ readonly code: JsonErrorCode }> {
   override readonly name = "JsonError";
@@ -14,6 +14,11 @@ export class JsonError extends CodedError<{ readonly code: JsonErrorCode }> {
 /** The error for an oversized request, with gRPC's message. */
 export function tooLarge(bytes: number, maxBytes: number): JsonError {
   return new JsonError("TooLarge", `grpc: received message larger than max (${bytes} vs. ${maxBytes})`);
+}
+
+/** The error for a request whose lists are too long, with etcd's message. Only a transaction needs long lists. */
+export function tooManyOps(): JsonError {
+  return new JsonError("TooManyOps", "etcdserver: too many operations in txn request");
 }
 
 /**

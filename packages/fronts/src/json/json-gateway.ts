@@ -36,6 +36,8 @@ export type JsonGatewayDeps = {
   readonly methods: GatewayMethods;
   /** The size limit of a request after its conversion to protobuf. */
   readonly maxRequestBytes: number;
+  /** `--max-txn-ops`, if it is known. */
+  readonly maxTxnOps?: number;
   readonly timers: Timers;
   /** The memory budget for large responses, which is shared with the REST API. */
   readonly budget: ResponseBudget;
@@ -122,7 +124,8 @@ export class JsonGateway implements HttpFront {
     if (served === undefined) return undefined;
     const { request, response } = messagesOf(path);
     const observer = this.#deps.methods.observerOf?.(path);
-    const method = withJsonRequests(served, { message: request, maxBytes: this.#deps.maxRequestBytes, observer });
+    const { maxRequestBytes: maxBytes, maxTxnOps } = this.#deps;
+    const method = withJsonRequests(served, { message: request, maxBytes, maxTxnOps, observer });
     const route = { method, response, observer };
     this.#routes.set(path, route);
     return route;

@@ -2,21 +2,23 @@
 import type { ServedMethod } from "@quorate/api";
 import type { MethodObserver } from "@quorate/grpc";
 import { NODE_BASE64 } from "@quorate/http";
-import { ProtoError } from "@quorate/proto";
+import { ListCounter, ProtoError } from "@quorate/proto";
 import { JsonError, type JsonMessage, tooLarge, wireOf } from "@quorate/protojson";
 
 export type JsonRequests = {
   readonly message: JsonMessage;
   /** The size limit of a request after its conversion to protobuf. */
   readonly maxBytes: number;
+  readonly maxTxnOps: number | undefined;
   readonly observer: MethodObserver | undefined;
 };
 
 /** Returns a copy of `method` that decodes its requests from JSON. An empty body is an empty request. */
-export function withJsonRequests(method: ServedMethod, { message, maxBytes, observer }: JsonRequests): ServedMethod {
+export function withJsonRequests(method: ServedMethod, requests: JsonRequests): ServedMethod {
+  const { message, maxBytes, maxTxnOps, observer } = requests;
   const { definition } = method;
   const decodeRequest = (json: Uint8Array): unknown => {
-    const bytes = json.length === 0 ? json : wireOf(json, message, NODE_BASE64);
+    const bytes = json.length === 0 ? json : wireOf(json, message, NODE_BASE64, new ListCounter(maxTxnOps));
     if (bytes.length > maxBytes) throw tooLarge(bytes.length, maxBytes);
     try {
       const request = definition.decodeRequest(bytes);

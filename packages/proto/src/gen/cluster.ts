@@ -190,7 +190,7 @@ export function readMemberAddRequest(r: Reader): MemberAddRequest {
   for (let tag = r.tag(); tag !== 0; tag = r.tag()) {
     switch (tag) {
       case 10:
-        peerURLs.push(r.string());
+        r.bound(peerURLs.push(r.string()));
         break;
       case 16:
         isLearner = r.bool();
@@ -589,7 +589,7 @@ export function readMemberUpdateRequest(r: Reader): MemberUpdateRequest {
         ID = r.id();
         break;
       case 18:
-        peerURLs.push(r.string());
+        r.bound(peerURLs.push(r.string()));
         break;
       default:
         r.skip(tag, 2);

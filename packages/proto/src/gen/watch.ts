@@ -285,11 +285,11 @@ export function readWatchCreateRequest(r: Reader): WatchCreateRequest {
         progressNotify = r.bool();
         break;
       case 40:
-        filters.push(r.int32() as FilterType);
+        r.bound(filters.push(r.int32() as FilterType));
         break;
       case 42: {
         const outer = r.enter();
-        while (r.pos < r.end) filters.push(r.int32() as FilterType);
+        while (r.pos < r.end) r.bound(filters.push(r.int32() as FilterType));
         r.leave(outer);
         break;
       }

@@ -15,6 +15,9 @@ export const WireType = { Varint: 0, Fixed64: 1, Bytes: 2, Fixed32: 5 } as const
  */
 export const MAX_DEPTH = 264;
 
+/** The limit on the filters of a watch, and on the URLs of a member. */
+const MAX_LIST_LENGTH = 1_000;
+
 const TWO_32 = 2 ** 32;
 
 export class Reader {
@@ -188,6 +191,11 @@ export class Reader {
   leave(outer: number): void {
     this.depth--;
     this.end = outer;
+  }
+
+  /** @throws ProtoError `TooLarge` if a list that should be short has grown to this length. */
+  bound(length: number): void {
+    if (length > MAX_LIST_LENGTH) throw new ProtoError("TooLarge", `a list has more than ${MAX_LIST_LENGTH} items`);
   }
 
   /**

@@ -25,6 +25,7 @@ import { type Access, accessOf } from "./namespace-rules.ts";
 
 type Asker = Pick<Caller, "call">;
 
+const TOO_MANY_OPS = { code: StatusCode.InvalidArgument, message: "etcdserver: too many operations in txn request" };
 const MAX_KNOWN_LEASES = 100_000;
 /** A renewal may wait for the check, so another member is asked soon if the first does not respond. */
 const OPTIONS = { attemptMs: 1_000 };
@@ -62,6 +63,7 @@ export class NamespaceGuard {
   *#admit(path: string, request: Uint8Array, caller: Asker): Task<void> {
     const access = readAccess(path, request);
     if (access.kind === "refused") throw refusal(`${path.slice(path.lastIndexOf("/") + 1)} concerns the whole cluster`);
+    if (access.kind === "tooLong") throw failure(TOO_MANY_OPS);
     if (access.kind === "revokesLease") yield* this.#checkRevocation(access.id, caller);
     if (access.kind === "usesLeases") for (const id of access.ids) yield* this.#checkUse(id, caller);
   }

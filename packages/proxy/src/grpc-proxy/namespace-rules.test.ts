@@ -1,7 +1,16 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { translationsInto } from "@quorate/client";
-import { AlarmAction, MaintenanceService, type Method, newAlarmRequest } from "@quorate/proto";
+import {
+  AlarmAction,
+  encodeTxnRequest,
+  KVService,
+  MaintenanceService,
+  type Method,
+  newAlarmRequest,
+  newCompare,
+  newTxnRequest,
+} from "@quorate/proto";
 import { ALL_SERVICES } from "@quorate/telemetry";
 import { accessOf } from "./namespace-rules.ts";
 
@@ -13,6 +22,11 @@ const isServed = (path: string): boolean => accessOf(path, EMPTY).kind !== "refu
 const namesOf = (paths: readonly string[]): string[] => paths.map((path) => path.replace(/.*\./, "")).sort();
 
 describe("proxy/grpc-proxy/namespace-rules", () => {
+  it("does not decode a transaction with too many operations", () => {
+    const compare = Array(30_000).fill(newCompare());
+    assert.equal(accessOf(KVService.txn.path, encodeTxnRequest(newTxnRequest({ compare }))).kind, "tooLong");
+  });
+
   it("serves the methods whose keys are translated, and of all others only those listed here", () => {
     const translations = translationsInto(Uint8Array.of(1));
     for (const path of translations.keys()) assert.ok(isServed(path), path);

@@ -16,10 +16,11 @@ import {
   type TxnRequest,
   WatchService,
 } from "@quorate/proto";
+import { isLongRequest } from "./long-request.ts";
 
 /** What a request needs. A lease has no prefix, so only its keys can tell whether the request may use it. */
 export type Access =
-  | { readonly kind: "allowed" | "refused" }
+  | { readonly kind: "allowed" | "refused" | "tooLong" }
   | { readonly kind: "usesLeases"; readonly ids: readonly bigint[] }
   | { readonly kind: "revokesLease"; readonly id: bigint };
 
@@ -69,6 +70,7 @@ const RULES = new Map([...WITH_KEYS, ...WITHOUT_KEYS]);
 
 /** @throws if the decision depends on the request, and the request is malformed. */
 export function accessOf(path: string, request: Uint8Array): Access {
+  if (isLongRequest(path, request)) return { kind: "tooLong" };
   return RULES.get(path)?.(request) ?? REFUSED;
 }
 

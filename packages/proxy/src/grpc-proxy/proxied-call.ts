@@ -17,6 +17,7 @@ import {
 } from "@quorate/grpc";
 import { kindOf, type RequestKind } from "@quorate/proto";
 import { NOT_SENT } from "./caller.ts";
+import { isLongRequest } from "./long-request.ts";
 import type { Member, MemberNeeds, MemberPicker } from "./member-picker.ts";
 import { Stall } from "./stall.ts";
 
@@ -152,6 +153,7 @@ export class ProxiedCall implements MemberNeeds {
 
   #kind(): RequestKind {
     try {
+      if (isLongRequest(this.#method.upstream.path, this.#request)) return "write";
       return kindOf(this.#method.upstream.path, this.#method.decodeRequest(this.#request));
     } catch {
       // Treat a malformed request as a write, which is the safe choice. The member will reject it.

@@ -19,6 +19,7 @@ import {
 import { ALL_SERVICES, type GrpcMetrics, RateLimiter, type StructuredLogger } from "@quorate/telemetry";
 import { credentialsOf, statusOf } from "./caller.ts";
 import { holdCall } from "./held-call.ts";
+import { isLongRequest } from "./long-request.ts";
 import type { NamespaceGuard } from "./namespace-guard.ts";
 import { ProxiedCall, type ProxiedCallDeps } from "./proxied-call.ts";
 import { proxyKeepAlive } from "./proxied-keep-alive.ts";
@@ -155,7 +156,9 @@ function decodersOf(
   { request, response }: Translation,
 ): Record<Decoder, (bytes: Uint8Array) => Uint8Array> {
   return {
-    decodeRequest: (bytes) => method.encodeRequest(request(method.decodeRequest(bytes))),
+    // A long request is left as it is, and the namespace then refuses it.
+    decodeRequest: (bytes) =>
+      isLongRequest(method.path, bytes) ? bytes : method.encodeRequest(request(method.decodeRequest(bytes))),
     decodeResponse: (bytes) => method.encodeResponse(response(method.decodeResponse(bytes))),
   };
 }

@@ -250,7 +250,7 @@ export class Ports {
 
   #endpointsOf(health: HealthDeps, optional: OptionalEndpoints): HttpEndpoints {
     const { methods, hasProfiles = false, traces } = optional;
-    const { maxRequestBytes, maxConcurrentStreams } = this.#options;
+    const { maxRequestBytes, maxConcurrentStreams, maxTxnOps } = this.#options;
     const { logger } = this.#deps;
     const rules = accessRulesOf(this.#options, optional.isAuthEnabled);
     const profiler = hasProfiles ? nodeProfiler((message) => logger.warn(message)) : undefined;
@@ -263,7 +263,7 @@ export class Ports {
     const deps = { methods, timers: nodeTimers, budget: new ResponseBudget(nodeTimers) };
     const limits = { maxRequestBytes: maxRequestBytes + GRPC_OVERHEAD_BYTES, maxCalls: maxConcurrentStreams };
     const hasV1Errors = memberBehavior(health.server.serverVersion).hasGatewayV1Errors;
-    const gateway = new JsonGateway({ ...deps, ...limits, hasV1Errors });
+    const gateway = new JsonGateway({ ...deps, ...limits, maxTxnOps, hasV1Errors });
     const keys = new RestFront({ ...deps, maxRequestBytes, logins: new BasicLogins(methods, newSha256) });
     return { handler, streams: clientStreams([gateway, keys], rules) };
   }
