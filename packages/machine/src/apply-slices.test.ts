@@ -99,6 +99,30 @@ describe("machine/apply in slices", () => {
     });
   });
 
+  const withPrevious = Array.from({ length: KEYS }, (_, i) => ({ key: bytesFromLatin1(`k${i}`), prevKv: true }));
+  for (const [name, success] of Object.entries({
+    "a range deletion": [deleteOp({ key: ALL.key, rangeEnd: ALL.rangeEnd, prevKv: true })],
+    deletions: withPrevious.map(deleteOp),
+    puts: withPrevious.map(putOp),
+    "puts that keep the value": withPrevious.map(({ key }) => putOp({ key, ignoreValue: true })),
+  })) {
+    it(`reads only a few long values in a slice of ${name}`, (t) => {
+      const { machine } = newMachine();
+      const entryOf = (body) => ({ index: machine.appliedIndex + 1, data: encode(body) });
+      const value = new Uint8Array(100_000);
+      for (const { key } of withPrevious)
+        machine.apply(entryOf({ kind: "put", value: newPutRequest({ key, value }) }), OPTIONS);
+      // The comparison on a range keeps the transaction off the fast path.
+      const compare = [newCompare({ key: bytesFromLatin1("a"), rangeEnd: bytesFromLatin1("b") })];
+      const entry = entryOf({ kind: "txn", value: newTxnRequest({ compare, success }) });
+      const { mock: reads } = t.mock.method(machine.parts.store.rows, "get");
+      for (let applied: Applied | undefined; applied === undefined; reads.resetCalls()) {
+        applied = machine.applyWithin(entry, OPTIONS, { left: 3_000 });
+        assert.ok(reads.callCount() <= 5, `${reads.callCount()} values were read in one slice`);
+      }
+    });
+  }
+
   const deleteAll = { kind: "deleteRange", value: newDeleteRangeRequest({ key: ALL.key, rangeEnd: ALL.rangeEnd }) };
   for (const request of [deleteAll, { kind: "leaseRevoke", value: { ID: 1n } }]) {
     it(`reads and deletes only a few long keys in a slice of a ${request.kind}`, (t) => {

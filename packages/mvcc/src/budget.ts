@@ -43,6 +43,11 @@ export function rowUnits(row: Uint8Array): number {
   return ROW_UNITS + (row.length >>> UNIT_BYTES_LOG2);
 }
 
+/** The part of a row's cost that grows with its length. */
+export function rowByteUnits(byteLength: number): number {
+  return byteLength >>> UNIT_BYTES_LOG2;
+}
+
 /** The cost of building a keys-only KeyValue from the index, without a backend read, and adding it to a response. */
 export function builtRowUnits(byteLength: number): number {
   return BUILT_ROW_UNITS + (byteLength >>> UNIT_BYTES_LOG2);

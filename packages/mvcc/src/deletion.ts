@@ -2,7 +2,7 @@
  * Deletes a range inside a write transaction, in batches: it looks up some keys, deletes them, and continues in byte
  * order. There are no other writes meanwhile, and readers see nothing before the transaction ends.
  */
-import { type Budget, LOOK_UNITS, longKeyUnits, WRITE_UNITS } from "./budget.ts";
+import { type Budget, LOOK_UNITS, longKeyUnits, rowByteUnits, WRITE_UNITS } from "./budget.ts";
 import type { TreeIndex } from "./indexes/tree-index.ts";
 import type { KeyRange } from "./key-range.ts";
 
@@ -43,7 +43,11 @@ export class Deletion {
   /** Continues until the budget is used up. Returns true when all keys are deleted. */
   step(budget: Budget): boolean {
     if (this.#range.single) {
-      if ((this.#index.get(this.#range.from)?.version ?? 0) > 0) this.#remove(this.#range.from, budget);
+      const index = this.#index.get(this.#range.from);
+      if (index !== undefined && index.version > 0) {
+        budget.left -= rowByteUnits(index.rowLength);
+        this.#remove(this.#range.from, budget);
+      }
       this.#cursor = undefined;
     }
     while (this.#cursor !== undefined && budget.left > 0) {
@@ -59,13 +63,14 @@ export class Deletion {
   /** Collects the next keys to delete in `found`. Returns the key at which to continue, or undefined at the end. */
   #find(from: string, found: string[], budget: Budget): string | undefined {
     let next: string | undefined;
-    this.#index.scanLiving(from, this.#range.to, (key) => {
+    this.#index.scanLiving(from, this.#range.to, (key, { rowLength }) => {
       if (budget.left <= 0 || found.length === MAX_FOUND) {
         next = key;
         return false;
       }
-      // A batch is deleted without a pause, so long keys must already shorten it here.
-      budget.left -= LOOK_UNITS + longKeyUnits(key);
+      // A batch is deleted without a pause, so long keys must already shorten it here. So must long values, which are
+      // read for `prev_kv` and for quotas.
+      budget.left -= LOOK_UNITS + longKeyUnits(key) + rowByteUnits(rowLength);
       found.push(key);
       return true;
     });

@@ -18,22 +18,26 @@ import {
   isSerializableTxn,
   type MachineErrorCode,
   type PutOutcome,
-  preflightTxn,
+  preflightingTxn,
   type RangeOutcome,
   type ReadHost,
   readingRange,
   readingTxn,
   readRange,
   type TxnOutcome,
+  type Work,
 } from "@quorate/machine";
-import { LOOK_UNITS, rowUnits } from "@quorate/mvcc";
+import { LOOK_UNITS, rowUnits, type Store } from "@quorate/mvcc";
 import {
   type CompactionRequest,
   type CompactionResponse,
   type DeleteRangeRequest,
   decodeDeleteRangeRequest,
   decodeRangeRequest,
+  isLongTxn,
   KVService,
+  newCompare,
+  newTxnRequest,
   type PutRequest,
   type RangeRequest,
   type TxnRequest,
@@ -79,7 +83,8 @@ export class KvService {
     const del = withCodec(KVService.deleteRange, decodeDelete, (outcome: DeleteRangeOutcome) =>
       encoder.deleteRange(outcome),
     );
-    const txn = withCodec(KVService.txn, decodeAnyTxn, (outcome: TxnOutcome) => encoder.txn(outcome));
+    const decode = (bytes: Uint8Array): PlainTxn | TxnRequest => decodeAnyTxn(bytes, this.#server.limits.maxTxnOps);
+    const txn = withCodec(KVService.txn, decode, (outcome: TxnOutcome) => encoder.txn(outcome));
     const stream = withCodec(KVService.rangeStream, decodeRange, (bytes: Uint8Array) => bytes);
     registry
       .unary(range, METHODS.kv.range, (request, call) => this.#range(request, call))
@@ -207,9 +212,13 @@ export class KvService {
    * data first, and is not proposed if the check fails.
    */
   #checkThenPropose(request: TxnRequest, call: TxnCall): void {
-    const { store, lessor } = this.#server.machine.parts;
+    this.#reads.add(call, (store) => this.#checkingThenProposing(store, request, call), "check");
+  }
+
+  *#checkingThenProposing(store: Store, request: TxnRequest, call: TxnCall): Work<void> {
     if (!this.#mayTxn(request, call)) return;
-    if (passes(call, () => preflightTxn(store, lessor, request))) this.#proposeTxn(request, call);
+    yield* preflightingTxn(store, this.#server.machine.parts.lessor, request, this.#reads.budget);
+    this.#proposeTxn(request, call);
   }
 
   /** Fails the call unless its caller has the transaction's permissions. */
@@ -253,7 +262,13 @@ function decodeDelete(bytes: Uint8Array): DeleteRangeRequest {
   return dropEmptyEnd(decodeDeleteRangeRequest(bytes));
 }
 
-function decodeAnyTxn(bytes: Uint8Array): PlainTxn | TxnRequest {
+/**
+ * A transaction that is too long to decode is replaced by the shortest one with too many operations. The call then
+ * passes the usual gates, and fails with the usual error.
+ */
+function decodeAnyTxn(bytes: Uint8Array, maxOps: number): PlainTxn | TxnRequest {
+  if (isLongTxn(bytes, maxOps))
+    return newTxnRequest({ compare: Array.from({ length: maxOps + 1 }, () => newCompare()) });
   const txn = decodeTxn(bytes);
   if (!(txn instanceof PlainTxn)) dropEmptyEnds(txn);
   return txn;

@@ -59,7 +59,8 @@ export type Reading = (store: Store) => Work<void>;
 type Read = Sender & {
   readonly call: Call<unknown, unknown>;
   readonly begin: Reading;
-  readonly kind: "range" | "txn" | "rows";
+  /** Only ranges and transactions count in the metrics. A check comes before a write, and rows continue a response. */
+  readonly kind: "range" | "txn" | "check" | "rows";
   readonly startedMs: number;
   store: Store;
   work: Work<void> | undefined;
@@ -121,7 +122,7 @@ export class KvReads {
   };
 
   /** Begins a read, which ends in this turn if it is short. */
-  add<Req, Res>(call: Call<Req, Res>, begin: Reading, kind: "range" | "txn" = "range"): void {
+  add<Req, Res>(call: Call<Req, Res>, begin: Reading, kind: "range" | "txn" | "check" = "range"): void {
     const read = this.#newRead(call, begin, kind);
     if (this.hasBudget) this.#step(read);
     if (!read.isEnded) this.#enqueue(read);
@@ -227,7 +228,7 @@ export class KvReads {
     read.isEnded = true;
     if (read.heldBytes >= this.#pace.largeBytes) this.#large.delete(read);
     read.release?.();
-    if (read.kind !== "rows")
+    if (read.kind === "range" || read.kind === "txn")
       this.#server.observer?.read(read.kind, state === "done", this.#server.now() - read.startedMs);
   }
 }

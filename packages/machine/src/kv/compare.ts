@@ -1,6 +1,14 @@
 /** Evaluates the compares of a transaction over a view of the keyspace. Read-only. */
 import { compareBytes, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
-import { type Budget, evaluateRange, type KeyIndex, RangeRun, type ReadView } from "@quorate/mvcc";
+import {
+  type Budget,
+  evaluateRange,
+  type KeyIndex,
+  LOOK_UNITS,
+  RangeRun,
+  type ReadView,
+  rowUnits,
+} from "@quorate/mvcc";
 import {
   type Compare,
   CompareResult,
@@ -12,27 +20,31 @@ import {
 } from "@quorate/proto";
 import type { Work } from "./work.ts";
 
-/**
- * Returns true if every compare holds at the view's revision. A compare on a key range yields whenever the budget is
- * used up.
- */
+/** Returns true if every compare holds at the view's revision. It yields whenever the budget is used up. */
 export function* allHold(view: ReadView, compares: readonly Compare[], budget: Budget): Work<boolean> {
-  // Evaluate the single-key compares first. They never yield, so no write can happen in between.
-  for (const compare of compares) if (compare.rangeEnd === undefined && !holds(view, compare)) return false;
+  // Evaluate the single-key compares first, because they are cheaper.
+  for (const compare of compares) {
+    if (compare.rangeEnd !== undefined) continue;
+    if (budget.left <= 0) yield;
+    if (!holds(view, compare, budget)) return false;
+  }
   for (const compare of compares)
     if (compare.rangeEnd !== undefined && !(yield* holdsOfAll(view, compare, budget))) return false;
   return true;
 }
 
-function holds(view: ReadView, compare: Compare): boolean {
+function holds(view: ReadView, compare: Compare, budget: Budget): boolean {
   const { key } = compare;
+  budget.left -= LOOK_UNITS;
   const index = view.index.get(latin1FromBytes(key));
-  // The index describes the key's newest change. That change may belong to a transaction that is still open. In that
+  // The index describes the key's newest change. That change may be newer than the view, or still uncommitted. In that
   // case the compare must read the older revision from the backend.
   const isNewest = index === undefined || index.modMain <= view.currentRev;
   if (isNewest && !needsRow(compare)) return relates(compare, compareIndexed(index, compare));
   const row = evaluateRange(view, newRangeRequest({ key })).rows[0];
-  return row === undefined ? holdsForMissingKey(compare) : holdsOf(row, compare);
+  if (row === undefined) return holdsForMissingKey(compare);
+  budget.left -= rowUnits(row);
+  return holdsOf(row, compare);
 }
 
 function* holdsOfAll(view: ReadView, compare: Compare, budget: Budget): Work<boolean> {

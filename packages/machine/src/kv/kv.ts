@@ -1,6 +1,6 @@
 /** Single KV requests over the store. Each write is its own transaction, validated before its first change. */
 import { latin1FromBytes } from "@quorate/base";
-import { type KeySet, longKeyUnits, WRITE_UNITS } from "@quorate/mvcc";
+import { type KeySet, longKeyUnits } from "@quorate/mvcc";
 import type { DeleteRangeRequest, PutRequest } from "@quorate/proto";
 import { MachineError } from "../errors.ts";
 import { MAX_REVOKED_LISTED, type RevokedKeys } from "../lease/revoked-keys.ts";
@@ -43,8 +43,8 @@ export function* deletingKeys({ store, budget, wanted }: ApplyContext, keys: Key
   const txn = store.write();
   for (const key of keys) {
     if (wanted && listed.length < MAX_REVOKED_LISTED) listed.push(key);
-    txn.deleteRange({ from: key, to: `${key}\0`, single: true });
-    budget.left -= WRITE_UNITS + longKeyUnits(key);
+    txn.beginDelete({ from: key, to: `${key}\0`, single: true }, false).step(budget);
+    budget.left -= longKeyUnits(key);
     if (budget.left <= 0) yield;
   }
   txn.end();

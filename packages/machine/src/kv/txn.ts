@@ -10,10 +10,10 @@ import { latin1FromBytes } from "@quorate/base";
 import {
   type Budget,
   contains,
-  endless,
   type KeyRange,
   keyRange,
   type ReadView,
+  rowUnits,
   type Store,
   WRITE_UNITS,
   type WriteTxn,
@@ -68,13 +68,16 @@ export function* applyingTxn(context: ApplyContext, request: TxnRequest): Work<T
 
 /**
  * Throws the error that `applyTxn` would throw now, without changing anything. A member that is up to date can call
- * this before it proposes the transaction.
+ * this before it proposes the transaction. It yields whenever the budget is used up, and the caller must meanwhile keep
+ * the current revision from being compacted.
  * @throws MachineError
  */
-export function preflightTxn(store: Store, leases: LeaseLookup, request: TxnRequest): void {
-  const path = finish(choosing(store, request, endless()));
-  checkPuts(store, leases, path, []);
-  checkRanges(store, path);
+export function* preflightingTxn(store: Store, leases: LeaseLookup, request: TxnRequest, budget: Budget): Work<void> {
+  const view = store.now();
+  const path = yield* choosing(view, request, budget);
+  // After another write, the keys may no longer fit the chosen branches. Every member checks the puts anyway.
+  if (store.currentRev === view.currentRev) checkPuts(store, leases, path, []);
+  checkRanges({ currentRev: view.currentRev, compactRev: store.compactRev }, path);
 }
 
 /**
@@ -134,7 +137,7 @@ function checkPuts(view: ReadView, leases: LeaseLookup, path: Path, deleted: Key
  * Checks the revisions of a transaction's ranges. A negative revision can fail here as compacted, whereas a standalone
  * Range request treats it as the current revision.
  */
-function checkRanges(view: ReadView, path: Path): void {
+function checkRanges(view: Pick<ReadView, "currentRev" | "compactRev">, path: Path): void {
   for (const op of path.ops) {
     if (op.kind === "txn") checkRanges(view, op.path);
     else if (op.kind === "range") checkRevision(view, op.request);
@@ -178,8 +181,12 @@ function* executingRange(txn: WriteTxn, request: RangeRequest, { wanted, budget 
 
 /** Executes a put. The caller has already checked its lease and key. */
 export function executePut(txn: WriteTxn, request: PutRequest, { wanted, budget }: ApplyContext): PutOutcome {
-  const prevRow = txn.put(wanted || !request.prevKv ? request : { ...request, prevKv: false });
-  budget.left -= WRITE_UNITS;
+  // The previous row is also read if the put keeps a part of it. It may be long, so it counts against the budget.
+  const prevKv = wanted && request.prevKv;
+  const readsRow = prevKv || request.ignoreValue || request.ignoreLease;
+  const row = txn.put(readsRow === request.prevKv ? request : { ...request, prevKv: readsRow });
+  const prevRow = prevKv ? row : undefined;
+  budget.left -= WRITE_UNITS + (row === undefined ? 0 : rowUnits(row));
   return { kind: "put", revision: txn.currentRev, prevRow };
 }
 
