@@ -3,7 +3,7 @@
  * decided only when it is applied, so the larger branch counts.
  */
 
-import { KeyMap, KeySet } from "@quorate/base";
+import { KeyMap } from "@quorate/base";
 import { type Budget, contains, type KeyIndex, type RangeUsage, type Store, storedBytes } from "@quorate/mvcc";
 import { type KeyOp, leavesOf, type PutOp, rangeOfPut } from "../account/action.ts";
 import { overlaps } from "./rules.ts";
@@ -27,7 +27,7 @@ type Scope = {
  */
 export function growthOf(op: KeyOp, store: Store, usage: Scope["usage"], creditsDeletions: boolean): Growth {
   const scope = { store, usage, budget: { left: creditsDeletions ? DELETION_UNITS : 0 } };
-  return op.op === "put" ? ofPut(op, scope) : ofOp(op, scope, new KeySet());
+  return op.op === "put" ? ofPut(op, scope) : ofOp(op, scope, new Credited());
 }
 
 /** Whether any branch puts or deletes a key of the range. */
@@ -81,6 +81,36 @@ export class JointGrowth {
   }
 }
 
+/**
+ * The stored keys whose size has been subtracted already. A key is known by its revision, because copying a long key
+ * is slow. Each branch of a transaction has a set of its own, which also sees the keys of the enclosing branches.
+ */
+class Credited {
+  readonly #outer: Credited | undefined;
+  readonly #revisions = new Set<string>();
+
+  constructor(outer?: Credited) {
+    this.#outer = outer;
+  }
+
+  /** Returns false if the key was credited before. */
+  add({ modMain, modSub }: KeyIndex): boolean {
+    const revision = `${modMain}/${modSub}`;
+    if (this.#has(revision)) return false;
+    this.#revisions.add(revision);
+    return true;
+  }
+
+  addAll(branch: Credited): void {
+    for (const revision of branch.#revisions) this.#revisions.add(revision);
+  }
+
+  #has(revision: string): boolean {
+    if (this.#revisions.has(revision)) return true;
+    return this.#outer === undefined ? false : this.#outer.#has(revision);
+  }
+}
+
 export function sumOf(a: Growth, b: Growth): Growth {
   return { keys: a.keys + b.keys, bytes: a.bytes + b.bytes };
 }
@@ -89,8 +119,7 @@ export function leastOf(a: Growth, b: Growth): Growth {
   return { keys: Math.min(a.keys, b.keys), bytes: Math.min(a.bytes, b.bytes) };
 }
 
-/** @param credited the keys whose present size has been subtracted already. */
-function ofOp(op: KeyOp, scope: Scope, credited: KeySet): Growth {
+function ofOp(op: KeyOp, scope: Scope, credited: Credited): Growth {
   switch (op.op) {
     case "get":
     case "watch":
@@ -100,17 +129,17 @@ function ofOp(op: KeyOp, scope: Scope, credited: KeySet): Growth {
     case "delete":
       return overlaps(op.range, scope.usage.range) ? ofDeletion(op.range, scope, credited) : NONE;
     case "txn": {
-      const inFailure = new KeySet();
-      if (op.failure.length > 0) for (const key of credited.keys()) inFailure.add(key);
-      const success = ofAll(op.success, scope, credited);
+      const [inSuccess, inFailure] = [new Credited(credited), new Credited(credited)];
+      const success = ofAll(op.success, scope, inSuccess);
       const failure = ofAll(op.failure, scope, inFailure);
-      for (const key of inFailure.keys()) credited.add(key);
+      credited.addAll(inSuccess);
+      credited.addAll(inFailure);
       return { keys: Math.max(success.keys, failure.keys), bytes: Math.max(success.bytes, failure.bytes) };
     }
   }
 }
 
-function ofAll(ops: readonly KeyOp[], scope: Scope, credited: KeySet): Growth {
+function ofAll(ops: readonly KeyOp[], scope: Scope, credited: Credited): Growth {
   const sum = { keys: 0, bytes: 0 };
   for (const op of ops) {
     const { keys, bytes } = ofOp(op, scope, credited);
@@ -124,27 +153,25 @@ function ofAll(ops: readonly KeyOp[], scope: Scope, credited: KeySet): Growth {
  * Returns the keys and bytes that a put adds. In a transaction, `credited` has the keys whose current size was already
  * subtracted, so that it is not subtracted twice.
  */
-function ofPut(put: PutOp, scope: Scope, credited?: KeySet): Growth {
+function ofPut(put: PutOp, scope: Scope, credited?: Credited): Growth {
   const key = rangeOfPut(put).from;
   if (put.valueBytes === undefined || !contains(scope.usage.range, key)) return NONE;
   const bytes = scope.usage.countsBytes ? key.length + put.valueBytes : 0;
-  const before = credited?.has(key) ? undefined : scope.store.index.get(key);
-  if (before === undefined || before.version === 0) return { keys: 1, bytes };
-  credited?.add(key);
+  const before = scope.store.index.get(key);
+  if (before === undefined || before.version === 0 || credited?.add(before) === false) return { keys: 1, bytes };
   return { keys: 0, bytes: bytes - bytesOf(before, scope) };
 }
 
 /** Returns the negative growth of a deletion. `range` must overlap the quota's range. */
-function ofDeletion(range: RangeUsage["range"], scope: Scope, credited: KeySet): Growth {
+function ofDeletion(range: RangeUsage["range"], scope: Scope, credited: Credited): Growth {
   const { store, usage, budget } = scope;
   const sum = { keys: 0, bytes: 0 };
   const from = contains(usage.range, range.from) ? range.from : usage.range.from;
   const to = contains(usage.range, range.to) ? range.to : usage.range.to;
   if (budget.left <= 0 || from >= to) return NONE;
-  store.index.scanLiving(from, to, (key, index) => {
+  store.index.walkAt(Number.POSITIVE_INFINITY, from, to, (index) => {
     budget.left -= DELETED_KEY_UNITS;
-    if (!credited.has(key)) {
-      credited.add(key);
+    if (credited.add(index)) {
       sum.keys--;
       sum.bytes -= bytesOf(index, scope, budget);
     }

@@ -31,6 +31,17 @@ function passes(lab: LimitsLab, op: KeyOp): boolean {
 }
 
 describe("api/limits/quotas", () => {
+  it("credits the deletion of long keys without copying them", (t) => {
+    const lab = new LimitsLab(quota(20, NONE));
+    for (let i = 0; i < 20; i++) lab.store(`q/${i}`.padEnd(100_000, "x"), 1);
+    const { leaf } = lab.machine.parts.store.index.pages;
+    const { mock: copies } = t.mock.method(Object.getPrototypeOf(leaf), "readKey");
+    const puts = Array.from({ length: 21 }, (_, i) => putOf(`q/new${i}`));
+    assert.ok(passes(lab, txnOf([deleteOf("*"), ...puts.slice(1)])));
+    assert.ok(!passes(lab, txnOf([deleteOf("*"), ...puts])));
+    assert.equal(copies.callCount(), 0);
+  });
+
   it("refuses only growth, also far above the quota", () => {
     const lab = new LimitsLab(quota(1, 10));
     for (const key of ["q/a", "q/b", "q/c"]) lab.store(key, 100);
