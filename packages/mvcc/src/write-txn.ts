@@ -8,7 +8,7 @@
 import { assert, bytesFromLatin1, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { decodeKeyValue, type KeyValue, sizeKeyValue } from "@quorate/proto";
 import { endless } from "./budget.ts";
-import type { Change, ChangeFilter } from "./change.ts";
+import { type Change, type ChangeFilter, eventWeight } from "./change.ts";
 import { Deletion } from "./deletion.ts";
 import { keyNotFound } from "./errors.ts";
 import type { KeyIndex } from "./indexes/key-index.ts";
@@ -24,7 +24,7 @@ import type { StoreState } from "./store-state.ts";
 
 /**
  * After this many changes, a transaction reports only the changes of watched keys to the commit listener. Otherwise
- * deleting millions of keys could fill the heap.
+ * deleting millions of keys could fill the heap. The change of a long key counts as several.
  */
 const MAX_UNFILTERED_CHANGES = 1_000;
 
@@ -55,6 +55,8 @@ export class WriteTxn implements ReadView {
   readonly #filter: ChangeFilter | undefined;
   /** The number of changes so far, which is also the sub revision of the next change. */
   #count = 0;
+  /** How much more than one each the changes so far weigh, because of their long keys. */
+  #extraWeight = 0;
   /** The number of operations so far, including operations that changed nothing. */
   #operations = 0;
 
@@ -179,7 +181,7 @@ export class WriteTxn implements ReadView {
   beginDelete(range: KeyRange, prevKv: boolean): Deletion {
     this.#operations++;
     this.#state.counts.deleteTotal++;
-    return new Deletion(this.#state.index, range, (key) => this.#delete(key, prevKv));
+    return new Deletion(this.#state.index, range, (key) => this.#delete(key, prevKv, range));
   }
 
   /** Completes the transaction and returns the store's revision. */
@@ -194,7 +196,7 @@ export class WriteTxn implements ReadView {
     return this.#main;
   }
 
-  #delete(key: string, prevKv: boolean): Uint8Array | undefined {
+  #delete(key: string, prevKv: boolean, range: KeyRange): Uint8Array | undefined {
     const { rows, index, leases } = this.#state;
     const previous = prevKv ? currentRow(rows, index.get(key)) : undefined;
     this.#changing(key, undefined);
@@ -209,7 +211,7 @@ export class WriteTxn implements ReadView {
       value: EMPTY_BYTES,
       lease: 0n,
     };
-    this.#store({ main, sub, tombstone: true }, key, kv);
+    this.#store({ main, sub, tombstone: true }, key, kv, range);
     leases.setLease(key, 0n);
     return previous;
   }
@@ -219,10 +221,11 @@ export class WriteTxn implements ReadView {
     if (usages !== undefined) for (const usage of usages) usage.changing(key, valueBytes);
   }
 
-  #store(place: RowPlace, key: string, kv: KeyValue): void {
+  #store(place: RowPlace, key: string, kv: KeyValue, deleting?: KeyRange): void {
     const changes = this.#changes;
-    const isLarge = place.sub >= MAX_UNFILTERED_CHANGES;
-    if (changes === undefined || (isLarge && this.#filter?.omits(key) === true))
+    this.#extraWeight += eventWeight(key) - 1;
+    const isLarge = place.sub + this.#extraWeight >= MAX_UNFILTERED_CHANGES;
+    if (changes === undefined || (isLarge && this.#filter?.omits(key, deleting) === true))
       putUnwatchedRow(this.#state, place, kv);
     else {
       const row = putRow(this.#state, place, kv);

@@ -7,7 +7,8 @@
 import type { Slab } from "@quorate/base";
 import type { Store } from "../store.ts";
 import type { PreviousRows } from "./event.ts";
-import { type HistoryPage, hasMoreChanges, type PageLimits, WatchHistory } from "./watch-history.ts";
+import type { PageLimits } from "./page-reader.ts";
+import { type HistoryPage, WatchHistory } from "./watch-history.ts";
 import type { Watcher } from "./watcher.ts";
 
 export type CatchUpLimits = PageLimits & {
@@ -45,12 +46,14 @@ export class CatchUp {
    * Reads one page of history, and queues its events for the lagging watchers whose streams have capacity. It advances
    * the `minRev` of those watchers.
    * @returns Undefined normally. If the first revision to read has more than `maxEvents` changes, the method queues
-   *   nothing and returns that revision.
+   *   nothing and returns that revision. Reading a large revision takes several calls, of which only the last queues.
    */
   step(store: Store, behind: Iterable<Watcher>, limits: CatchUpLimits, maxEvents: number): number | undefined {
-    const from = this.#next(behind);
-    if (from === undefined || hasMoreChanges(store, from, maxEvents)) return from;
-    const page = this.#history.page(store, from, limits);
+    const from = this.#history.readingFrom ?? this.#next(behind);
+    if (from === undefined) return undefined;
+    const page = this.#history.page(store, from, limits, maxEvents);
+    if (page === "tooLarge") return from;
+    if (page === "unfinished") return undefined;
     let watchers = 0;
     let bytes = 0;
     for (const watcher of behind) {

@@ -5,26 +5,13 @@
  */
 import type { Slab } from "@quorate/base";
 import { KeyMap } from "@quorate/base";
-import type { Change } from "../change.ts";
 import type { KeyRange } from "../key-range.ts";
-import { encodeRevision, isTombstone, mainOf, subOf } from "../rows/revision.ts";
-import { rowKey } from "../rows/row.ts";
 import type { Store } from "../store.ts";
 import { type EventBatch, type PreviousRows, WatchEvent } from "./event.ts";
+import { type PageLimits, PageReader } from "./page-reader.ts";
 import { SharedResponses } from "./watch-responses.ts";
 import type { Watcher } from "./watcher.ts";
 
-/**
- * The limits on a page, which is a run of past revisions that are read together. A revision is never split, so the last
- * revision may take a page over these limits.
- */
-export type PageLimits = { readonly revisions: number; readonly rows: number; readonly bytes: number };
-
-/**
- * A revision with more changes than this always starts a new page. The caller checks the size of a page's first
- * revision, so it can refuse a huge revision before that revision is read into memory.
- */
-const LARGE_REVISION = 1_000;
 const MAX_PAGES = 8;
 /** Limit on the bytes of past events in the cache. The events read last are cached even if they exceed it. */
 const MAX_KEPT_BYTES = 8 * 1024 * 1024;
@@ -40,33 +27,49 @@ export class WatchHistory {
   readonly #previous: PreviousRows;
   /** The cached pages, from least to most recently used. */
   #pages: HistoryPage[] = [];
+  /** Set while a page with a large revision is partly read. */
+  #reader: PageReader | undefined = undefined;
 
   constructor(slab: Slab, previous: PreviousRows) {
     this.#slab = slab;
     this.#previous = previous;
   }
 
+  /** The first revision of the page that is partly read, if any. That page must be finished before any other. */
+  get readingFrom(): number | undefined {
+    return this.#reader?.first;
+  }
+
   /**
    * Returns the events of a run of revisions, from the cache or the backend. The run includes revision `from`, which
-   * the store must have.
+   * the store must have. The result is "tooLarge" if that revision has more than `maxEvents` events.
    */
-  page(store: Store, from: number, limits: PageLimits): HistoryPage {
+  page(store: Store, from: number, limits: PageLimits, maxEvents: number): HistoryPage | "unfinished" | "tooLarge" {
     const at = this.#pages.findIndex((page) => page.holds(from));
-    const page = at < 0 ? this.#read(store, from, limits) : this.#pages.splice(at, 1)[0]!;
-    this.#pages.push(page);
+    const page = at < 0 ? this.#read(store, from, limits, maxEvents) : this.#pages.splice(at, 1)[0]!;
+    if (typeof page !== "string") this.#pages.push(page);
     return page;
   }
 
   /** Drops the cached events. Call this when no watcher needs them or they are stale. */
   forget(): void {
     if (this.#pages.length > 0) this.#pages = [];
+    this.#reader = undefined;
   }
 
-  #read(store: Store, from: number, limits: PageLimits): HistoryPage {
-    const changes: Change[] = [];
-    const last = readChanges(store, from, limits, changes);
-    const events = changes.map((change) => new WatchEvent(change, this.#slab, this.#previous));
-    const page = new HistoryPage(from, last, events);
+  #read(store: Store, from: number, limits: PageLimits, maxEvents: number): HistoryPage | "unfinished" | "tooLarge" {
+    const reader =
+      this.#reader ??
+      new PageReader(
+        store,
+        from,
+        { ...limits, maxEvents },
+        (change) => new WatchEvent(change, this.#slab, this.#previous),
+      );
+    const state = reader.step();
+    this.#reader = state === "unfinished" ? reader : undefined;
+    if (state !== "done") return state;
+    const page = new HistoryPage(from, reader.last, reader.events);
     let bytes = page.bytes;
     for (const kept of this.#pages) bytes += kept.bytes;
     while (this.#pages.length > 0 && (this.#pages.length >= MAX_PAGES || bytes > MAX_KEPT_BYTES))
@@ -147,44 +150,4 @@ function lowerBound(events: readonly WatchEvent[], key: string): number {
     else high = middle;
   }
   return low;
-}
-
-/** Returns true if a revision has more than `count` changes. */
-export function hasMoreChanges({ backend }: Store, main: number, count: number): boolean {
-  const exists = (tombstone: boolean): boolean =>
-    backend.get("key", encodeRevision({ main, sub: count }, tombstone)) !== undefined;
-  return Number.isFinite(count) && (exists(true) || exists(false));
-}
-
-/**
- * Reads whole revisions into `changes`, starting at revision `from`, until `limits` is reached. Returns the last
- * revision that it covers.
- */
-function readChanges(store: Store, from: number, limits: PageLimits, changes: Change[]): number {
-  let main = from;
-  let revisions = 0;
-  let bytes = 0;
-  let last = store.currentRev;
-  // Stop after the current revision, because an open transaction may already have written later rows.
-  const end = encodeRevision({ main: last + 1, sub: 0 });
-  store.backend.range("key", encodeRevision({ main: from, sub: 0 }), end, (key, row) => {
-    const rowMain = mainOf(key);
-    if (rowMain !== main || revisions === 0) {
-      if (revisions >= limits.revisions || changes.length >= limits.rows || bytes >= limits.bytes) {
-        last = rowMain - 1;
-        return false;
-      }
-      main = rowMain;
-      revisions++;
-    }
-    if (rowMain > from && subOf(key) >= LARGE_REVISION) {
-      changes.length = changes.findLastIndex((change) => change.main < main) + 1;
-      last = main - 1;
-      return false;
-    }
-    bytes += row.length;
-    changes.push({ key: rowKey(row), main: rowMain, sub: subOf(key), tombstone: isTombstone(key), row });
-    return true;
-  });
-  return last;
 }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { bytesFromLatin1, EMPTY_BYTES, latin1FromBytes, MemoryBackend } from "@quorate/base";
 import { openStore } from "../restore.ts";
+import type { Store } from "../store.ts";
 import { takeAll, watchOn } from "../testing/stores.ts";
 import type { WatchStream } from "./watch-stream.ts";
 import { WatchableStore } from "./watchable-store.ts";
@@ -15,6 +16,29 @@ function watch(watchable: WatchableStore, key: string): WatchStream {
 function receivedKeys(stream: WatchStream): string[] {
   const events = takeAll(stream).flatMap(({ batch }) => batch?.decoded() ?? []);
   return events.map(({ kv }) => latin1FromBytes(kv!.key));
+}
+
+function watchAll(watchable: WatchableStore, startRevision = 0): WatchStream {
+  const stream = watchable.openStream();
+  stream.create({ ...watchOn("0"), rangeEnd: bytesFromLatin1("9"), startRevision });
+  return stream;
+}
+
+/** A store whose watchers may get 2,000 events of one revision. */
+function storeWith(keys: readonly string[]) {
+  const store = openStore(new MemoryBackend());
+  const fill = store.write();
+  for (const key of keys) fill.put({ key: bytesFromLatin1(key), value: EMPTY_BYTES, lease: 0n });
+  fill.end();
+  const watchable = new WatchableStore(store);
+  watchable.maxRevisionEvents = 2_000;
+  return { store, watchable };
+}
+
+function deleteAll(store: Store): void {
+  const txn = store.write();
+  txn.deleteRange({ from: "0", to: "9", single: false });
+  txn.end();
 }
 
 describe("mvcc/watches of a large transaction", () => {
@@ -38,5 +62,45 @@ describe("mvcc/watches of a large transaction", () => {
     assert.deepEqual(watchable.counts, { synced: 1, unsynced: 3, victims: 0 });
     while (!watchable.syncUnsynced());
     assert.deepEqual([early, ...late].map(receivedKeys), [["3000"], ["1000"], ["3500"], ["4500"]]);
+  });
+
+  it("keeps no changes for a watcher that a deletion will overrun, and serves the others", (t) => {
+    const { store, watchable } = storeWith(Array.from({ length: 4_000 }, (_, i) => `${1_000 + i}`));
+    const committed = t.mock.method(watchable, "committed");
+    const [wide, narrow] = [watchAll(watchable), watch(watchable, "4999")];
+    deleteAll(store);
+    assert.equal(committed.mock.calls[0].arguments[0].length, 1_001);
+    while (!watchable.syncUnsynced());
+    assert.equal(takeAll(wide).at(-1).compactRevision, store.currentRev + 1);
+    assert.deepEqual(receivedKeys(narrow), ["4999"]);
+  });
+
+  it("counts a long key as many events, in a new revision and in an old one", (t) => {
+    const { store, watchable } = storeWith(Array.from({ length: 20 }, (_, i) => `${10 + i}`.padEnd(100_000, "x")));
+    const committed = t.mock.method(watchable, "committed");
+    const live = watchAll(watchable);
+    deleteAll(store);
+    assert.ok(committed.mock.calls[0].arguments[0].length <= 5);
+    const late = watchAll(watchable, store.currentRev);
+    while (!watchable.syncUnsynced());
+    for (const stream of [live, late]) assert.equal(takeAll(stream).at(-1).compactRevision, store.currentRev + 1);
+  });
+
+  it("reads a large old revision in several steps, and delivers it whole", (t) => {
+    const keys = Array.from({ length: 12_000 }, (_, i) => `${10_000 + i}`);
+    const { store, watchable } = storeWith(keys);
+    watchable.maxRevisionEvents = keys.length;
+    let rows = 0;
+    const range = store.backend.range.bind(store.backend);
+    t.mock.method(store.backend, "range", (bucket, from, to, visit) =>
+      range(bucket, from, to, (key, row) => ++rows > 0 && visit(key, row)),
+    );
+    const stream = watchAll(watchable, store.currentRev);
+    for (let isDone = false; !isDone; rows = 0) {
+      isDone = watchable.syncUnsynced();
+      assert.ok(rows <= 5_001, `${rows} rows were read in one step`);
+      assert.equal(stream.queued, isDone ? 2 : 1);
+    }
+    assert.deepEqual(receivedKeys(stream), keys);
   });
 });

@@ -6,7 +6,8 @@
  * A watcher receives every change of its keys once and in order, or is notified that its history has been compacted.
  */
 import { assert, type Slab } from "@quorate/base";
-import type { Change, ChangeFilter } from "../change.ts";
+import { type Change, type ChangeFilter, eventWeight } from "../change.ts";
+import { contains, type KeyRange } from "../key-range.ts";
 import { newRowSlab } from "../rows/row.ts";
 import { readRowHead } from "../rows/row-head.ts";
 import type { Store } from "../store.ts";
@@ -33,7 +34,8 @@ const MAX_JOINED_CHANGES = 1_000;
 export class WatchableStore implements ChangeFilter, CommitListener, PreviousRows, WatchedStore {
   /**
    * An approximate limit on the number of events in one revision. The limit exists because all events of a revision
-   * must be in memory at once. The server derives the value from its memory limit, with a minimum of 1,000.
+   * must be in memory at once. The server derives the value from its memory limit, with a minimum of 1,000. The
+   * event of a long key counts as several (`eventWeight`).
    *
    * A watcher that needs more events is cancelled as if the revision were compacted. Its client then lists the keys
    * again.
@@ -56,11 +58,15 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
    */
   #latecomers: Set<Watcher> | undefined = undefined;
   /**
-   * The number of changes that `omits` has kept in the open transaction. Once this number reaches `maxRevisionEvents`,
-   * all further changes are omitted. `#overrun` collects the watchers that miss those changes.
+   * The weight of the changes that `omits` has kept in the open transaction. Once it reaches `maxRevisionEvents`, all
+   * further changes are omitted.
    */
   #listed = 0;
-  readonly #overrun: Set<Watcher> = new Set<Watcher>();
+  /**
+   * The watchers of each range that `omits` has met in the open transaction. The value is true if they are overrun,
+   * which means that no further changes are kept for them.
+   */
+  readonly #isOverrun = new Map<ReadonlySet<Watcher>, boolean>();
   readonly #slab: Slab = newRowSlab();
   readonly #catchUp: CatchUp = new CatchUp(this.#slab, this);
 
@@ -105,7 +111,6 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   /** Called by WatchStream to remove a watcher whose watch has ended. */
   remove(watcher: Watcher): void {
     this.#latecomers?.delete(watcher);
-    this.#overrun.delete(watcher);
     if (watcher.state === "synced") this.#synced.delete(watcher);
     else if (watcher.state === "unsynced") this.#unsynced.delete(watcher);
     else this.#victims.delete(watcher);
@@ -114,22 +119,25 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
 
   /**
    * Returns true if a large transaction should not keep its change of `key` in memory for the watchers. That is the
-   * case if no up-to-date watcher covers the key, or if `maxRevisionEvents` changes are already kept.
+   * case if no up-to-date watcher covers the key, or if those watchers would need more than `maxRevisionEvents`.
    */
-  omits(key: string): boolean {
+  omits(key: string, deleting: KeyRange | undefined): boolean {
+    const listed = this.#listed + eventWeight(key);
     let isWatched = false;
     this.#synced.visit(key, (watchers) => {
-      if (this.#listed < this.maxRevisionEvents) isWatched = true;
-      else for (const watcher of watchers) this.#overrun.add(watcher);
+      const wasOverrun = this.#isOverrun.get(watchers);
+      const isOverrun = listed > this.maxRevisionEvents || (wasOverrun ?? this.#deletesTooMany(deleting, watchers));
+      if (isOverrun !== wasOverrun) this.#isOverrun.set(watchers, isOverrun);
+      isWatched ||= !isOverrun;
     });
-    if (isWatched) this.#listed++;
+    if (isWatched) this.#listed = listed;
     else this.#latecomers ??= new Set();
     return !isWatched;
   }
 
   committed(changes: readonly Change[] | undefined): void {
     if (changes === undefined) return this.#readUnlisted(this.#synced);
-    if (this.#latecomers !== undefined) this.#readUnlisted([...this.#latecomers, ...this.#overrun]);
+    if (this.#latecomers !== undefined) this.#readUnlisted([...this.#latecomers, ...this.#overrunWatchers()]);
     this.#forgetOmissions();
     for (const change of changes) {
       this.#unpublished.push(change);
@@ -242,7 +250,24 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
   #forgetOmissions(): void {
     this.#latecomers = undefined;
     this.#listed = 0;
-    if (this.#overrun.size > 0) this.#overrun.clear();
+    if (this.#isOverrun.size > 0) this.#isOverrun.clear();
+  }
+
+  /**
+   * Returns true if the rest of a deletion has more events for the watchers of one range than the limit allows. Keeping
+   * events until the limit is reached would waste memory just when the deletion itself needs the most.
+   */
+  #deletesTooMany(deleting: KeyRange | undefined, [watcher]: ReadonlySet<Watcher>): boolean {
+    if (deleting === undefined || deleting.single) return false;
+    const { range } = watcher!;
+    const from = contains(deleting, range.from) ? range.from : deleting.from;
+    const to = contains(deleting, range.to) ? range.to : deleting.to;
+    const keys = this.#store.index.countNow({ from, to, single: range.single }, Number.POSITIVE_INFINITY);
+    return (keys ?? 0) > this.maxRevisionEvents;
+  }
+
+  *#overrunWatchers(): Generator<Watcher, void> {
+    for (const [watchers, isOverrun] of this.#isOverrun) if (isOverrun) yield* watchers;
   }
 
   /**
