@@ -219,8 +219,8 @@ export class AuthStore {
   }
 
   /**
-   * Takes a role from the users whose names are `first` or later, until the budget is used up. Returns the name at which
-   * to continue, or undefined after the last user.
+   * Takes a role from the users whose names are `first` or later, until the budget is used up. Returns the name at
+   * which to continue, or undefined after the last user.
    */
   #revokeFrom(first: Uint8Array, role: string, budget: Budget): Uint8Array | undefined {
     const holders: User[] = [];

@@ -23,7 +23,7 @@ describe("machine/auth/key-spans", () => {
   });
 
   it("says the same of a union as of its merged ranges, whether the sets are small or large", () => {
-    withSeed("key-spans-union", ({ prng }) => {
+    withSeed("key-spans", ({ prng }) => {
       const key = (at: number): string => `${100 + at}`;
       const draw = (from = prng.below(100)) => range(key(from), key(from + 1 + prng.below(3)));
       for (let round = 0; round < 200; round++) {
