@@ -84,6 +84,12 @@ describe("api/client memory", () => {
     assert.ok(open.size <= 1_400 + 128 && open.has(snapshot));
   });
 
+  it("leaves the reserve to others if one address leaks connections", () => {
+    const memory = newMemory();
+    while (memory.connect("a", "plain", () => {}));
+    assert.equal(leak(memory, "b").length, 120);
+  });
+
   it("keeps the reserve for others when the data grows, and lowers the budget once the leak has gone", () => {
     const memory = newMemory();
     const held = leak(memory, "a");

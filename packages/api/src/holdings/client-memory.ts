@@ -92,21 +92,21 @@ export class ClientMemory {
     if (isGuest && !this.#guests.makeRoom(address, nowMs)) return undefined;
     const holder = this.#holderOf(name);
     this.#addresses.set(address, holder);
-    const [heapBytes, otherBytes] = [this.#costs.heap.connections, this.#costs.socket[socket]];
-    holder.add("connections", 1, heapBytes, otherBytes);
+    const socketBytes = [this.#costs.heap.connections, this.#costs.socket[socket]] as const;
     const onReleased = (): void => {
       this.#guests.delete(account);
-      holder.add("connections", -1, -heapBytes, -otherBytes);
       this.#forgetIfEmpty(holder);
     };
     const account = new ConnectionAccount({
       budget: this.#budget,
       backlogs: this.#backlogs,
       holder,
+      socketBytes,
       close,
       onReleased,
     });
     if (isGuest) this.#guests.add(account, nowMs);
+    else account.countSocket();
     return account;
   }
 

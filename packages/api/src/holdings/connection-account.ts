@@ -11,6 +11,7 @@ export type AccountDeps = {
   readonly budget: Budget;
   readonly backlogs: Backlogs;
   readonly holder: Holder;
+  readonly socketBytes: readonly [heap: number, other: number];
   readonly close: () => void;
   /** Called once, at the release. */
   readonly onReleased: () => void;
@@ -30,11 +31,13 @@ export class ConnectionAccount implements ConnectionBudget, BacklogOwner {
   readonly #unread: Bytes = noBytes();
   #otherBytes = 0;
   #progressMs = Number.NEGATIVE_INFINITY;
+  #isSocketCounted = false;
   #isReleased = false;
 
   constructor(deps: AccountDeps) {
     this.holder = deps.holder;
     this.#deps = deps;
+    this.holder.add("connections", 1, 0, 0);
   }
 
   get isBounded(): boolean {
@@ -48,6 +51,12 @@ export class ConnectionAccount implements ConnectionBudget, BacklogOwner {
   /** Whether it is receiving a long response, such as a snapshot. */
   isDownloading(nowMs: number): boolean {
     return this.unreadBytes > 0 && nowMs - this.#progressMs < STALL_MS;
+  }
+
+  /** Counts the socket in the budget. That of a guest does not count, or the guests would take the reserve. */
+  countSocket(): void {
+    this.#isSocketCounted = true;
+    this.holder.add("connections", 0, ...this.#deps.socketBytes);
   }
 
   addOpen(heapBytes: number, otherBytes: number): void {
@@ -94,6 +103,8 @@ export class ConnectionAccount implements ConnectionBudget, BacklogOwner {
     if (this.#isReleased) return;
     this.addOpen(-this.#open.heap, -this.#otherBytes);
     this.#isReleased = true;
+    const [heapBytes, otherBytes] = this.#isSocketCounted ? this.#deps.socketBytes : [0, 0];
+    this.holder.add("connections", -1, -heapBytes, -otherBytes);
     this.#deps.backlogs.stopWaiting(this);
     this.#deps.onReleased();
   }

@@ -39,7 +39,11 @@ export class Guests {
 
   /** Makes ordinary connections of the guests for which there is room now. */
   promote(): void {
-    for (const guest of this.#arrivals.keys()) if (guest.holder.admits("connections")) this.delete(guest);
+    for (const guest of this.#arrivals.keys()) {
+      if (!guest.holder.admits("connections")) continue;
+      this.delete(guest);
+      guest.countSocket();
+    }
     if (this.#arrivals.size === 0) this.#displaced.clear();
   }
 }
