@@ -36,8 +36,8 @@ type Progress = {
   ask: number;
   /** The size that the next piece will probably have. */
   expectedBytes: number;
-  /** The result of the first piece. It has the revision for all later pieces, and the key count of the whole range. */
-  first: RangeOutcome | undefined;
+  /** From the first piece: the revision for all later pieces, and the key count of the whole range. */
+  first: Pick<RangeOutcome, "revision" | "count"> | undefined;
 };
 
 export class RangeStreams {
@@ -122,7 +122,7 @@ export class RangeStreams {
     let piece = yield* readingRange(store, byKey, host, view);
     const isWhole = first === undefined && (!piece.more || piece.rows.length === progress.left);
     if (isWhole && request.sortTarget !== SortTarget.KEY) piece = yield* readingRange(store, query, host, view);
-    progress.first ??= piece;
+    progress.first ??= { revision: piece.revision, count: piece.count };
     const { rows } = piece;
     progress.left -= rows.length;
     const [bytes, { ask }] = [byteLength(rows), progress];
