@@ -40,7 +40,16 @@ export class LabProxy {
   }
 
   stop(): Promise<Exit> {
+    return this.#stop("SIGTERM");
+  }
+
+  /** Does not wait for open calls. */
+  kill(): Promise<Exit> {
+    return this.#stop("SIGKILL");
+  }
+
+  #stop(signal: NodeJS.Signals): Promise<Exit> {
     for (const client of this.#clients.splice(0)) client.close();
-    return this.#process.stop("SIGTERM");
+    return this.#process.stop(signal);
   }
 }
