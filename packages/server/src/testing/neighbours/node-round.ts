@@ -31,6 +31,8 @@ const WAIT_UNITS = 500;
 const CANCEL = { units: 50, unitsPerMessage: 0.01, neighbourSteps: 20 };
 /** A server ends a stalled call after about 3 s. The load stays this long at most, to see how it does that. */
 const STALL_MS = 4_500;
+/** V8 lets this much garbage outside the heap pile up, however small the limit is. A peak may include it. */
+const GARBAGE_MIB = 64;
 
 export type Outcome = { readonly violations: readonly string[]; readonly notes: readonly string[] };
 
@@ -53,10 +55,11 @@ export class Round {
     const [held, cancelled] = [new Load(this.#lab.target, "held"), new Load(this.#lab.target, "cancelled")];
     try {
       await this.#each((neighbour) => neighbour.settleIn());
-      await this.#neighboursCpuMs();
+      const usualMs = await this.#neighboursCpuMs();
       this.#idle = await this.#ask("restart");
       await this.#hold(held);
-      if (this.#violations.length === 0) await this.#cancel(cancelled);
+      await this.#cancel(cancelled, usualMs);
+      await this.#checkPeaks();
       await this.#checkTurns();
     } catch (error) {
       if (await this.#checkSurvival()) this.#violations.push(`the round could not finish: ${messageOf(error)}`);
@@ -108,10 +111,10 @@ export class Round {
     await this.#each((neighbour) => neighbour.wake());
   }
 
-  async #cancel(load: Load): Promise<void> {
-    const usualMs = await this.#neighboursCpuMs();
+  /** @param usualMs what `#neighboursCpuMs` takes without a load. */
+  async #cancel(load: Load, usualMs: number): Promise<void> {
     let spentMs = 0;
-    await this.#expect(2, "the neighbour", async () => {
+    const isServed = await this.#expect(2, "the neighbour", async () => {
       await named("the load's connecting", load.start(this.#behaviours));
       await deliver(load, () => this.#ping());
       load.cancel();
@@ -120,6 +123,7 @@ export class Round {
       if (!load.isDelivered) load.close();
       spentMs = await this.#neighboursCpuMs();
     });
+    if (!isServed) return;
     const allowedMs = 2 * usualMs + this.#unitMs * (CANCEL.units + CANCEL.unitsPerMessage * this.#messages);
     const text = `${spentMs.toFixed(0)} ms of CPU followed the cancellation, of ${allowedMs.toFixed(0)} allowed`;
     this.#check(4, spentMs <= allowedMs, text);
@@ -154,6 +158,14 @@ export class Round {
       const neededMiB =
         Math.min(reading.anonymousBytes, idle.anonymousBytes + liveBytes(reading) - liveBytes(idle)) / MIB;
       this.#check(1, neededMiB <= limits.processMiB, `the ${name} needs ${neededMiB | 0} of ${limits.processMiB} MiB`);
+    }
+  }
+
+  async #checkPeaks(): Promise<void> {
+    for (const [i, reading] of (await this.#ask("read")).entries()) {
+      const probe = this.#lab.probes[i]!;
+      const fits = reading.peakAnonymousBytes <= (probe.limits.processMiB + GARBAGE_MIB) * MIB;
+      this.#check(1, fits, describePeaks(probe, reading));
     }
   }
 
@@ -246,8 +258,8 @@ export class Round {
   }
 
   get #messages(): number {
-    const messagesOf = ({ connections, callsEach, request }: Behaviour): number =>
-      connections * (1 + callsEach * (request === "many messages" ? MANY_MESSAGES : 1));
+    const messagesOf = ({ front, connections, callsEach, request }: Behaviour): number =>
+      connections * (1 + callsEach * (request === "many messages" && !front.startsWith("kv") ? MANY_MESSAGES : 1));
     return this.#behaviours.reduce((sum, behaviour) => sum + messagesOf(behaviour), 0);
   }
 }
