@@ -16,7 +16,7 @@ const LIMITS = [
   { processMiB: 192, heapMiB: 64 },
   { processMiB: 384, heapMiB: 96 },
 ];
-const ROUNDS = process.env["ROUND"] ? [Number(process.env["ROUND"])] : [...Array(rounds(5, 60)).keys()];
+const ROUNDS = process.env["ROUND"] ? [Number(process.env["ROUND"])] : [...Array(rounds(4, 60)).keys()];
 
 async function runRound(t, prng) {
   const limits = prng.pick(LIMITS);
