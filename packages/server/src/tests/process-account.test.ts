@@ -49,14 +49,8 @@ const KINDS = {
   "unread large responses of /kv/": { ...UNREAD, front: "kv/h2", data: "large", connections: 20, callsEach: 2 },
   "unread lists": { ...UNREAD, method: "list", data: "huge", connections: 40, callsEach: 1 },
   "unread lists in JSON": { ...UNREAD, front: "v3/h2", method: "list", data: "huge", connections: 40, callsEach: 1 },
-  // This reader has read that the watch was created, and a part of its events.
-  "queued watch events": {
-    reader: "slow",
-    method: "watch from the start",
-    data: "large",
-    connections: 10,
-    callsEach: 30,
-  },
+  // This reader has read that its watches were created, and a part of their events.
+  "queued watch events": { reader: "slow", method: "busy watch", request: "many messages", callsEach: 4 },
   "unread events of busy watches": { ...UNREAD, method: "busy watch", callsEach: 500 },
   "SSE watches": { front: "kv/h1", method: "idle watch", connections: 1_000, callsEach: 1 },
   "unread SSE watches with initial": {
