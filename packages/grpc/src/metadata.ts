@@ -23,6 +23,8 @@ export class MetadataError extends CodedError<{ readonly code: "BadMetadata" }> 
 }
 
 export class Metadata {
+  /** @internal How many open calls have this metadata (header-memory.ts). */
+  users = 0;
   readonly #fields: readonly HeaderField[];
   #own: Metadata | undefined;
 

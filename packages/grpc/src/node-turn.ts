@@ -15,6 +15,9 @@ export interface Flushable {
   flush(): void;
 }
 
+/** Connections that are not flushed within this time come first in the next turn. */
+const FLUSH_MS = 15;
+
 export class Turn {
   readonly pool: BufferPool = new BufferPool();
   /**
@@ -56,11 +59,22 @@ export class Turn {
     this.#dirty = [];
     this.#isFlushing = true;
     try {
-      for (let i = 0; i < dirty.length; i++) dirty[i]!.flush();
+      this.#flushSome(dirty);
     } finally {
       this.#isFlushing = false;
     }
     this.#arm();
+  }
+
+  #flushSome(dirty: readonly Flushable[]): void {
+    const untilMs = dirty.length > 1 ? this.now() + FLUSH_MS : 0;
+    for (let i = 0; i < dirty.length; i++) {
+      if (i > 0 && this.now() > untilMs) {
+        for (const link of [...dirty.slice(i), ...this.#dirty.splice(0)]) this.schedule(link);
+        return;
+      }
+      dirty[i]!.flush();
+    }
   }
 
   /** Starts the timer that advances the deadline wheel. The timer runs only while deadlines are pending. */

@@ -30,8 +30,6 @@ export type RequestHead<M> = {
   /** The value of the content-length header, or -1 if there is none. */
   readonly contentLength: number;
   readonly metadata: Metadata;
-  /** The heap that the fields take, unless other calls share them. */
-  readonly heapBytes: number;
 };
 
 const CONTENT_TYPE = /^application\/grpc(?:[+;]|$)/i;
@@ -41,9 +39,6 @@ const HTTP_BAD_METHOD = 405;
 const HTTP_HEADERS_TOO_LARGE = 431;
 const HTTP_BAD_REQUEST = 400;
 const HTTP_OK = 200;
-/** The heap of a field without its text. Up to `USUAL_FIELDS` are part of a call's cost, as most are shared. */
-const FIELD_BYTES = 120;
-const USUAL_FIELDS = 12;
 
 type Draft = {
   isMalformed: boolean;
@@ -100,12 +95,7 @@ export function parseRequestHead<H, M>(
     contentLength: CONTENT_LENGTH.test(contentLength) ? Number(contentLength) : -1,
     // Calls with different timeouts may share their metadata. A plain HTTP request keeps all of its fields.
     metadata: new Metadata(isGrpc ? list.fields.filter(({ kind }) => kind !== Kind.GrpcTimeout) : list.fields),
-    heapBytes: list.fields.reduce(addHeapBytes, 0),
   };
-}
-
-function addHeapBytes(sum: number, { name, value }: HeaderField, index: number): number {
-  return sum + name.length + value.length + (index < USUAL_FIELDS ? 0 : FIELD_BYTES);
 }
 
 /** True when a trailer list breaks no rule: it has no pseudo-header and nothing forbidden. */

@@ -6,8 +6,10 @@
  * cancelling its calls.
  */
 import type { ConnectionBudget } from "@quorate/base";
+import { useHeaders } from "./header-memory.ts";
 import { type Limits, newSharedUsage, type SharedUsage } from "./http2/limits.ts";
 import type { Stream } from "./http2/stream.ts";
+import type { Metadata } from "./metadata.ts";
 
 /** One event loop turn resumes at most this many queued calls. */
 const CALLS_PER_TURN = 500;
@@ -63,10 +65,14 @@ export class Workload {
     return this.#options.budget?.admitsMore() !== false;
   }
 
-  /** Sets the heap that a stream's call and its header fields take. */
-  count(stream: Stream<unknown>, heapBytes: number): void {
+  /** Sets the heap that a stream's call takes, and the header fields that it keeps. */
+  count(stream: Stream<unknown>, heapBytes: number, metadata: Metadata | undefined): void {
     this.#unreportedHeapBytes += heapBytes - stream.heapBytes;
     stream.heapBytes = heapBytes;
+    if (metadata === stream.metadata) return;
+    if (stream.metadata !== undefined) this.#unreportedHeapBytes += useHeaders(stream.metadata, -1);
+    if (metadata !== undefined) this.#unreportedHeapBytes += useHeaders(metadata, 1);
+    stream.metadata = metadata;
   }
 
   copyLater(call: { copyRequest(): void }): void {

@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type RequestListener, type Server, 
 import type { Socket } from "node:net";
 import type { TlsOptions } from "node:tls";
 import { type ConnectionBudget, fail } from "@quorate/base";
-import type { HttpHandler, HttpStreams, Metadata } from "@quorate/grpc";
+import type { HttpHandler, HttpStreams, Metadata, Pace } from "@quorate/grpc";
 import { type AcceptorOptions, guardHttp, type HandshakeOptions, handshakeOf } from "@quorate/tls";
 import {
   badRequest,
@@ -53,6 +53,7 @@ export type HandlerOptions = Partial<Pick<AcceptorOptions, "maxConnections" | "p
   readonly streams?: StreamedPaths | undefined;
   /** Returns the budget of a connection that `objection` has seen, here or in a `GrpcServer`. */
   readonly budgetOf?: ((socket: Socket) => ConnectionBudget | undefined) | undefined;
+  readonly pace?: Pace;
   readonly commonNameOf?: PortTraits["commonNameOf"];
   /** The size limit of a request in the wire format. */
   readonly maxRequestBytes?: number;
@@ -84,7 +85,7 @@ function guard(server: Server, secure: HandshakeOptions | undefined, options: Ha
 }
 
 function newServer(handler: Handler, isSecure: boolean, options: HandlerOptions): Server {
-  const { bodyTimeoutMs, streams, commonNameOf, budgetOf, maxRequestBytes = DEFAULT_REQUEST_BYTES } = options;
+  const { bodyTimeoutMs, streams, commonNameOf, budgetOf, pace, maxRequestBytes = DEFAULT_REQUEST_BYTES } = options;
   const traits = { isSecure, commonNameOf };
   const varying = varyingByEncoding(handler);
   const maxMessageBytes = maxRequestBytes * MESSAGE_GROWTH;
@@ -93,7 +94,7 @@ function newServer(handler: Handler, isSecure: boolean, options: HandlerOptions)
     if (upgraded.has(request) || !admitRequest(request, response)) return;
     const budget = budgetOf?.(request.socket);
     if (budget === undefined || holdRequest(budget, request, response))
-      serveHandler(varying, { ...traits, bodyTimeoutMs, streams, budget }, request, response);
+      serveHandler(varying, { ...traits, bodyTimeoutMs, streams, budget, pace }, request, response);
   };
   const server = createServer(LIMITS, listener);
   // Node silently drops headers beyond its count limit, even Origin or If-Match. So we limit only their total size.

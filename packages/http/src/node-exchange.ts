@@ -6,6 +6,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { gzip } from "node:zlib";
 import { ChunkQueue, type ConnectionBudget } from "@quorate/base";
+import { NO_PACE, type Pace } from "@quorate/grpc";
 import {
   badRequest,
   bodyTooLarge,
@@ -42,6 +43,7 @@ export type ServeOptions = PortTraits & {
   readonly streams?: StreamedPaths | undefined;
   /** The budget of the request's connection. */
   readonly budget?: ConnectionBudget | undefined;
+  readonly pace?: Pace | undefined;
 };
 
 type Exchange = {
@@ -57,12 +59,21 @@ export function serveHandler(
   request: IncomingMessage,
   response: ServerResponse,
 ): void {
-  serveInOrder(request, response, () => serveNow(handler, options, request, response));
+  const serve = (): void => serveNow(handler, options, request, response);
+  serveInOrder(request, response, paced(options.pace ?? NO_PACE, response, serve));
+}
+
+/** Postpones `work` if this turn has used up its time for clients. Thousands of sockets can be ready at once. */
+function paced(pace: Pace, response: ServerResponse, work: () => void): () => void {
+  const unlessClosed = (): void => {
+    if (response.socket?.destroyed === false) work();
+  };
+  return () => (pace.isOverdue() ? pace.later(unlessClosed) : work());
 }
 
 function serveNow(
   handler: Handler,
-  { bodyTimeoutMs = BODY_TIMEOUT_MS, streams, budget, ...traits }: ServeOptions,
+  { bodyTimeoutMs = BODY_TIMEOUT_MS, streams, budget, pace = NO_PACE, ...traits }: ServeOptions,
   request: IncomingMessage,
   response: ServerResponse,
 ): void {
@@ -72,7 +83,7 @@ function serveNow(
   const send = (result: HandlerResponse): void => sendResponse({ request, response, memory }, result);
   const head = headOf(request, traits);
   if (head !== undefined && streams?.owns(head.path) === true)
-    return serveStream(streams.serve, head, { request, response, memory });
+    return serveStream(streams.serve, head, { request, response, memory }, pace);
   collectBody({ request, response, memory }, bodyTimeoutMs, (body) => {
     if (body === undefined) {
       response.shouldKeepAlive = false;
@@ -95,7 +106,12 @@ export function headOf(request: IncomingMessage, { isSecure, commonNameOf }: Por
 }
 
 /** Serves a request whose body or response is streamed. */
-function serveStream(handler: StreamHandler, head: RequestHead, { request, response, memory }: Exchange): void {
+function serveStream(
+  handler: StreamHandler,
+  head: RequestHead,
+  { request, response, memory }: Exchange,
+  pace: Pace,
+): void {
   request.socket.setKeepAlive(true, KEEP_ALIVE_PROBE_MS);
   const listener = handler(head, {
     head: (status, headers) => {
@@ -127,7 +143,7 @@ function serveStream(handler: StreamHandler, head: RequestHead, { request, respo
     if (unreadBytes > MAX_UNREAD_BYTES) request.destroy();
   });
   request.on("end", listener.end);
-  response.on("drain", listener.drained);
+  response.on("drain", paced(pace, response, listener.drained));
   response.on("close", listener.over);
 }
 

@@ -1,5 +1,6 @@
 /** Implements the `Timers` interface with Node's timers. */
 import { type Cancel, MAX_TIMER_MS, type Timers } from "@quorate/base";
+import type { Pace } from "@quorate/grpc";
 
 export const nodeTimers: Timers = {
   after(ms, wake) {
@@ -29,4 +30,16 @@ function inEqualParts(ms: number, wake: () => void, repeats: boolean): Cancel {
   };
   const timer = setInterval(onPart, Number.isFinite(ms) ? Math.ceil(ms / parts) : MAX_TIMER_MS).unref();
   return () => clearInterval(timer);
+}
+
+/** Timers whose work for the next turn shares the time for clients, and may so run in a still later turn. */
+export function pacedTimers({ later }: Pace): Timers {
+  const nextTurn = (wake: () => void): Cancel => {
+    let isWanted = true;
+    later(() => isWanted && wake());
+    return () => {
+      isWanted = false;
+    };
+  };
+  return { ...nodeTimers, nextTurn };
 }

@@ -27,9 +27,9 @@ export class JsonValues {
     return this.#chunks.byteLength - this.#at;
   }
 
-  /** The unscanned input, and the scanned part of an incomplete value. */
+  /** The unscanned input, and the buffer of an incomplete value. */
   get heldBytes(): number {
-    return this.unreadBytes + this.#length;
+    return this.unreadBytes + this.#value.buffer.byteLength;
   }
 
   /** Appends a chunk of the body. The caller must not modify it afterwards. */

@@ -61,8 +61,8 @@ export interface Call<Req, Res> {
   readonly account?: Account | undefined;
   /** What a call that may stay open counts in the budget of its client. The call releases it when it ends. */
   holding?: Holding | undefined;
-  /** Makes the transport stop counting the call, because `holding` does. Returns the heap bytes of its metadata. */
-  handOver?(): number;
+  /** Makes the transport stop counting the call, because `holding` does. */
+  handOver?(): void;
 
   /** Receives the messages of a streaming client. The service sets it. Messages wait while the call is paused. */
   onMessage: ((request: Req) => void) | undefined;

@@ -3,7 +3,7 @@
  * it up, as for connections, calls, requests and watches. It is *unread* if it is in responses, which can wait.
  *
  *     |<--------------- budget --------------->|<- reserve ->|
- *     |   open               |   unread        |
+ *     |   open               | unread, garbage |
  *
  * Below the budget, nothing is refused. Above it, someone may open more only while they hold less than four times what
  * is left of the reserve. So a single leak stops at the budget, many leaks stop before the end of the reserve, and
@@ -81,9 +81,9 @@ export class Budget {
     }
   }
 
-  /** The part of the budget that the open things and these further bytes take. */
-  partWith(more: Readonly<Bytes>): number {
-    return Math.max(...LIMITS.map((limit) => (this.open[limit] + more[limit]) / this.#budget[limit]));
+  /** The part of the budget that the open things and these unread bytes take. */
+  partWith(unread: Readonly<Bytes>): number {
+    return Math.max(...LIMITS.map((limit) => (this.open[limit] + 2 * unread[limit]) / this.#budget[limit]));
   }
 
   /** Whether someone who has opened `own` may open more, within this many reserves. */
@@ -103,13 +103,18 @@ export class Budget {
   roomAfter(ownBytes: number, byteLength: number): number {
     // A response that is larger than the allowance must not wait for ever.
     const bytes = Math.min(byteLength, this.#allowance("process") / 2);
-    const beyond = this.#reserve.process / 2 - THRESHOLD * (ownBytes + bytes);
+    // A connection with much unread may be a proxy's. Its small responses may use half of what lies beyond.
+    const half = this.#reserve.process / 4;
+    const beyond = 2 * half - Math.min(half, THRESHOLD * ownBytes) - THRESHOLD * bytes;
     return this.freeBytes + Math.max(-bytes, beyond);
   }
 
-  /** Responses get what the open things leave of the budget, and at least half as much as the reserve. */
+  /**
+   * Responses get half of what the open things leave, and at least half as much as the reserve. The other half is for
+   * their garbage, which is freed late.
+   */
   #allowance(limit: Limit): number {
-    return Math.max(this.#budget[limit] - this.open[limit], this.#reserve[limit] / 2);
+    return Math.max(this.#budget[limit] - this.open[limit], this.#reserve[limit]) / 2;
   }
 
   #excess(limit: Limit): number {

@@ -105,7 +105,7 @@ describe("api/client memory", () => {
       kind: fc.constantFrom("read", "read", "read", "progress", "finish", "close", "wait"),
       connection: fc.nat(9),
       call: fc.nat(),
-      bytes: fc.integer({ min: 1, max: 400_000 }),
+      bytes: fc.integer({ min: 1, max: 200_000 }),
     });
     const property = fc.property(fc.array(step, { maxLength: 200, size: "max" }), (steps) => {
       const { memory, pass } = labMemory(1_000_000, COSTS);
@@ -122,7 +122,7 @@ describe("api/client memory", () => {
           assert.equal([...calls.keys()][0], backlog);
           assert.ok(nowMs - calls.get(backlog).sinceMs >= STALL_MS);
           const wantedBytes = waiting.values().reduce((sum, size) => sum + size, memory.held.process);
-          assert.ok(wantedBytes + calls.get(backlog).bytes > 990_000, "the budget was used up");
+          assert.ok(wantedBytes + calls.get(backlog).bytes > 490_000, "the budget was used up");
           calls.delete(backlog);
         });
         calls.set(backlog, { bytes, sinceMs: nowMs });
@@ -137,7 +137,7 @@ describe("api/client memory", () => {
           waiting.delete(connection);
           read(connection, bytes);
         }
-        assert.ok(memory.held.process < 1_400_000);
+        assert.ok(memory.held.process < 900_000);
       };
       for (const { kind, connection, call, bytes } of steps) {
         const [backlog, state] = [...calls][call % calls.size] ?? [];
@@ -154,7 +154,7 @@ describe("api/client memory", () => {
       for (const one of [...calls.keys(), ...connections]) one.release();
       assert.deepEqual([memory.held, memory.largest(9)], [{ heap: 0, process: 0 }, []]);
     });
-    await withSeedAsync("backlogs", ({ seed }) => fc.assert(property, { seed, numRuns: 100 }));
+    await withSeedAsync("client-memory", ({ seed }) => fc.assert(property, { seed, numRuns: 100 }));
   });
 
   it("logs the largest holder once when the budget is nearly used", () => {

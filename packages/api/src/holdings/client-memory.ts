@@ -111,12 +111,12 @@ export class ClientMemory {
   }
 
   /** Counts a new call that may stay open. Returns undefined if it must be refused. */
-  open(name: HolderName, kind: HeldKind, heapBytes = 0): Holding | undefined {
+  open(name: HolderName, kind: HeldKind): Holding | undefined {
     const holder = this.#holderOf(name);
     if (!holder.admits(kind)) return undefined;
     if (name.user === "") this.#addresses.set(name.address, holder);
     else this.#users.set(name.user, holder);
-    return new Holding(holder, kind, heapBytes, this.#holdingDeps);
+    return new Holding(holder, kind, this.#holdingDeps);
   }
 
   largest(limit: number): HolderReport[] {

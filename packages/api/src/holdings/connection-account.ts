@@ -21,7 +21,7 @@ export type AccountDeps = {
 const MIN_OPEN_BYTES = 16 * 1024;
 /** Calls end by themselves, so they may use more than the reserve, which leaks may have filled. */
 const CALL_RESERVES = 1.25;
-/** While unread responses endanger the process, a connection with more than this begins no further call. */
+/** If dropping stalled calls does not stop unread responses from growing, a connection with more than this begins no further call. */
 const MIN_UNREAD_BYTES = 256 * 1024;
 
 export class ConnectionAccount implements ConnectionBudget, BacklogOwner {
@@ -68,7 +68,7 @@ export class ConnectionAccount implements ConnectionBudget, BacklogOwner {
 
   admitsMore(): boolean {
     const { budget } = this.#deps;
-    if (this.unreadBytes > MIN_UNREAD_BYTES && budget.unreadExcess > 1) return false;
+    if (this.unreadBytes > MIN_UNREAD_BYTES && budget.unreadExcess > 2) return false;
     return this.#open.process < MIN_OPEN_BYTES || budget.admits(this.#open, CALL_RESERVES);
   }
 

@@ -19,8 +19,8 @@ export function holdCall<Req, Res>(
   identities.identify(call.client, (caller) => {
     if (call.isFinished) return;
     const user = identities.areAsked ? (caller?.user ?? "") : certificateNameOf(credentials);
-    call.holding = memory.open({ user, address: origin?.address ?? "" }, kind, call.handOver?.());
-    if (call.holding !== undefined) return;
+    call.holding = memory.open({ user, address: origin?.address ?? "" }, kind);
+    if (call.holding !== undefined) return call.handOver?.();
     if (caller !== undefined) call.client = { ...call.client, caller };
     const { onCancel } = call;
     failCall(call, "ClientHoldsTooMuch");

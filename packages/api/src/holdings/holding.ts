@@ -14,19 +14,16 @@ export type HoldingDeps = {
 export class Holding {
   readonly #holder: Holder;
   readonly #kind: HeldKind;
-  readonly #heapBytes: number;
   readonly #deps: HoldingDeps;
   #watches = 0;
   #keyBytes = 0;
   #isReleased = false;
 
-  /** @param heapBytes come on top of the usual cost of this kind. */
-  constructor(holder: Holder, kind: HeldKind, heapBytes: number, deps: HoldingDeps) {
+  constructor(holder: Holder, kind: HeldKind, deps: HoldingDeps) {
     this.#holder = holder;
     this.#kind = kind;
-    this.#heapBytes = deps.costs.heap[kind] + heapBytes;
     this.#deps = deps;
-    holder.add(kind, 1, this.#heapBytes, 0);
+    holder.add(kind, 1, deps.costs.heap[kind], 0);
   }
 
   get admitsWatch(): boolean {
@@ -66,7 +63,7 @@ export class Holding {
     if (this.#isReleased) return;
     this.setWatches(0, 0);
     this.#isReleased = true;
-    this.#holder.add(this.#kind, -1, -this.#heapBytes, 0);
+    this.#holder.add(this.#kind, -1, -this.#deps.costs.heap[this.#kind], 0);
     this.#deps.onReleased(this.#holder);
   }
 }

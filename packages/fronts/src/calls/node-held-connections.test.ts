@@ -11,7 +11,7 @@ const HOST = "127.0.0.1";
 const READ = bytesMethod(KVService.range.path, KVService.range);
 const STREAM = bytesMethod(KVService.rangeStream.path, KVService.rangeStream);
 const RESPONSE = new Uint8Array(500_000);
-const BUDGET = 8_000_000;
+const BUDGET = 16_000_000;
 const SMALL_WINDOWS = { streamWindowBytes: 65_535, maxWindowBytes: 65_535 };
 const ignore = (): void => {};
 
@@ -75,18 +75,18 @@ describe("fronts/held connections", () => {
   it("drops the calls that have been stalled longest, and only as many as it must", async (t) => {
     const { pass, served, connect, begin } = await startServer(t);
     const reads = [];
-    for (let i = 0; i < 20; i++) {
+    for (let i = 0; i < 27; i++) {
       reads.push(await begin(connect()));
       pass(1);
     }
-    assert.ok(served.count < 20, "the last read waits");
+    assert.ok(served.count < 27, "the last read waits");
     pass(2_500);
-    assert.ok(served.count < 20, "no call is dropped early");
+    assert.ok(served.count < 27, "no call is dropped early");
     pass(500);
-    await until(() => served.count === 20, "the last read is served");
+    await until(() => served.count === 27, "the last read is served");
     const codes = await Promise.all(reads.map((finish) => finish()));
     const dropped = codes.lastIndexOf(StatusCode.Unavailable) + 1;
-    assert.ok(dropped >= 1 && dropped <= 6, `${dropped} calls were dropped`);
+    assert.ok(dropped >= 1 && dropped <= 13, `${dropped} calls were dropped`);
     assert.deepEqual(
       codes,
       codes.map((_, i) => (i < dropped ? StatusCode.Unavailable : StatusCode.OK)),
@@ -107,11 +107,11 @@ describe("fronts/held connections", () => {
     const reads: (() => Promise<number>)[] = [];
     for (let i = 0; i < 40; i++) reads.push(await begin(connect()));
     assert.equal(memory.shortage, 0);
-    assert.ok(memory.held.process < 1.4 * BUDGET, `${memory.held.process} bytes are held`);
+    assert.ok(memory.held.process < 0.9 * BUDGET, `${memory.held.process} bytes are held`);
     const first = served.count;
     await Promise.all(reads.slice(0, 2).map((finish) => finish()));
     await until(() => served.count > first, "a deferred read has continued");
-    assert.ok(memory.held.process < 1.4 * BUDGET, `${memory.held.process} bytes are held after two were read`);
+    assert.ok(memory.held.process < 0.9 * BUDGET, `${memory.held.process} bytes are held after two were read`);
     assert.deepEqual(new Set(await Promise.all(reads.map((finish) => finish()))), new Set([StatusCode.OK]));
   });
 });

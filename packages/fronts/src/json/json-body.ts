@@ -10,7 +10,7 @@ import { JsonError, JsonValues } from "@quorate/protojson";
 import { abortStalledBody } from "../calls/body-timeout.ts";
 import type { HttpCall } from "../calls/http-call.ts";
 
-/** At most this many requests of one stream are served in one turn of the event loop. */
+/** A stream's first request is served at once. Those that follow it closely are served in batches, in later turns. */
 const TURN_REQUESTS = 64;
 /** Reading pauses above this many buffered bytes. */
 const MAX_UNREAD_BYTES = 64 * 1024;
@@ -44,8 +44,8 @@ export class UnaryBodyReader implements BodyReader {
     if (this.#values === undefined) return;
     this.#values.push(chunk);
     this.#receivedBytes += chunk.length;
-    this.#stream.memory?.hold(this.#receivedBytes);
     this.#read(false);
+    if (this.#values !== undefined) this.#stream.memory?.hold(this.#values.heldBytes);
   };
 
   readonly end = (): void => this.#read(true);
@@ -86,8 +86,8 @@ export class StreamBodyReader implements BodyReader {
   #isReading = false;
   /** True while reading of the body is paused because too much of it is buffered. */
   #isHeld = false;
-  /** The number of requests served in the current turn of the event loop. */
-  #turnRequests = 0;
+  /** How many more requests may be served now. While it is 0, a later turn is scheduled. */
+  #requestsLeft = 1;
 
   constructor(call: HttpCall, deps: BodyReaderDeps) {
     this.#call = call;
@@ -117,7 +117,7 @@ export class StreamBodyReader implements BodyReader {
     if (this.#isReading) return;
     this.#isReading = true;
     try {
-      while (!this.#isClosed && !this.#call.isPaused && this.#turnRequests < TURN_REQUESTS && this.#readOne());
+      while (!this.#isClosed && !this.#call.isPaused && this.#requestsLeft > 0 && this.#readOne());
     } catch (error) {
       if (hasCode(error, "BadJson")) this.#finish();
       else refuse(this.#call, error);
@@ -139,14 +139,15 @@ export class StreamBodyReader implements BodyReader {
       if (this.#hasEnd) this.#finish();
       return false;
     }
-    if (this.#turnRequests++ === 0) this.#deps.timers.nextTurn(() => this.#nextTurn());
+    if (--this.#requestsLeft === 0) this.#deps.timers.nextTurn(() => this.#nextTurn());
     this.#call.take(request);
     return !this.#call.isFinished;
   }
 
   #nextTurn(): void {
-    this.#turnRequests = 0;
+    this.#requestsLeft = TURN_REQUESTS;
     this.#read();
+    this.#requestsLeft = Math.min(this.#requestsLeft, 1);
   }
 
   #finish(): void {

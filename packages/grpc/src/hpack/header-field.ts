@@ -65,6 +65,8 @@ export class HeaderField {
   readonly kind: Kind;
   /** Sent as never-indexed, so that no intermediary's table holds it. */
   readonly isSecret: boolean;
+  /** How many header lists of open calls have this field (header-memory.ts). */
+  users = 0;
 
   constructor(name: string, value: string, isSecret = false) {
     this.name = name;

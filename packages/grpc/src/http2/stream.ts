@@ -9,6 +9,7 @@
 
 import type { Backlog, ChunkQueue } from "@quorate/base";
 import type { HeaderField } from "../hpack/header-field.ts";
+import type { Metadata } from "../metadata.ts";
 
 /** What a server counts of a stream's responses, while there are any. `UnreadResponses` owns it. */
 export type Unread = {
@@ -56,8 +57,9 @@ export class Stream<C> {
   /** True if the stream's call was told to stop writing, and must be notified when the send queue is empty. */
   wantsDrain = false;
   unread: Unread | undefined = undefined;
-  /** The heap that a server's `Workload` counts for this stream. */
+  /** What a server's `Workload` counts for this stream. */
   heapBytes = 0;
+  metadata: Metadata | undefined = undefined;
 
   constructor(id: number, sendWindow: number, receiveWindow: number) {
     this.id = id;

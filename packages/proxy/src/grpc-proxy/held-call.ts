@@ -15,9 +15,10 @@ export function holdCall(
 ): Holding | undefined {
   const peer = call.peer as GrpcPeer;
   const name = { user: peer.commonName ?? "", address: originOf("grpc", peer).address };
-  const holding = memory.open(name, kind, call.handOver());
+  const holding = memory.open(name, kind);
   const { code, message } = statusOf("ClientHoldsTooMuch");
   if (holding === undefined) call.fail(code, message);
+  else call.handOver();
   call.holding = holding;
   return holding;
 }

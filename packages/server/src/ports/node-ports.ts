@@ -38,7 +38,7 @@ import {
   listenFailed,
   listenOn,
   nodeProfiler,
-  nodeTimers,
+  pacedTimers,
   profileHandlers,
   type RejectionLog,
   rejectionLog,
@@ -259,7 +259,7 @@ export class Ports {
     ];
     const handler = clientHandlers(health, rules, more, this.#dashboardOf(health, optional));
     if (methods === undefined) return { handler, streams: undefined };
-    const deps = { methods, timers: nodeTimers };
+    const deps = { methods, timers: pacedTimers(this.#deps.turn.reads) };
     const limits = { maxRequestBytes: maxRequestBytes + GRPC_OVERHEAD_BYTES, maxCalls: maxConcurrentStreams };
     const hasV1Errors = memberBehavior(health.server.serverVersion).hasGatewayV1Errors;
     const gateway = new JsonGateway({ ...deps, ...limits, maxTxnOps, hasV1Errors });
@@ -325,6 +325,7 @@ export class Ports {
     const maxRequestBytes = this.#options.maxRequestBytes + GRPC_OVERHEAD_BYTES;
     return {
       streams,
+      pace: this.#deps.turn.reads,
       budgetOf: clientMemory && heldConnections(clientMemory, false).budgetOf,
       maxRequestBytes,
       commonNameOf: takesCommonNames ? (socket) => grpcPeerOf(socket).commonName : undefined,
