@@ -19,7 +19,7 @@ import {
 import { HeldExchange } from "./node-held-exchange.ts";
 import { admitRequest } from "./node-http1.ts";
 import { serveInOrder } from "./node-pipeline.ts";
-import type { StreamedPaths, StreamHandler } from "./streamed.ts";
+import type { StreamedPaths, StreamHandler, StreamListener } from "./streamed.ts";
 
 /** The connection is closed if the body is still incomplete after this time. */
 const BODY_TIMEOUT_MS = 10_000;
@@ -113,7 +113,7 @@ function serveStream(
   pace: Pace,
 ): void {
   request.socket.setKeepAlive(true, KEEP_ALIVE_PROBE_MS);
-  const listener = handler(head, {
+  let listener: StreamListener | undefined = handler(head, {
     head: (status, headers) => {
       for (const [name, value] of headers) response.setHeader(name, value);
       response.writeHead(status);
@@ -138,13 +138,20 @@ function serveStream(
   let unreadBytes = 0;
   request.on("error", () => request.destroy());
   request.on("data", (chunk: Uint8Array) => {
-    if (!response.writableEnded) return listener.data(chunk);
+    if (!response.writableEnded) return listener?.data(chunk);
     unreadBytes += chunk.length;
     if (unreadBytes > MAX_UNREAD_BYTES) request.destroy();
   });
-  request.on("end", listener.end);
-  response.on("drain", paced(pace, response, listener.drained));
-  response.on("close", listener.over);
+  request.on("end", () => listener?.end());
+  response.on(
+    "drain",
+    paced(pace, response, () => listener?.drained()),
+  );
+  response.on("close", () => {
+    listener?.over();
+    // The request may stay open for longer, and must not keep the handler's memory.
+    listener = undefined;
+  });
 }
 
 /**

@@ -42,6 +42,8 @@ export class Budget {
   /** There is no budget until the first `update`. */
   readonly #budget: Bytes = { heap: Number.POSITIVE_INFINITY, process: Number.POSITIVE_INFINITY };
   readonly #reserve: Bytes = { heap: 1, process: 1 };
+  /** Garbage can grow faster than it is collected. Responses then wait, until a measurement shows room again. */
+  #measuredAllowance = Number.POSITIVE_INFINITY;
 
   /** @param base what the program needs without any clients or data. */
   constructor(base: Readonly<Bytes>) {
@@ -59,7 +61,12 @@ export class Budget {
 
   /** What is left of the allowance for unread responses, in the process. */
   get freeBytes(): number {
-    return this.#allowance("process") - this.unread.process;
+    return Math.min(this.#allowance("process"), this.#measuredAllowance) - this.unread.process;
+  }
+
+  /** Whether so much is unread that the memory may grow fast. */
+  get isBusy(): boolean {
+    return this.unread.process > this.#reserve.process / 4;
   }
 
   /** Whether the unread responses take more than half of their allowance. */
@@ -72,13 +79,16 @@ export class Budget {
       const { limitBytes, usedBytes, dataBytes } = limits[limit];
       const ceiling = CEILING[limit] * limitBytes;
       const estimated = ceiling - this.#base[limit] - dataBytes;
-      // A measurement includes garbage and an embedding program, so it may only show that there is more room.
+      // A measurement includes garbage and an embedding program, so it never causes a refusal.
       const measured = this.open[limit] + this.unread[limit] + ceiling - usedBytes;
       // Data that grows must not take away the reserve, or a leak of long ago would lock out all clients.
       const taken = Math.min(this.#budget[limit], this.open[limit]);
       this.#budget[limit] = Math.max(estimated, measured, taken, MIN_BUDGET * limitBytes);
       this.#reserve[limit] = RESERVE * limitBytes;
     }
+    const { limitBytes, usedBytes } = limits.process;
+    const roomBytes = CEILING.process * limitBytes - usedBytes;
+    this.#measuredAllowance = Math.max(this.unread.process + roomBytes / 2, this.#reserve.process / 2);
   }
 
   /** The part of the budget that the open things and these unread bytes take. */
@@ -102,7 +112,7 @@ export class Budget {
    */
   roomAfter(ownBytes: number, byteLength: number): number {
     // A response that is larger than the allowance must not wait for ever.
-    const bytes = Math.min(byteLength, this.#allowance("process") / 2);
+    const bytes = Math.min(byteLength, (this.freeBytes + this.unread.process) / 2);
     // A connection with much unread may be a proxy's. Its small responses may use half of what lies beyond.
     const half = this.#reserve.process / 4;
     const beyond = 2 * half - Math.min(half, THRESHOLD * ownBytes) - THRESHOLD * bytes;

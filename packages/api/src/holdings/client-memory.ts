@@ -69,7 +69,14 @@ export class ClientMemory {
     return this.#budget.isHalfUnread;
   }
 
-  /** Sets the budget from the limits and the data, and logs when it is nearly used. Call it at least once a second. */
+  get isBusy(): boolean {
+    return this.#budget.isBusy;
+  }
+
+  /**
+   * Sets the budget from the limits and the data, and logs when it is nearly used. Call it once a second, and ten times
+   * a second while `isBusy`.
+   */
   update(limits: MemoryLimits): void {
     this.#budget.update(limits);
     this.#backlogs.review();

@@ -21,9 +21,9 @@ export function labMemory(budgetBytes?: number, costs: ClientCosts = MEMBER_COST
     return () => void sweeps.delete(sweep);
   };
   const memory = new ClientMemory(costs, { logger: { info: log, warn: log }, now: () => nowMs, timers: { every } });
-  // The data takes all memory, which leaves clients their minimum of 8%.
+  // Both the estimate and the measurement leave clients 8% of the limit.
   const limitBytes = (budgetBytes ?? 0) / 0.08;
-  const process = { limitBytes, usedBytes: 2 * limitBytes, dataBytes: limitBytes };
+  const process = { limitBytes, usedBytes: 0.57 * limitBytes, dataBytes: limitBytes };
   if (budgetBytes !== undefined) memory.update({ heap: { limitBytes: 1e10, usedBytes: 0, dataBytes: 0 }, process });
   const pass = (ms: number): void => {
     nowMs += ms;

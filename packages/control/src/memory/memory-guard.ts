@@ -70,9 +70,9 @@ export class MemoryGuard {
     return rank(heap.level) > rank(process.level) ? heap.level : process.level;
   }
 
-  /** Memory is not short, and no measurement is in progress. */
+  /** Memory is not short, no measurement is in progress, and clients have little unread. */
   get isAtRest(): boolean {
-    return this.level === "ok" && this.#collected === undefined;
+    return this.level === "ok" && this.#collected === undefined && this.#clients?.isBusy !== true;
   }
 
   tick(): void {

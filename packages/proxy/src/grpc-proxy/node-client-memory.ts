@@ -9,7 +9,8 @@ const COSTS: ClientCosts = {
   ...MEMBER_COSTS,
   heap: { ...MEMBER_COSTS.heap, streams: 3_500, renewals: 2_800, watches: 8_500 },
 };
-const UPDATE_MS = 1_000;
+const TICK_MS = 100;
+const IDLE_TICKS = 10;
 
 /** @param limitBytes the value of --memory-limit-bytes. */
 export function openClientMemory(
@@ -17,15 +18,16 @@ export function openClientMemory(
   logger: StructuredLogger,
 ): { readonly memory: ClientMemory; stop(): void } {
   const memory = new ClientMemory(COSTS, { logger, timers: nodeTimers, now: () => performance.now() });
+  let ticks = 0;
   const update = (): void => {
-    if (limitBytes < 0) return;
+    if (limitBytes < 0 || (ticks++ % IDLE_TICKS !== 0 && !memory.isBusy)) return;
     const usedBytes = anonymousBytes() ?? process.memoryUsage.rss();
     memory.update({
       heap: { limitBytes: heapLimitBytes(), usedBytes: getHeapStatistics().used_heap_size, dataBytes: 0 },
       process: { limitBytes: processLimitBytes(limitBytes), usedBytes, dataBytes: 0 },
     });
   };
-  const timer = setInterval(update, UPDATE_MS).unref();
+  const timer = setInterval(update, TICK_MS).unref();
   update();
   const stop = (): void => {
     clearInterval(timer);
