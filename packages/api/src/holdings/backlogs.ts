@@ -19,7 +19,7 @@ export type BacklogOwner = {
 export const STALL_MS = 3_000;
 /**
  * The responses to writes and the events of watches cannot wait, so they can exceed the allowance. By more than a
- * reserve, they endanger the process, and this shorter time applies.
+ * reserve, they endanger the process, and this shorter time applies until they fit again.
  */
 const URGENT_STALL_MS = 200;
 const SWEEP_MS = 100;
@@ -113,10 +113,11 @@ export class Backlogs {
     const budget = this.#budget;
     const nowMs = this.#clock.now();
     const wantedBytes = this.#waiters.values().reduce((sum, { byteLength }) => sum + byteLength, 0);
+    const isUrgent = budget.unreadExcess > 1;
     for (const place of this.#line.values().take(MAX_DROPS_PER_SWEEP)) {
       const excess = budget.unreadExcess;
       if (excess <= 0 && wantedBytes <= budget.freeBytes) break;
-      if (nowMs - place.sinceMs < (excess > 1 ? URGENT_STALL_MS : STALL_MS)) break;
+      if (nowMs - place.sinceMs < (isUrgent && excess > 0 ? URGENT_STALL_MS : STALL_MS)) break;
       const { drop } = place;
       this.dropped++;
       this.#release(place);

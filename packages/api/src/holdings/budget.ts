@@ -23,6 +23,8 @@ const CEILING: Readonly<Bytes> = { heap: 0.5, process: 0.65 };
 const MIN_BUDGET = 0.08;
 const RESERVE = 0.06;
 const THRESHOLD = 4;
+/** Only larger responses wait because of garbage. */
+const MAX_MODEST_BYTES = 256 * 1024;
 /** The process grows by this many bytes for each live byte of the heap, because the heap also has garbage. */
 const PROCESS_PER_HEAP_BYTE = 2;
 
@@ -42,7 +44,7 @@ export class Budget {
   /** There is no budget until the first `update`. */
   readonly #budget: Bytes = { heap: Number.POSITIVE_INFINITY, process: Number.POSITIVE_INFINITY };
   readonly #reserve: Bytes = { heap: 1, process: 1 };
-  /** Garbage can grow faster than it is collected. Responses then wait, until a measurement shows room again. */
+  /** Garbage can grow faster than it is collected. Large responses then wait, until a measurement shows room again. */
   #measuredAllowance = Number.POSITIVE_INFINITY;
 
   /** @param base what the program needs without any clients or data. */
@@ -111,12 +113,13 @@ export class Budget {
    * negative if the connection must wait. Above the allowance, each response leaves most of the rest to smaller ones.
    */
   roomAfter(ownBytes: number, byteLength: number): number {
+    const free = byteLength > MAX_MODEST_BYTES ? this.freeBytes : this.#allowance("process") - this.unread.process;
     // A response that is larger than the allowance must not wait for ever.
-    const bytes = Math.min(byteLength, (this.freeBytes + this.unread.process) / 2);
+    const bytes = Math.min(byteLength, (free + this.unread.process) / 2);
     // A connection with much unread may be a proxy's. Its small responses may use half of what lies beyond.
     const half = this.#reserve.process / 4;
     const beyond = 2 * half - Math.min(half, THRESHOLD * ownBytes) - THRESHOLD * bytes;
-    return this.freeBytes + Math.max(-bytes, beyond);
+    return free + Math.max(-bytes, beyond);
   }
 
   /**
