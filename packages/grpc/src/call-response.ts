@@ -61,8 +61,8 @@ export abstract class CallResponse<Res, Call> {
   }
 
   /**
-   * Sets how much memory the handler keeps for responses that it has not yet written. It counts as unread by the client,
-   * until the call ends.
+   * Sets how much memory the handler keeps for responses that it has not yet written. It counts as unread until the
+   * call ends.
    */
   keep(byteLength: number): void {
     if (this.finished || byteLength === this.keptBytes) return;

@@ -4,7 +4,7 @@
  */
 import type { Status } from "./status.ts";
 
-/** Compresses and decompresses on another thread (node-gzip.ts). `done` is always called asynchronously, on the event loop. */
+/** Compresses and decompresses on another thread (node-gzip.ts). `done` is always called asynchronously. */
 export interface Gzip {
   /** Inflates at most `maxBytes` bytes. `done` receives the result, or the status with which the call must fail. */
   inflate(bytes: Uint8Array, maxBytes: number, done: (result: Uint8Array | Status) => void): void;

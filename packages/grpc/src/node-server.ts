@@ -277,7 +277,7 @@ export class GrpcServer {
       http1.emit("connection", socket);
       socket.resume();
     };
-    socket.on("error", () => socket.destroy());
+    socket.on("error", destroyItself);
     socket.on("data", onData);
     socket.on("close", settle);
   }
@@ -360,6 +360,11 @@ export class GrpcServer {
   #checkEmpty(): void {
     if (this.#sockets.size === 0) this.#onEmpty?.();
   }
+}
+
+/** Unlike a closure in `#sniff`, this listener does not keep the connection's first chunk in memory. */
+function destroyItself(this: Socket): void {
+  this.destroy();
 }
 
 /** Sends a GOAWAY. Returns a function that closes the connection, whether or not its calls have ended. */

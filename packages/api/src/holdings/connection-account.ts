@@ -21,7 +21,7 @@ export type AccountDeps = {
 const MIN_OPEN_BYTES = 16 * 1024;
 /** Calls end by themselves, so they may use more than the reserve, which leaks may have filled. */
 const CALL_RESERVES = 1.25;
-/** If dropping stalled calls does not stop unread responses from growing, a connection with more than this begins no further call. */
+/** If drops do not stop unread responses from growing, a connection with more than this begins no further call. */
 const MIN_UNREAD_BYTES = 256 * 1024;
 
 export class ConnectionAccount implements ConnectionBudget, BacklogOwner {

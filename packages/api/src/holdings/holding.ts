@@ -44,7 +44,7 @@ export class Holding {
     this.#keyBytes = keyBytes;
   }
 
-  /** With 1, counts a response with events as unread. With -1, undoes that, which must also happen after the release. */
+  /** With 1, counts a response with events as unread. -1 undoes that, and is needed even after the release. */
   pin(batch: EventBatch, change: 1 | -1): void {
     const { shared, costs, onUnreadChanged } = this.#deps;
     this.#holder.counts.events += change;

@@ -43,7 +43,7 @@ export type RouterDeps = ProxiedCallDeps & {
 type Decoder = "decodeRequest" | "decodeResponse";
 type AnyMethod = Method<unknown, unknown>;
 
-/** How these calls count in the budget of their client. Other calls end by themselves, and count for their connection. */
+/** How these calls count for their client. Other calls end by themselves, and count for their connection. */
 const HELD_AS: ReadonlyMap<string, HeldKind> = new Map([
   [LockService.lock.path, "locks"],
   [ElectionService.campaign.path, "locks"],
@@ -138,7 +138,9 @@ function addForwarded(router: Router, method: AnyMethod, deps: RouterDeps): void
   const forward: LocalHandler = (request, call) => {
     if (kind === undefined) call.keepRequest(request.length + FORWARDED_BYTES);
     else if (holdCall(call, kind, deps.memory) === undefined) return;
-    new ProxiedCall(forwarded, call, request, deps).begin();
+    else if (request.length > FORWARDED_BYTES) call.keepRequest(request.length);
+    // A call that stays open must not keep the whole chunk of its request in memory.
+    new ProxiedCall(forwarded, call, kind === undefined ? request : request.slice(), deps).begin();
   };
   const handler = guarded(path, deps.own.get(path) ?? forward, deps);
   router.handle({ ...plain, decodeRequest }, handler, observerOf(path, deps.metrics));

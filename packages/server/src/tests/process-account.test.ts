@@ -32,6 +32,7 @@ const KINDS = {
   "streams with a watch each": { method: "idle watch", callsEach: 2_000 },
   watches: { method: "idle watch", request: "many messages", callsEach: 15 },
   "waiting locks": { method: "lock", callsEach: 1_500 },
+  "watches with long requests": { method: "idle watch", padding: 20_000, callsEach: 1_200 },
   "calls without a request": { request: "none", callsEach: 8_000 },
   "many header fields": { method: "renewal", headers: "many", callsEach: 250 },
   "long header fields": { method: "renewal", headers: "long", callsEach: 400 },
