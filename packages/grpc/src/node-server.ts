@@ -274,8 +274,11 @@ export class GrpcServer {
       if (isHttp2) return this.#speakHttp2(socket, seen);
       socket.pause();
       socket.unshift(seen);
-      http1.emit("connection", socket);
-      socket.resume();
+      this.#acceptor.inTurn(() => {
+        if (socket.destroyed) return;
+        http1.emit("connection", socket);
+        socket.resume();
+      });
     };
     socket.on("error", destroyItself);
     socket.on("data", onData);

@@ -50,7 +50,7 @@ export {
 } from "./node-client-handlers.ts";
 export { createPeerListener } from "./node-exchange.ts";
 export { nodeProfiler } from "./node-profiler.ts";
-export { nodeTimers, pacedTimers } from "./node-timers.ts";
+export { nodeTimers, type PacedTimers, pacedTimers } from "./node-timers.ts";
 export type { WebSocket } from "./node-ws.ts";
 export { profileHandlers, type Traces, traceHandlers } from "./profile-handlers.ts";
 export { redirectOf } from "./redirect.ts";

@@ -113,6 +113,8 @@ function serveStream(
   pace: Pace,
 ): void {
   request.socket.setKeepAlive(true, KEEP_ALIVE_PROBE_MS);
+  let isPaused = false;
+  const resumeUnlessPaused = (): unknown => isPaused || request.resume();
   let listener: StreamListener | undefined = handler(head, {
     head: (status, headers) => {
       for (const [name, value] of headers) response.setHeader(name, value);
@@ -132,12 +134,22 @@ function serveStream(
       response.destroy();
     },
     queuedBytes: () => response.writableLength,
-    pause: () => void request.pause(),
-    resume: () => void request.resume(),
+    pause: () => {
+      isPaused = true;
+      request.pause();
+    },
+    resume: () => {
+      isPaused = false;
+      request.resume();
+    },
   });
   let unreadBytes = 0;
   request.on("error", () => request.destroy());
   request.on("data", (chunk: Uint8Array) => {
+    if (pace.isOverdue()) {
+      request.pause().unshift(chunk);
+      return pace.later(resumeUnlessPaused);
+    }
     if (!response.writableEnded) return listener?.data(chunk);
     unreadBytes += chunk.length;
     if (unreadBytes > MAX_UNREAD_BYTES) request.destroy();

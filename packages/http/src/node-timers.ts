@@ -32,8 +32,10 @@ function inEqualParts(ms: number, wake: () => void, repeats: boolean): Cancel {
   return () => clearInterval(timer);
 }
 
+export type PacedTimers = Timers & Partial<Pick<Pace, "isOverdue">>;
+
 /** Timers whose work for the next turn shares the time for clients, and may so run in a still later turn. */
-export function pacedTimers({ later }: Pace): Timers {
+export function pacedTimers({ later, isOverdue }: Pace): PacedTimers {
   const nextTurn = (wake: () => void): Cancel => {
     let isWanted = true;
     later(() => isWanted && wake());
@@ -41,5 +43,5 @@ export function pacedTimers({ later }: Pace): Timers {
       isWanted = false;
     };
   };
-  return { ...nodeTimers, nextTurn };
+  return { ...nodeTimers, nextTurn, isOverdue };
 }

@@ -27,6 +27,8 @@ export type AcceptorOptions = AdmissionBounds & {
 const HANDSHAKE_RECORD = 22;
 /** Every layer of a port listens for the end of a connection. With more than 10 listeners, Node would report a leak. */
 const MAX_LISTENERS = 20;
+/** A handshake or a first request takes up to some milliseconds, and all clients may reconnect at once. */
+const BEGINNINGS_PER_TURN = 8;
 
 export class Acceptor {
   readonly #options: AcceptorOptions;
@@ -34,6 +36,9 @@ export class Acceptor {
   readonly #descriptors = descriptorBudget();
   /** Maps a TLS socket to the underlying TCP socket. */
   readonly #accepted = new WeakMap<Socket, Socket>();
+  /** The connections that have begun in this turn, and those that wait. The limit on connections applies. */
+  #begun = 0;
+  readonly #waiting: (() => void)[] = [];
 
   constructor(options: AcceptorOptions) {
     this.#options = options;
@@ -62,14 +67,25 @@ export class Acceptor {
       clearTimeout(timer);
       next(socket);
     };
-    if (plain === undefined) return this.#secure(raw, secure, passed(deliver));
     raw.once("data", (chunk: Buffer) => {
       raw.pause();
       raw.unshift(chunk);
-      if (chunk[0] === HANDSHAKE_RECORD) return this.#secure(raw, secure, passed(deliver));
+      if (plain === undefined || chunk[0] === HANDSHAKE_RECORD)
+        return this.inTurn(() => raw.destroyed || this.#secure(raw, secure, passed(deliver)));
       passed(plain)(raw);
       raw.resume();
     });
+  }
+
+  /** Calls `begin` now, or in a later turn of the event loop if enough connections have begun in this one. */
+  inTurn(begin: () => void): void {
+    if (this.#begun === BEGINNINGS_PER_TURN) return void this.#waiting.push(begin);
+    if (this.#begun++ === 0)
+      setImmediate(() => {
+        this.#begun = 0;
+        for (const next of this.#waiting.splice(0, BEGINNINGS_PER_TURN)) this.inTurn(next);
+      });
+    begin();
   }
 
   /** Marks a connection as legitimate, so that it is not evicted to make way for new ones. */

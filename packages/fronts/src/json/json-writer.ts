@@ -2,9 +2,9 @@
  * Writes a call's responses as JSON. Messages are encoded only as fast as the client reads, and only a limited amount
  * in each turn of the event loop. This class also sets the HTTP status and headers, and ends the response.
  */
-import { concatBytes, type Timers } from "@quorate/base";
+import { concatBytes } from "@quorate/base";
 import { type MethodObserver, StatusCode } from "@quorate/grpc";
-import { type Header, NODE_BASE64, type ResponseStream, respondTo } from "@quorate/http";
+import { type Header, NODE_BASE64, type PacedTimers, type ResponseStream, respondTo } from "@quorate/http";
 import { encodeUtf8 } from "@quorate/proto";
 import type { JsonMessage } from "@quorate/protojson";
 import { JsonPrinter } from "@quorate/protojson";
@@ -27,7 +27,7 @@ export type JsonWriterOptions = {
   /** True for a server-streaming call, whose messages are written one per line. */
   readonly isStream: boolean;
   readonly stream: ResponseStream;
-  readonly timers: Timers;
+  readonly timers: PacedTimers;
   readonly style: JsonStyle;
   /** Records the call in the gRPC metrics. */
   readonly observer: MethodObserver | undefined;
@@ -99,8 +99,9 @@ export class JsonWriter implements ResponseWriter {
     this.#send();
   }
 
-  drained(): void {
-    this.#send();
+  /** @param isDue this turn was scheduled for it, so it sends something even if the turn's time is over. */
+  drained(isDue = false): void {
+    this.#send(isDue);
     if (this.#options.stream.queuedBytes() < MAX_QUEUED_BYTES) this.onDrain();
   }
 
@@ -112,16 +113,16 @@ export class JsonWriter implements ResponseWriter {
     this.#report.handled(StatusCode.Canceled);
   }
 
-  #send(): void {
+  #send(isDue = false): void {
     if (this.#isClosed || this.#cancelTurn !== undefined) return;
     const { stream, timers } = this.#options;
     let made = 0;
     for (let response = this.#responses[0]; response !== undefined; response = this.#responses[0]) {
       if (stream.queuedBytes() >= MAX_QUEUED_BYTES) return;
-      if (made >= TURN_BYTES) {
+      if (made >= TURN_BYTES || ((made > 0 || !isDue) && timers.isOverdue?.())) {
         this.#cancelTurn = timers.nextTurn(() => {
           this.#cancelTurn = undefined;
-          this.drained();
+          this.drained(true);
         });
         return;
       }

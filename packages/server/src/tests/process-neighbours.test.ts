@@ -2,6 +2,8 @@
  * A connection can hurt only itself. Each round draws what some connections do, and checks the rules of the memory
  * budget beside an honest neighbour. No case is scripted here: to cover a new input, add a value to a dimension.
  *
+ * Runs alone: a proxy that gets no processor takes its member for dead.
+ *
  * `--long` runs more rounds, and ROUND=N only that one. QUORATE_MAIN names another build's `dist/quorate.js`.
  */
 import assert from "node:assert/strict";
