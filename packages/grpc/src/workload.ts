@@ -15,6 +15,8 @@ import type { Metadata } from "./metadata.ts";
 const CALLS_PER_TURN = 500;
 /** A connection may always run this many calls, however many the other connections run. */
 const MIN_RUNNING = 100;
+/** Within a turn, the budget hears of new calls in steps of this much heap. */
+const MAX_UNREPORTED_BYTES = 16 * 1024;
 
 /** A call that can be queued until its connection has capacity. */
 export interface Waiting {
@@ -61,7 +63,8 @@ export class Workload {
 
   /** Whether the budget lets the connection begin another call, or send more of a request. */
   admitsMore(): boolean {
-    this.report();
+    const hasChanged = this.#options.intake.heldBytes !== this.#reportedRequestBytes;
+    if (hasChanged || Math.abs(this.#unreportedHeapBytes) > MAX_UNREPORTED_BYTES) this.report();
     return this.#options.budget?.admitsMore() !== false;
   }
 

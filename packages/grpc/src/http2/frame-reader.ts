@@ -15,6 +15,9 @@ export type FrameHandler = (
   end: number,
 ) => void;
 
+/** Reading the clock takes as long as a small frame, so it is read only after this many bytes, or about five calls. */
+const UNTIMED_BYTES = 192;
+
 export class FrameReader {
   readonly #maxFrame: number;
   readonly #handle: FrameHandler;
@@ -36,12 +39,15 @@ export class FrameReader {
   push(chunk: Uint8Array, from: number, isOverdue?: () => boolean): number {
     let at = this.#partialLength > 0 ? this.#complete(chunk, from) : from;
     const end = chunk.length;
+    let askedAt = at;
     while (end - at >= FRAME_HEADER_BYTES) {
       const frameEnd = at + FRAME_HEADER_BYTES + this.#lengthAt(chunk, at);
       if (frameEnd > end) break;
       this.#frame(chunk, at, frameEnd);
       at = frameEnd;
+      if (at - askedAt < UNTIMED_BYTES) continue;
       if (at < end && isOverdue?.() === true) return at;
+      askedAt = at;
     }
     if (at < end) this.#keep(chunk, at);
     return end;
