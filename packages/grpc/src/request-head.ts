@@ -30,6 +30,8 @@ export type RequestHead<M> = {
   /** The value of the content-length header, or -1 if there is none. */
   readonly contentLength: number;
   readonly metadata: Metadata;
+  /** Whether the fields take more memory than the cost of a call allows for. */
+  readonly isLarge: boolean;
 };
 
 const CONTENT_TYPE = /^application\/grpc(?:[+;]|$)/i;
@@ -39,6 +41,7 @@ const HTTP_BAD_METHOD = 405;
 const HTTP_HEADERS_TOO_LARGE = 431;
 const HTTP_BAD_REQUEST = 400;
 const HTTP_OK = 200;
+const USUAL_LIST_BYTES = 768;
 
 type Draft = {
   isMalformed: boolean;
@@ -95,6 +98,7 @@ export function parseRequestHead<H, M>(
     contentLength: CONTENT_LENGTH.test(contentLength) ? Number(contentLength) : -1,
     // Calls with different timeouts may share their metadata. A plain HTTP request keeps all of its fields.
     metadata: new Metadata(isGrpc ? list.fields.filter(({ kind }) => kind !== Kind.GrpcTimeout) : list.fields),
+    isLarge: list.fields.reduce((sum, { size }) => sum + size, 0) > USUAL_LIST_BYTES,
   };
 }
 

@@ -161,7 +161,7 @@ export class ServerConnection implements Role<Exchange, Head> {
       if (!head.isGrpc) return this.connection.cancel(stream, ErrorCode.RefusedStream);
       return this.connection.sender.headers(stream, trailersOnly(200, TOO_MUCH, []), true);
     }
-    workload.count(stream, head.isGrpc ? CALL_BYTES : HTTP_CALL_BYTES, head.metadata);
+    workload.count(stream, head.isGrpc ? CALL_BYTES : HTTP_CALL_BYTES, head.isLarge ? head.metadata : undefined);
     if (!head.isGrpc && httpStreams?.owns(head.path) === true && !list.isTooLarge) {
       const exchange = new HttpStream(stream, this.#context);
       stream.owner = exchange;
@@ -196,7 +196,7 @@ export class ServerConnection implements Role<Exchange, Head> {
 
   onStreamClosed(stream: Stream<Exchange>): void {
     this.#context.workload.count(stream, 0, undefined);
-    this.#context.responses.update(stream);
+    if (stream.unread !== undefined) this.#context.responses.update(stream);
     if (stream.owner instanceof ServerCall) stream.owner.onClosed();
   }
 

@@ -15,8 +15,8 @@ import type { Metadata } from "./metadata.ts";
 const CALLS_PER_TURN = 500;
 /** A connection may always run this many calls, however many the other connections run. */
 const MIN_RUNNING = 100;
-/** Within a turn, the budget hears of new calls in steps of this much heap. */
-const MAX_UNREPORTED_BYTES = 16 * 1024;
+/** Between ticks, the budget hears of calls in steps of this much heap. A connection may always have that much. */
+const UNREPORTED_BYTES = 10 * 1024;
 
 /** A call that can be queued until its connection has capacity. */
 export interface Waiting {
@@ -47,8 +47,9 @@ export class Workload {
   readonly #calls = new Set<Waiting>();
   /** The calls whose requests have arrived in this turn, and may outlast it. */
   readonly #borrowers: { copyRequest(): void }[] = [];
-  /** The change of the streams' `heapBytes`, and the request bytes, as of the last report to the budget. */
-  #unreportedHeapBytes = 0;
+  /** The heap of the calls and their header fields. */
+  #heapBytes = 0;
+  #reportedHeapBytes = 0;
   #reportedRequestBytes = 0;
 
   constructor(options: WorkloadOptions) {
@@ -63,18 +64,18 @@ export class Workload {
 
   /** Whether the budget lets the connection begin another call, or send more of a request. */
   admitsMore(): boolean {
-    const hasChanged = this.#options.intake.heldBytes !== this.#reportedRequestBytes;
-    if (hasChanged || Math.abs(this.#unreportedHeapBytes) > MAX_UNREPORTED_BYTES) this.report();
+    if (this.#heapBytes < UNREPORTED_BYTES && this.#options.intake.heldBytes === 0) return true;
+    this.#reportChanges();
     return this.#options.budget?.admitsMore() !== false;
   }
 
   /** Sets the heap that a stream's call takes, and the header fields that it keeps. */
   count(stream: Stream<unknown>, heapBytes: number, metadata: Metadata | undefined): void {
-    this.#unreportedHeapBytes += heapBytes - stream.heapBytes;
+    this.#heapBytes += heapBytes - stream.heapBytes;
     stream.heapBytes = heapBytes;
     if (metadata === stream.metadata) return;
-    if (stream.metadata !== undefined) this.#unreportedHeapBytes += useHeaders(stream.metadata, -1);
-    if (metadata !== undefined) this.#unreportedHeapBytes += useHeaders(metadata, 1);
+    if (stream.metadata !== undefined) this.#heapBytes += useHeaders(stream.metadata, -1);
+    if (metadata !== undefined) this.#heapBytes += useHeaders(metadata, 1);
     stream.metadata = metadata;
   }
 
@@ -85,8 +86,8 @@ export class Workload {
   /** Brings the budget up to date. */
   report(): void {
     const { budget, intake } = this.#options;
-    budget?.addOpen(this.#unreportedHeapBytes, intake.heldBytes - this.#reportedRequestBytes);
-    this.#unreportedHeapBytes = 0;
+    budget?.addOpen(this.#heapBytes - this.#reportedHeapBytes, intake.heldBytes - this.#reportedRequestBytes);
+    this.#reportedHeapBytes = this.#heapBytes;
     this.#reportedRequestBytes = intake.heldBytes;
   }
 
@@ -125,7 +126,7 @@ export class Workload {
 
   /** Resumes the queued calls for which there is capacity, a limited number in each event loop turn. */
   admit(): void {
-    this.report();
+    this.#reportChanges();
     if (this.#borrowers.length > 0) for (const call of this.#borrowers.splice(0)) call.copyRequest();
     if (this.#calls.size === 0) return;
     let resumed = 0;
@@ -135,6 +136,11 @@ export class Workload {
       this.forget(call);
       call.run();
     }
+  }
+
+  #reportChanges(): void {
+    const hasChanged = this.#options.intake.heldBytes !== this.#reportedRequestBytes;
+    if (hasChanged || Math.abs(this.#heapBytes - this.#reportedHeapBytes) > UNREPORTED_BYTES) this.report();
   }
 
   get #hasCapacity(): boolean {

@@ -17,7 +17,7 @@ export type AccountDeps = {
   readonly onReleased: () => void;
 };
 
-/** Any connection may have this much in calls, which is enough for those of an operator. */
+/** Any connection may have this much in calls and requests, which is enough for those of an operator. */
 const MIN_OPEN_BYTES = 16 * 1024;
 /** Calls end by themselves, so they may use more than the reserve, which leaks may have filled. */
 const CALL_RESERVES = 1.25;
