@@ -41,7 +41,12 @@ describe("proxy/grpc-proxy/command", () => {
     assert.deepEqual([listen.host, listen.port, tls, hasProfiles], ["127.0.0.1", 23_790, undefined, false]);
     assert.deepEqual(pings, { minTimeMs: 5_000, intervalMs: 7_200_000, timeoutMs: 20_000 });
     assert.deepEqual([maxConcurrentStreams, maxRequestBytes, metricsUrl], [2 ** 32 - 1, 1_572_864, undefined]);
-    assert.deepEqual(rest, { namespace: "", advertiseUrl: "127.0.0.1:23790", registration: undefined });
+    assert.deepEqual(rest, {
+      namespace: "",
+      advertiseUrl: "127.0.0.1:23790",
+      memoryLimitBytes: 0,
+      registration: undefined,
+    });
   });
 
   it("dials with TLS where a URL says so, or a flag of TLS is given", () => {
