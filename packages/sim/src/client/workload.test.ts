@@ -327,14 +327,18 @@ function countsOf({ watches }: History, lock: string): string | undefined {
     ({ client, member }) => client > 750 && member === watches.find((watch) => watch.client > 750)?.member,
   );
   let last = 0;
+  /** A watcher that was told of a compaction has missed the counts in it. */
+  let hasMissed = false;
   for (const { deliveries } of whole) {
     for (const delivery of deliveries) {
+      hasMissed ||= delivery.kind === "canceled" && delivery.compactRevision > 0;
       if (delivery.kind !== "events") continue;
       for (const { kv, type } of delivery.events) {
         if (decodeUtf8(kv!.key) !== counterOf(lock) || type !== EventType.PUT) continue;
         const count = Number(payloadOf(kv!.value));
-        if (count !== last + 1) return `${last} was followed by ${count}`;
+        if (hasMissed ? count <= last : count !== last + 1) return `${last} was followed by ${count}`;
         last = count;
+        hasMissed = false;
       }
     }
   }
