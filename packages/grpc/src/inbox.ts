@@ -1,6 +1,6 @@
 /**
  * Buffers the request messages of a call when they cannot be delivered at once. That happens if a message spans several
- * frames, if it is compressed, or if the handler has paused. Most calls never need an inbox.
+ * frames, if it is compressed, if the handler has paused, or if the turn's time is over. Most calls need no inbox.
  */
 import { ChunkQueue, isBytes } from "@quorate/base";
 import type { DropJob, GzipQueue } from "./gzip-queue.ts";

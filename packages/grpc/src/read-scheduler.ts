@@ -2,6 +2,7 @@
  * Limits the processing of client input to a few milliseconds per event loop turn. Busy clients therefore cannot starve
  * the peers, the disk or the timers. When the time is used up, connections with input wait for a later turn.
  * Connections with little input have their own queue, so they do not wait behind clients that flood the server.
+ * Other long work for clients shares that time through `Pace`.
  */
 import { RingQueue } from "@quorate/base";
 

@@ -1,4 +1,4 @@
-/** Implements the `Timers` interface with Node's timers. */
+/** Implements the `Timers` interface with Node's timers, also in a form that shares the time for clients. */
 import { type Cancel, MAX_TIMER_MS, type Timers } from "@quorate/base";
 import type { Pace } from "@quorate/grpc";
 

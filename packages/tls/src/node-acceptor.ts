@@ -1,6 +1,6 @@
 /**
- * Admits the connections of a port: applies the connection limits and performs the TLS handshake. It does not know the
- * protocol.
+ * Admits the connections of a port: applies the connection limits, lets only a few begin in each turn of the event
+ * loop, and performs the TLS handshake. It does not know the protocol.
  */
 import type { Server as HttpServer } from "node:http";
 import type { Socket } from "node:net";
