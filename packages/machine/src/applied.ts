@@ -22,6 +22,8 @@ export type ApplyOptions = {
   readonly sizeBytes: number;
   /** The backend quota in bytes, or Infinity if there is no quota. */
   readonly quotaBytes: number;
+  /** The most memory that the KeyValues in the response to a write may take. By default there is no limit. */
+  readonly maxResponseBytes?: number | undefined;
 };
 
 /** The result of applying an entry. `revision` is the store's revision after the entry, for the response header. */

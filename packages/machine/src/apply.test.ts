@@ -138,6 +138,36 @@ describe("machine/apply", () => {
     assert.equal(bench.raw(undefined).outcome.kind, "done");
   });
 
+  it("applies a write whose response exceeds the limit as any other member does, and stops reading rows", (t) => {
+    const all = { key: ascii("k"), rangeEnd: ascii("l") };
+    const value = new Uint8Array(10_000);
+    const writes: InternalRaftRequestBody[] = [
+      { kind: "deleteRange", value: newDeleteRangeRequest({ ...all, prevKv: true }) },
+      { kind: "txn", value: newTxnRequest({ success: [...Array(5).fill(getOp(all)), putOp({ key: ascii("z") })] }) },
+      {
+        kind: "txn",
+        value: newTxnRequest({
+          success: Array.from({ length: 100 }, (_, i) => putOp({ key: ascii(`k${i}`), prevKv: true })),
+        }),
+      },
+    ];
+    for (const write of writes) {
+      const [limited, unlimited] = [new Bench(), new Bench()];
+      for (const bench of [limited, unlimited])
+        for (let i = 0; i < 100; i++)
+          bench.apply({ kind: "put", value: newPutRequest({ key: ascii(`k${i}`), value }) });
+      const reads = t.mock.method(limited.machine.parts.store.rows, "get");
+      const entry = { index: limited.machine.appliedIndex + 1, data: encode(write, 5n) };
+      let applied: Applied | undefined;
+      while (applied === undefined)
+        applied = limited.machine.applyWithin(entry, { ...OPTIONS, maxResponseBytes: 100_000 }, { left: 200 });
+      assert.equal(codeOf(applied.outcome), "ResponseTooLarge");
+      assert.ok(reads.mock.callCount() < 20, `${reads.mock.callCount()} rows were read`);
+      assert.equal(codeOf(unlimited.apply(write)), "ok");
+      assert.deepEqual(rowsOf(limited.backend), rowsOf(unlimited.backend));
+    }
+  });
+
   it("takes the id of a request without a header", () => {
     const bench = new Bench();
     const body = { kind: "put", value: newPutRequest({ key: ascii("k") }) } as const;

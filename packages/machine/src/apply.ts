@@ -28,6 +28,7 @@ import { checkMayApply, type Requester } from "./auth/permissions.ts";
 import { failureCode, MachineError } from "./errors.ts";
 import { applyingDeleteRange, applyPut, deletingKeys } from "./kv/kv.ts";
 import { PlainApplier } from "./kv/plain-apply.ts";
+import { ResponseRoom } from "./kv/response-room.ts";
 import { type ApplyContext, applyingTxn } from "./kv/txn.ts";
 import type { Work } from "./kv/work.ts";
 import type { Lessor } from "./lease/lessor.ts";
@@ -64,6 +65,7 @@ type Request = {
   readonly body: InternalRaftRequestBody;
   readonly cost: number;
   readonly wanted: boolean;
+  readonly room: ResponseRoom;
 };
 
 const SKIPPED: Applied = { requestId: 0n, outcome: { kind: "skipped" }, overQuota: false };
@@ -186,7 +188,8 @@ export class Machine {
     const cost = quotaCost(body);
     const overQuota = !fitsQuota(options.sizeBytes, cost, options.quotaBytes);
     const requester = { user: header?.username ?? "", authRevision: header?.authRevision ?? 0 };
-    const work = this.#applyBody({ index, requester, body, cost, wanted });
+    const room = new ResponseRoom(options.maxResponseBytes);
+    const work = this.#applyBody({ index, requester, body, cost, wanted, room });
     this.#inProgress = { index, requestId, overQuota, work };
     return undefined;
   }
@@ -216,12 +219,13 @@ export class Machine {
   }
 
   *#applyBody(request: Request): Work<Effect> {
-    const { requester, body, cost } = request;
+    const { requester, body, cost, room } = request;
     const { auth, lessor: leases } = this.#parts;
     try {
       if (auth.isEnabled) checkMayApply({ auth, leases }, requester, body);
       this.#checkAlarms(body, cost);
-      return yield* this.#dispatch(request);
+      const effect = yield* this.#dispatch(request);
+      return room.isExceeded ? { kind: "failed", revision: effect.revision, code: "ResponseTooLarge" } : effect;
     } catch (error) {
       const code = failureCode(error);
       if (code === undefined) throw error;
@@ -254,9 +258,9 @@ export class Machine {
     return body.kind === "txn" && putsOnlyNested(body.value);
   }
 
-  *#dispatch({ index, body, wanted }: Request): Work<Effect> {
+  *#dispatch({ index, body, wanted, room }: Request): Work<Effect> {
     const { store, lessor, cluster, alarms, auth } = this.#parts;
-    const context: ApplyContext = { store, leases: lessor, wanted, budget: this.#budget };
+    const context: ApplyContext = { store, leases: lessor, wanted, room, budget: this.#budget };
     switch (body.kind) {
       case "put":
         return applyPut(context, body.value);

@@ -46,6 +46,7 @@ export const MACHINE_ERROR_TEXTS = {
   AuthOldRevision: "etcdserver: revision of auth store is old",
   InvalidAuthMgmt: "etcdserver: invalid auth management",
   NoPasswordUser: "auth: authentication failed, password was given for no password user",
+  ResponseTooLarge: "quorate: the request was executed, but its response does not fit in the member's memory",
 } as const;
 
 export type MachineErrorCode = keyof typeof MACHINE_ERROR_TEXTS;

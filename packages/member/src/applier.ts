@@ -51,6 +51,7 @@ export type ApplierOptions = {
   readonly backendBytes: () => number;
   /** The backend quota, or Infinity if there is no quota. */
   readonly quotaBytes: number;
+  readonly maxResponseBytes?: number | undefined;
   readonly figures?: MemberFigures | undefined;
 };
 
@@ -75,7 +76,7 @@ export class Applier<W> {
 
   constructor(
     proposals: Proposals<W>,
-    { id: ownId, backendBytes, quotaBytes, figures }: ApplierOptions,
+    { id: ownId, backendBytes, quotaBytes, maxResponseBytes, figures }: ApplierOptions,
     state: ReplicatedState,
     { index, term }: Position,
   ) {
@@ -88,6 +89,7 @@ export class Applier<W> {
     this.#options = {
       isWanted: (id) => proposals.has(id),
       isAnyWanted: () => proposals.size > 0,
+      maxResponseBytes,
       // A read replica has no quota of its own, because it must neither fail an applied write nor raise an alarm.
       get quotaBytes() {
         return isReplica() ? Number.POSITIVE_INFINITY : quotaBytes;

@@ -42,6 +42,8 @@ export type MemberOptions = {
    */
   readonly residentLogBytes?: number | undefined;
   readonly maxRequestBytes: number;
+  /** The most memory that the KeyValues in the response to a write may take. By default there is no limit. */
+  readonly maxResponseBytes?: number | undefined;
   /** The backend quota, or Infinity if there is no quota. */
   readonly quotaBytes: number;
   /** The backend commits after this interval, or once it has buffered `backendBatchLimit` changes. */

@@ -46,13 +46,13 @@ export function newParts<W>(options: MemberOptions, start: MemberStart, ports: M
   const timeoutMs = requestTimeoutMs(options);
   const index = start.machine.appliedIndex;
   const applied = { index, term: index === 0 ? 0 : start.backend.committed.term };
-  const { quotaBytes, maxRequestBytes } = options;
+  const { quotaBytes, maxRequestBytes, maxResponseBytes } = options;
   const ids = new RequestIds(options.id, options.startedAtMs);
   const raft = new RaftDriver(options, start, ports.backendBytes);
   const proposals = new Proposals<W>(timeoutMs);
   const applier = new Applier(
     proposals,
-    { id: options.id, quotaBytes, backendBytes: ports.backendBytes, figures: ports.figures },
+    { id: options.id, quotaBytes, maxResponseBytes, backendBytes: ports.backendBytes, figures: ports.figures },
     start,
     applied,
   );

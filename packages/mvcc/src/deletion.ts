@@ -9,12 +9,14 @@ import type { KeyRange } from "./key-range.ts";
 /** The index must not change while it is iterated, so keys are collected in batches of this size and then deleted. */
 const MAX_FOUND = 256;
 
-/** Deletes one existing key. Returns its previous KeyValue if the request asked for previous values. */
-export type DeleteKey = (key: string) => Uint8Array | undefined;
+/** Deletes one existing key. Returns its previous KeyValue if `prevKv` is set. */
+export type DeleteKey = (key: string, prevKv: boolean) => Uint8Array | undefined;
 
 export class Deletion {
   /** The first `MAX_FOUND` deleted keys, in byte order. Undefined for a single-key delete, or if no key was deleted. */
   firstKeys: readonly string[] | undefined = undefined;
+  /** Whether to read the previous KeyValues. It may be turned off between two steps. */
+  prevKv: boolean;
   readonly #index: TreeIndex;
   readonly #range: KeyRange;
   readonly #delete: DeleteKey;
@@ -23,7 +25,8 @@ export class Deletion {
   #deleted = 0;
   readonly #prevRows: Uint8Array[] = [];
 
-  constructor(index: TreeIndex, range: KeyRange, deleteKey: DeleteKey) {
+  constructor(index: TreeIndex, range: KeyRange, prevKv: boolean, deleteKey: DeleteKey) {
+    this.prevKv = prevKv;
     this.#index = index;
     this.#range = range;
     this.#delete = deleteKey;
@@ -78,7 +81,7 @@ export class Deletion {
   }
 
   #remove(key: string, budget: Budget): void {
-    const row = this.#delete(key);
+    const row = this.#delete(key, this.prevKv);
     if (row !== undefined) this.#prevRows.push(row);
     this.#deleted++;
     budget.left -= WRITE_UNITS;

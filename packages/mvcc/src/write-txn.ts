@@ -181,7 +181,7 @@ export class WriteTxn implements ReadView {
   beginDelete(range: KeyRange, prevKv: boolean): Deletion {
     this.#operations++;
     this.#state.counts.deleteTotal++;
-    return new Deletion(this.#state.index, range, (key) => this.#delete(key, prevKv, range));
+    return new Deletion(this.#state.index, range, prevKv, (key, withRow) => this.#delete(key, withRow, range));
   }
 
   /** Completes the transaction and returns the store's revision. */

@@ -50,8 +50,8 @@ const REFUSED = messagesOf([
 ]);
 
 /**
- * After these errors a proposal may still take effect. NoSpace is among them because a proposal that exceeds the quota
- * is applied before it gets that error.
+ * After these errors a proposal may still take effect. The last two are among them because a proposal is applied
+ * before it gets those errors.
  */
 const UNDECIDED = messagesOf([
   "Timeout",
@@ -63,6 +63,7 @@ const UNDECIDED = messagesOf([
   "NoLeader",
   "Stopped",
   "NoSpace",
+  "ResponseTooLarge",
 ]);
 
 export function outcomeOf(account: Account, { code, message }: Status): AuditOutcome {

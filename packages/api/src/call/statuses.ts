@@ -52,7 +52,7 @@ const SERVICE_ERROR_TEXTS = {
 export type ServiceErrorCode = FailureCode | keyof typeof SERVICE_ERROR_TEXTS;
 
 const { InvalidArgument, NotFound, ResourceExhausted, FailedPrecondition, OutOfRange } = StatusCode;
-const { Unimplemented, Unavailable, DataLoss, Unknown } = StatusCode;
+const { Unimplemented, Unavailable, DataLoss, Internal, Unknown } = StatusCode;
 
 const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   EmptyKey: InvalidArgument,
@@ -128,6 +128,8 @@ const STATUS_CODES: Readonly<Record<ServiceErrorCode, StatusCode>> = {
   AuthFailed: InvalidArgument,
   AuthOldRevision: InvalidArgument,
   NoPasswordUser: Unknown,
+  // No client repeats a request after this code.
+  ResponseTooLarge: Internal,
   InvalidAuthToken: StatusCode.Unauthenticated,
   VerifyOnly: Unknown,
   NameTooLong: InvalidArgument,

@@ -213,7 +213,7 @@ export class KvService {
    * data first, and is not proposed if the check fails.
    */
   #checkThenPropose(request: TxnRequest, call: TxnCall): void {
-    this.#reads.add(call, (store) => this.#checkingThenProposing(store, request, call), "check");
+    this.#reads.add(call, (store) => this.#checkingThenProposing(store, request, call), "other");
   }
 
   *#checkingThenProposing(store: Store, request: TxnRequest, call: TxnCall): Work<void> {

@@ -59,8 +59,8 @@ export type Reading = (store: Store) => Work<void>;
 type Read = Sender & {
   readonly call: Call<unknown, unknown>;
   readonly begin: Reading;
-  /** Only ranges and transactions count in the metrics. A check comes before a write, and rows continue a response. */
-  readonly kind: "range" | "txn" | "check" | "rows";
+  /** Only ranges and transactions count in the metrics. */
+  readonly kind: "range" | "txn" | "other";
   readonly startedMs: number;
   store: Store;
   work: Work<void> | undefined;
@@ -123,7 +123,7 @@ export class KvReads {
   };
 
   /** Begins a read, which ends in this turn if it is short. */
-  add<Req, Res>(call: Call<Req, Res>, begin: Reading, kind: "range" | "txn" | "check" = "range"): void {
+  add<Req, Res>(call: Call<Req, Res>, begin: Reading, kind: Read["kind"] = "range"): void {
     const read = this.#newRead(call, begin, kind);
     if (this.hasBudget) this.#step(read);
     if (!read.isEnded) this.#enqueue(read);
@@ -131,7 +131,7 @@ export class KvReads {
 
   /** Schedules the reading of some rows for a response that has begun. A running read may call this. */
   addRows<Req, Res>(call: Call<Req, Res>, begin: Reading): void {
-    this.#enqueue(this.#newRead(call, begin, "rows"));
+    this.#enqueue(this.#newRead(call, begin, "other"));
   }
 
   #enqueue(read: Read): void {

@@ -43,6 +43,21 @@ async function keepAlive(lab: ServiceLab, ids: readonly bigint[]): Promise<(read
 }
 
 describe("api/lease-service", () => {
+  it("lists many leases over several turns, as they were when the call arrived", async (t) => {
+    const { lab, server } = start(t);
+    const { lessor } = server.machine.parts;
+    for (let id = 20_000n; id > 0n; id--) lessor.grant(id, 60 + Number(id % 7n));
+    const expected = lessor.list();
+    const listed = lab.ok(Methods.leaseLeases, {});
+    await nextTurn();
+    assert.equal(await Promise.race([listed, nextTurn("unfinished")]), "unfinished");
+    lessor.grant(30_000n, 60);
+    assert.deepEqual(
+      (await listed).leases.map(({ ID }) => ID),
+      expected,
+    );
+  });
+
   it("grants the requested ID, or generates a positive one", async (t) => {
     const { lab, server } = start(t);
     const asked = await lab.ok(Methods.leaseGrant, { ID: -5n, TTL: 60 });

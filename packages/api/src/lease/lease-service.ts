@@ -3,15 +3,15 @@
  * renewals and TimeToLive are forwarded to it (forward.ts).
  */
 
-import { fail, latin1FromBytes } from "@quorate/base";
-import { checkMaySeeLease, checkMaySeeLeaseKeys, checkMayUseLease } from "@quorate/machine";
+import { concatBytes, fail, latin1FromBytes } from "@quorate/base";
+import { checkMaySeeLease, checkMaySeeLeaseKeys, checkMayUseLease, type Work } from "@quorate/machine";
 import {
+  encodeLeaseLeasesResponse,
   type LeaseGrantRequest,
   type LeaseGrantResponse,
   type LeaseKeepAliveRequest,
   type LeaseKeepAliveResponse,
   type LeaseLeasesRequest,
-  type LeaseLeasesResponse,
   LeaseService as LeaseMethods,
   type LeaseRevokeRequest,
   type LeaseRevokeResponse,
@@ -25,6 +25,7 @@ import { newHeader } from "../call/header.ts";
 import { failCall } from "../call/statuses.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
+import { KvReads } from "../kv/reads.ts";
 import { METHODS } from "../methods.ts";
 import { LeaseForwarder } from "./forward.ts";
 import { KeepAliveQueue } from "./keep-alive-queue.ts";
@@ -46,16 +47,21 @@ const MAX_LEASES = 8_000_000;
  */
 const RETAIN_MS = { afterRequest: 5_000, max: 60_000 };
 const MS = 1_000;
+/** The memory and the work for each lease of a list, and the number of leases that are encoded together. */
+const LISTED = { bytes: 100, units: 5, perPart: 200 };
+const LEASE_LEASES = { ...LeaseMethods.leaseLeases, encodeResponse: (bytes: Uint8Array) => bytes };
 
 type KeepAliveCall = Call<LeaseKeepAliveRequest, LeaseKeepAliveResponse>;
 
 export class LeaseService {
   readonly #server: EtcdServer;
   readonly #leader: LeaseForwarder;
+  readonly #reads: KvReads;
 
   constructor(server: EtcdServer, keeper: LeaseKeeper) {
     this.#server = server;
     this.#leader = new LeaseForwarder(server, keeper);
+    this.#reads = new KvReads(server);
   }
 
   register(registry: MethodRegistry): void {
@@ -66,7 +72,9 @@ export class LeaseService {
       .unary(LeaseMethods.leaseTimeToLive, METHODS.lease.leaseTimeToLive, (request, call) =>
         this.#timeToLive(request, call),
       )
-      .unary(LeaseMethods.leaseLeases, METHODS.lease.leaseLeases, (_request, call) => this.#leases(call));
+      .unary(LEASE_LEASES, METHODS.lease.leaseLeases, (_request, call) =>
+        this.#reads.add(call, () => this.#listing(call), "other"),
+      );
   }
 
   #grant({ ID, TTL }: LeaseGrantRequest, call: Call<LeaseGrantRequest, LeaseGrantResponse>): void {
@@ -142,15 +150,21 @@ export class LeaseService {
     return passes(call, () => checkMaySeeLeaseKeys({ auth }, call.client.caller, names));
   }
 
-  #leases(call: Call<LeaseLeasesRequest, LeaseLeasesResponse>): void {
+  /** There may be millions of leases, so they are sorted, checked and encoded in slices. */
+  *#listing(call: Call<LeaseLeasesRequest, Uint8Array>): Work<void> {
     const { lessor, store, auth } = this.#server.machine.parts;
-    const ids = lessor.list();
-    const check = (): void => {
-      for (const id of ids) checkMaySeeLease({ auth, leases: lessor }, call.client.caller, id);
-    };
-    if (auth.isEnabled && !passes(call, check)) return;
-    const leases = ids.map((ID) => ({ ID }));
-    call.respond({ header: newHeader(this.#server, store.currentRev), leases });
+    const { budget, recordGrowth } = this.#reads;
+    const parts = [encodeLeaseLeasesResponse({ header: newHeader(this.#server, store.currentRev), leases: [] })];
+    recordGrowth(lessor.size * LISTED.bytes);
+    const ids = yield* lessor.listing(budget);
+    for (let at = 0; at < ids.length; at += LISTED.perPart) {
+      const leases = ids.slice(at, at + LISTED.perPart).map((ID) => ({ ID }));
+      for (const { ID } of leases) checkMaySeeLease({ auth, leases: lessor }, call.client.caller, ID);
+      parts.push(encodeLeaseLeasesResponse({ header: undefined, leases }));
+      budget.left -= leases.length * LISTED.units;
+      if (budget.left <= 0) yield;
+    }
+    call.respond(concatBytes(parts));
   }
 
   #drawId(): bigint {

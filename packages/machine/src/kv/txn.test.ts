@@ -23,6 +23,7 @@ import { checkTxn } from "./check.ts";
 import { applyingDeleteRange, applyPut } from "./kv.ts";
 import { type TxnOutcome, toDeleteRangeResponse, toPutResponse, toRangeResponse, toTxnResponse } from "./outcome.ts";
 import { readRange, readTxn } from "./reading.ts";
+import { ResponseRoom } from "./response-room.ts";
 import { applyTxn, isReadOnlyTxn, isSerializableTxn } from "./txn.ts";
 import { finish } from "./work.ts";
 
@@ -34,7 +35,7 @@ const del = (key: string, end?: string, prevKv = false): RequestOp =>
 
 class Bench {
   readonly store: Store = openStore(new MemoryBackend());
-  readonly context = { store: this.store, leases, wanted: true, budget: endless() };
+  readonly context = { store: this.store, leases, wanted: true, room: new ResponseRoom(), budget: endless() };
 
   put(key: string, value = "", lease = 0n): number {
     return applyPut(this.context, newPutRequest({ key: ascii(key), value: ascii(value), lease })).revision;

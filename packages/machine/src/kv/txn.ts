@@ -22,6 +22,7 @@ import type { DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnReques
 import { MachineError } from "../errors.ts";
 import { allHold } from "./compare.ts";
 import type { DeleteRangeOutcome, OpOutcome, PutOutcome, RangeOutcome, TxnOutcome } from "./outcome.ts";
+import type { ResponseRoom } from "./response-room.ts";
 import { finish, type Work } from "./work.ts";
 
 /** The part of the lessor that says whether a lease exists. */
@@ -35,6 +36,7 @@ export type ApplyContext = {
    * response is not read.
    */
   readonly wanted: boolean;
+  readonly room: ResponseRoom;
   /** The work allowed before yielding. */
   readonly budget: Budget;
 };
@@ -169,23 +171,30 @@ function* executing(txn: WriteTxn, path: Path, context: ApplyContext): Work<TxnO
 }
 
 /** Executes a range, which sees the transaction's earlier changes. If no caller waits for it, nothing is read. */
-function* executingRange(txn: WriteTxn, request: RangeRequest, { wanted, budget }: ApplyContext): Work<RangeOutcome> {
+function* executingRange(txn: WriteTxn, request: RangeRequest, context: ApplyContext): Work<RangeOutcome> {
+  const { wanted, room, budget } = context;
   const revision = txn.currentRev;
   const rows: Uint8Array[] = [];
   if (!wanted) return { kind: "range", revision, rows, more: false, count: 0 };
   const run = txn.beginRange(request, rows);
-  while (!run.step(budget)) yield;
+  let counted = 0;
+  while (!room.isExceeded && !run.step(budget)) {
+    counted = room.count(rows, counted);
+    yield;
+  }
+  room.count(rows, counted);
   const outcome = { kind: "range", revision, rows, more: run.more, count: run.count } as const;
   return request.rangeEnd === undefined ? outcome : { ...outcome, scanned: run.scanned };
 }
 
 /** Executes a put. The caller has already checked its lease and key. */
-export function executePut(txn: WriteTxn, request: PutRequest, { wanted, budget }: ApplyContext): PutOutcome {
+export function executePut(txn: WriteTxn, request: PutRequest, { wanted, room, budget }: ApplyContext): PutOutcome {
   // The previous row is also read if the put keeps a part of it. It may be long, so it counts against the budget.
-  const prevKv = wanted && request.prevKv;
+  const prevKv = wanted && request.prevKv && !room.isExceeded;
   const readsRow = prevKv || request.ignoreValue || request.ignoreLease;
   const row = txn.put(readsRow === request.prevKv ? request : { ...request, prevKv: readsRow });
   const prevRow = prevKv ? row : undefined;
+  if (prevRow !== undefined) room.count([prevRow]);
   budget.left -= WRITE_UNITS + (row === undefined ? 0 : rowUnits(row));
   return { kind: "put", revision: txn.currentRev, prevRow };
 }
@@ -193,10 +202,15 @@ export function executePut(txn: WriteTxn, request: PutRequest, { wanted, budget 
 export function* executingDeleteRange(
   txn: WriteTxn,
   request: DeleteRangeRequest,
-  { wanted, budget }: ApplyContext,
+  { wanted, room, budget }: ApplyContext,
 ): Work<DeleteRangeOutcome> {
   const deletion = txn.beginDelete(keyRange(request.key, request.rangeEnd), wanted && request.prevKv);
-  while (!deletion.step(budget)) yield;
+  for (let counted = 0; ; yield) {
+    if (room.isExceeded) deletion.prevKv = false;
+    const isDone = deletion.step(budget);
+    counted = room.count(deletion.prevRows, counted);
+    if (isDone) break;
+  }
   const { deleted, prevRows, firstKeys } = deletion;
   const outcome = { kind: "deleteRange", revision: txn.currentRev, deleted, prevRows } as const;
   return wanted && firstKeys !== undefined ? { ...outcome, firstKeys } : outcome;

@@ -9,9 +9,10 @@
  * remaining TTL from the last checkpoint, plus one election timeout.
  */
 import { assert, type Backend, compareIds } from "@quorate/base";
-import { type LeaseAttachments, LeaseIndex, type SortedKeys } from "@quorate/mvcc";
+import { type Budget, endless, type LeaseAttachments, LeaseIndex, Selection, type SortedKeys } from "@quorate/mvcc";
 import { decodeLease, encodeLease, type LeaseCheckpoint } from "@quorate/proto";
 import { MachineError } from "../errors.ts";
+import { finish, type Work } from "../kv/work.ts";
 import { leaseKey } from "../schema.ts";
 import { type LeaseRecord, newLeaseRecord } from "./lease.ts";
 import { LeaseClock } from "./lease-clock.ts";
@@ -22,6 +23,8 @@ export const MAX_LEASE_TTL_SECONDS = 9_000_000_000;
 /** If an expired lease is still not revoked after this time, `expired` returns it again. */
 const OFFER_AGAIN_MS = 3_000;
 const MS = 1000;
+/** The cost of adding a lease to a sort, or of taking one out. */
+const SORT_UNITS = 3;
 
 /** Counters for metrics. The member owns them, so they keep their values when a snapshot replaces the lessor. */
 export type LeaseCounts = {
@@ -257,10 +260,24 @@ export class Lessor implements LeaseAttachments {
 
   /** Returns the ids of all leases. They are sorted by expiry on the leader, and by id on other members. */
   list(): bigint[] {
-    if (!this.#primary) return [...this.#leases.keys()].sort(compareIds);
-    const order = (a: LeaseRecord, b: LeaseRecord): number =>
-      a.expiryMs === b.expiryMs ? (a.id < b.id ? -1 : 1) : a.expiryMs < b.expiryMs ? -1 : 1;
-    return [...this.#leases.values()].sort(order).map(({ id }) => id);
+    return finish(this.listing(endless()));
+  }
+
+  /** Like `list`, but yields whenever the budget is used up. It returns the leases that existed when it began. */
+  *listing(budget: Budget): Work<bigint[]> {
+    const sorted = new Selection(Number.POSITIVE_INFINITY, this.#primary ? byExpiry : byId);
+    for (const lease of [...this.#leases.values()]) {
+      sorted.add(lease, 0, 0);
+      budget.left -= SORT_UNITS;
+      if (budget.left <= 0) yield;
+    }
+    const ids: bigint[] = [];
+    for (let next = sorted.next(); next !== undefined; next = sorted.next()) {
+      ids.push(next.order.id);
+      budget.left -= SORT_UNITS;
+      if (budget.left <= 0) yield;
+    }
+    return ids;
   }
 
   /** Returns up to `limit` expired leases, to be revoked through the log. It examines at most `2 * limit` leases. */
@@ -339,4 +356,12 @@ function startLease(lease: LeaseRecord, fromMs: number): void {
   lease.expiryMs = fromMs + seconds * MS;
   lease.offeredMs = 0;
   lease.mayBeCheckpointed = lease.remainingSeconds > 0;
+}
+
+function byId(a: LeaseRecord, b: LeaseRecord): number {
+  return compareIds(a.id, b.id);
+}
+
+function byExpiry(a: LeaseRecord, b: LeaseRecord): number {
+  return a.expiryMs === b.expiryMs ? byId(a, b) : a.expiryMs < b.expiryMs ? -1 : 1;
 }

@@ -38,6 +38,10 @@ export class WatchEvent {
     this.#previous = previous;
   }
 
+  get isPreviousRead(): boolean {
+    return this.#isPreviousRead;
+  }
+
   /** The event as an element of WatchResponse.events, with its tag and length. */
   encoded(prevKv: boolean): Uint8Array {
     if (this.#previousIf(prevKv) === undefined) {
@@ -56,6 +60,11 @@ export class WatchEvent {
   /** Writes the encoded event to `w`. The bytes are the same as those of `encoded`. */
   write(w: Writer, prevKv: boolean): void {
     writeEvent(w, this.change, this.#previousIf(prevKv));
+  }
+
+  /** Reads the key's previous KeyValue, and returns its length. */
+  previousBytes(): number {
+    return this.#previousIf(true)?.length ?? 0;
   }
 
   #encode(prevKv: boolean): Uint8Array {

@@ -5,9 +5,9 @@
  */
 import type { KeyRange } from "../key-range.ts";
 
-type Node<V> = {
-  readonly from: string;
-  readonly to: string;
+type Interval = { readonly from: string; readonly to: string };
+
+type Node<V> = Interval & {
   readonly value: V;
   readonly priority: number;
   /** The highest interval end (`to`) in this node's subtree. */
@@ -59,7 +59,7 @@ export class IntervalTree<V> {
   }
 
   /** Calls `visit` for every interval in order. The tree must not change meanwhile. */
-  visitAll(visit: (value: V) => void): void {
+  visitAll(visit: (value: V, interval: Interval) => void): void {
     visitAll(this.#root, visit);
   }
 
@@ -141,9 +141,9 @@ function stab<V>(node: Node<V> | undefined, key: string, visit: (value: V) => vo
   stab(node.right, key, visit);
 }
 
-function visitAll<V>(node: Node<V> | undefined, visit: (value: V) => void): void {
+function visitAll<V>(node: Node<V> | undefined, visit: (value: V, interval: Interval) => void): void {
   if (node === undefined) return;
   visitAll(node.left, visit);
-  visit(node.value);
+  visit(node.value, node);
   visitAll(node.right, visit);
 }

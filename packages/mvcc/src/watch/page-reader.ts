@@ -14,19 +14,24 @@ import type { WatchEvent } from "./event.ts";
  */
 export type PageLimits = { readonly revisions: number; readonly rows: number; readonly bytes: number };
 
-/** `maxEvents` limits the weight of one revision's events. */
-type Limits = PageLimits & { readonly maxEvents: number };
+/** The limits on the weight of one revision's events, and on their previous values. */
+export type RevisionLimits = { readonly maxEvents: number; readonly maxPreviousBytes: number };
+type Limits = PageLimits & RevisionLimits;
 
-/** "tooLarge" means that the first revision exceeds `maxEvents`. */
-type ReaderState = "unfinished" | "done" | "tooLarge";
+/** The first revision of a page, and whether the previous values are read too. */
+export type PageStart = { readonly minRev: number; readonly prevKv: boolean };
 
-/** A revision that weighs more than this always starts a new page, because only a first revision can be refused. */
-const LARGE_REVISION = 1_000;
+/** The last two mean that the first revision exceeds one of the `RevisionLimits`. */
+export type NoPage = "unfinished" | "tooManyEvents" | "tooManyPrevious";
+type ReaderState = NoPage | "done";
+
+/** A revision that is larger than this always starts a new page, because only a first revision can be refused. */
+const LARGE_REVISION = { weight: 1_000, previousBytes: 4 * 1024 * 1024 };
 const STEP_ROWS = 5_000;
 const STEP_BYTES = 4 * 1024 * 1024;
 
 export class PageReader {
-  readonly first: number;
+  readonly start: PageStart;
   /** The last revision of the page. It is final once the page is done. */
   last: number;
   readonly events: WatchEvent[] = [];
@@ -37,22 +42,29 @@ export class PageReader {
   #cursor: Uint8Array;
   #revisions = 0;
   #bytes = 0;
-  /** The revision of the last row that was read, and the weight of its events so far. */
+  /** The revision of the last row that was read, and the size of its events so far. */
   #main = 0;
   #weight = 0;
+  #previousBytes = 0;
 
-  constructor(store: Store, first: number, limits: Limits, eventOf: (change: Change) => WatchEvent) {
-    this.first = first;
+  constructor(store: Store, { minRev, prevKv }: PageStart, limits: Limits, eventOf: (change: Change) => WatchEvent) {
+    this.start = { minRev, prevKv };
     // Stop after the current revision, because an open transaction may already have written later rows.
     this.last = store.currentRev;
     this.#store = store;
     this.#limits = limits;
     this.#eventOf = eventOf;
-    this.#cursor = encodeRevision({ main: first, sub: 0 });
+    this.#cursor = encodeRevision({ main: minRev, sub: 0 });
+  }
+
+  /** The size of the rows that were read. */
+  get bytes(): number {
+    return this.#bytes;
   }
 
   step(): ReaderState {
-    if (this.events.length === 0 && hasMoreChanges(this.#store, this.first, this.#limits.maxEvents)) return "tooLarge";
+    if (this.events.length === 0 && hasMoreChanges(this.#store, this.start.minRev, this.#limits.maxEvents))
+      return "tooManyEvents";
     const [maxRows, maxBytes] = [this.events.length + STEP_ROWS, this.#bytes + STEP_BYTES];
     let end: ReaderState | undefined;
     this.#store.backend.range("key", this.#cursor, encodeRevision({ main: this.last + 1, sub: 0 }), (key, row) => {
@@ -70,14 +82,20 @@ export class PageReader {
       if (this.#isFull) return this.#endBefore(main);
       this.#main = main;
       this.#weight = 0;
+      this.#previousBytes = 0;
       this.#revisions++;
     }
     const key = rowKey(row);
     this.#weight += eventWeight(key);
-    if (main > this.first && this.#weight > LARGE_REVISION) return this.#endBefore(main);
-    if (this.#weight > this.#limits.maxEvents) return "tooLarge";
-    this.#bytes += row.length;
-    this.events.push(this.#eventOf({ key, main, sub: subOf(revision), tombstone: isTombstone(revision), row }));
+    const event = this.#eventOf({ key, main, sub: subOf(revision), tombstone: isTombstone(revision), row });
+    const previousBytes = this.start.prevKv ? event.previousBytes() : 0;
+    this.#previousBytes += previousBytes;
+    const isLarge = this.#weight > LARGE_REVISION.weight || this.#previousBytes > LARGE_REVISION.previousBytes;
+    if (isLarge && main > this.start.minRev) return this.#endBefore(main);
+    if (this.#weight > this.#limits.maxEvents) return "tooManyEvents";
+    if (isLarge && this.#previousBytes > this.#limits.maxPreviousBytes) return "tooManyPrevious";
+    this.#bytes += row.length + previousBytes;
+    this.events.push(event);
     return undefined;
   }
 

@@ -7,7 +7,7 @@
 import type { Slab } from "@quorate/base";
 import type { Store } from "../store.ts";
 import type { PreviousRows } from "./event.ts";
-import type { PageLimits } from "./page-reader.ts";
+import type { PageLimits, RevisionLimits } from "./page-reader.ts";
 import { type HistoryPage, WatchHistory } from "./watch-history.ts";
 import type { Watcher } from "./watcher.ts";
 
@@ -45,23 +45,26 @@ export class CatchUp {
   /**
    * Reads one page of history, and queues its events for the lagging watchers whose streams have capacity. It advances
    * the `minRev` of those watchers.
-   * @returns Undefined normally. If the first revision to read has more than `maxEvents` changes, the method queues
-   *   nothing and returns that revision. Reading a large revision takes several calls, of which only the last queues.
+   * Reading a large revision takes several calls, of which only the last queues.
+   * @returns The watchers whose next revision has turned out to be too large for memory.
    */
-  step(store: Store, behind: Iterable<Watcher>, limits: CatchUpLimits, maxEvents: number): number | undefined {
-    const from = this.#history.readingFrom ?? this.#next(behind);
-    if (from === undefined) return undefined;
-    const page = this.#history.page(store, from, limits, maxEvents);
-    if (page === "tooLarge") return from;
-    if (page === "unfinished") return undefined;
+  step(store: Store, behind: Iterable<Watcher>, limits: CatchUpLimits & RevisionLimits): Watcher[] {
+    const start = this.#history.reading ?? this.#next(behind);
+    if (start === undefined) return [];
+    const page = this.#history.page(store, start, limits);
+    if (page === "unfinished") return [];
+    if (typeof page === "string")
+      return [...behind].filter(
+        ({ minRev, prevKv }) => minRev === start.minRev && (prevKv || page === "tooManyEvents"),
+      );
     let watchers = 0;
     let bytes = 0;
     for (const watcher of behind) {
-      if (!page.holds(watcher.minRev) || !watcher.stream.hasRoomForHistory) continue;
+      if (!page.serves(watcher) || !watcher.stream.hasRoomForHistory) continue;
       bytes += queuePage(watcher, page, store.currentRev);
       if (++watchers === limits.watchers || bytes >= MAX_QUEUED_BYTES) break;
     }
-    return undefined;
+    return [];
   }
 
   /** Drops the cached past events. Call this when no watcher is behind, or when the cache has become stale. */
@@ -69,14 +72,14 @@ export class CatchUp {
     this.#history.forget();
   }
 
-  /** Returns the revision at which the next step starts reading, or undefined if no watcher's stream has capacity. */
-  #next(behind: Iterable<Watcher>): number | undefined {
-    let lowest: number | undefined;
-    let highest = 0;
-    for (const { minRev, stream } of behind) {
-      if (!stream.hasRoomForHistory) continue;
-      if (lowest === undefined || minRev < lowest) lowest = minRev;
-      if (minRev > highest) highest = minRev;
+  /** Returns the watcher for which the next step reads, or undefined if no watcher's stream has capacity. */
+  #next(behind: Iterable<Watcher>): Watcher | undefined {
+    let lowest: Watcher | undefined;
+    let highest: Watcher | undefined;
+    for (const watcher of behind) {
+      if (!watcher.stream.hasRoomForHistory) continue;
+      if (lowest === undefined || watcher.minRev < lowest.minRev) lowest = watcher;
+      if (highest === undefined || watcher.minRev > highest.minRev) highest = watcher;
     }
     if (lowest === undefined) return undefined;
     return ++this.#slices % NEAREST_EVERY === 0 ? highest : lowest;

@@ -6,9 +6,10 @@
 import type { Slab } from "@quorate/base";
 import { KeyMap } from "@quorate/base";
 import type { KeyRange } from "../key-range.ts";
+import { lowerBound } from "../lower-bound.ts";
 import type { Store } from "../store.ts";
 import { type EventBatch, type PreviousRows, WatchEvent } from "./event.ts";
-import { type PageLimits, PageReader } from "./page-reader.ts";
+import { type NoPage, type PageLimits, PageReader, type PageStart, type RevisionLimits } from "./page-reader.ts";
 import { SharedResponses } from "./watch-responses.ts";
 import type { Watcher } from "./watcher.ts";
 
@@ -35,18 +36,18 @@ export class WatchHistory {
     this.#previous = previous;
   }
 
-  /** The first revision of the page that is partly read, if any. That page must be finished before any other. */
-  get readingFrom(): number | undefined {
-    return this.#reader?.first;
+  /** The start of the page that is partly read, if any. That page must be finished before any other. */
+  get reading(): PageStart | undefined {
+    return this.#reader?.start;
   }
 
   /**
-   * Returns the events of a run of revisions, from the cache or the backend. The run includes revision `from`, which
-   * the store must have. The result is "tooLarge" if that revision has more than `maxEvents` events.
+   * Returns the events of a run of revisions, from the cache or the backend. The run includes revision
+   * `start.minRev`, which the store must have.
    */
-  page(store: Store, from: number, limits: PageLimits, maxEvents: number): HistoryPage | "unfinished" | "tooLarge" {
-    const at = this.#pages.findIndex((page) => page.holds(from));
-    const page = at < 0 ? this.#read(store, from, limits, maxEvents) : this.#pages.splice(at, 1)[0]!;
+  page(store: Store, start: PageStart, limits: PageLimits & RevisionLimits): HistoryPage | NoPage {
+    const at = this.#pages.findIndex((page) => page.serves(start));
+    const page = at < 0 ? this.#read(store, start, limits) : this.#pages.splice(at, 1)[0]!;
     if (typeof page !== "string") this.#pages.push(page);
     return page;
   }
@@ -57,19 +58,14 @@ export class WatchHistory {
     this.#reader = undefined;
   }
 
-  #read(store: Store, from: number, limits: PageLimits, maxEvents: number): HistoryPage | "unfinished" | "tooLarge" {
+  #read(store: Store, start: PageStart, limits: PageLimits & RevisionLimits): HistoryPage | NoPage {
     const reader =
       this.#reader ??
-      new PageReader(
-        store,
-        from,
-        { ...limits, maxEvents },
-        (change) => new WatchEvent(change, this.#slab, this.#previous),
-      );
+      new PageReader(store, start, limits, (change) => new WatchEvent(change, this.#slab, this.#previous));
     const state = reader.step();
     this.#reader = state === "unfinished" ? reader : undefined;
     if (state !== "done") return state;
-    const page = new HistoryPage(from, reader.last, reader.events);
+    const page = new HistoryPage(reader);
     let bytes = page.bytes;
     for (const kept of this.#pages) bytes += kept.bytes;
     while (this.#pages.length > 0 && (this.#pages.length >= MAX_PAGES || bytes > MAX_KEPT_BYTES))
@@ -78,9 +74,9 @@ export class WatchHistory {
   }
 }
 
-/** All events from revision `first` to revision `last`, inclusive. */
+/** All events from revision `start.minRev` to revision `last`, inclusive. */
 export class HistoryPage {
-  readonly first: number;
+  readonly #start: PageStart;
   readonly last: number;
   readonly bytes: number;
   readonly #events: readonly WatchEvent[];
@@ -92,17 +88,16 @@ export class HistoryPage {
   readonly #responses = new KeyMap<SharedResponses | undefined>();
   #keptEvents = 0;
 
-  constructor(first: number, last: number, events: readonly WatchEvent[]) {
-    this.first = first;
+  constructor({ start, last, events, bytes }: PageReader) {
+    this.#start = start;
     this.last = last;
     this.#events = events;
-    let bytes = 0;
-    for (const { change } of events) bytes += change.row.length;
     this.bytes = bytes;
   }
 
-  holds(revision: number): boolean {
-    return this.first <= revision && revision <= this.last;
+  /** A page serves a watcher with `prev_kv` only if its size includes the previous values. */
+  serves({ minRev, prevKv }: PageStart): boolean {
+    return this.#start.minRev <= minRev && minRev <= this.last && (this.#start.prevKv || !prevKv);
   }
 
   /** Returns the watcher's events in this page, starting at its `minRev`, as one batch per response. */
@@ -125,8 +120,9 @@ export class HistoryPage {
 
   #within({ from, to }: KeyRange): readonly WatchEvent[] {
     this.#byKey ??= this.#events.toSorted(byKey);
-    const start = lowerBound(this.#byKey, from);
-    const end = lowerBound(this.#byKey, to);
+    const sorted = this.#byKey;
+    const start = lowerBound(sorted.length, (at) => sorted[at]!.change.key < from);
+    const end = lowerBound(sorted.length, (at) => sorted[at]!.change.key < to);
     if (end - start === this.#events.length) return this.#events;
     return this.#byKey.slice(start, end).sort(byRevision);
   }
@@ -138,16 +134,4 @@ function byKey({ change: a }: WatchEvent, { change: b }: WatchEvent): number {
 
 function byRevision({ change: a }: WatchEvent, { change: b }: WatchEvent): number {
   return a.main - b.main || a.sub - b.sub;
-}
-
-/** Returns the position of the first event whose key is at least `key`. */
-function lowerBound(events: readonly WatchEvent[], key: string): number {
-  let low = 0;
-  let high = events.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (events[middle]!.change.key < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

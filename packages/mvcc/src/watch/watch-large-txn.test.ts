@@ -3,9 +3,10 @@ import { describe, it } from "node:test";
 import { bytesFromLatin1, EMPTY_BYTES, latin1FromBytes, MemoryBackend } from "@quorate/base";
 import { openStore } from "../restore.ts";
 import type { Store } from "../store.ts";
-import { takeAll, watchOn } from "../testing/stores.ts";
+import { deleteKeys, takeAll, watchOn } from "../testing/stores.ts";
 import type { WatchStream } from "./watch-stream.ts";
 import { WatchableStore } from "./watchable-store.ts";
+import { WatcherGroup } from "./watcher-group.ts";
 
 function watch(watchable: WatchableStore, key: string): WatchStream {
   const stream = watchable.openStream();
@@ -84,6 +85,82 @@ describe("mvcc/watches of a large transaction", () => {
     const late = watchAll(watchable, store.currentRev);
     while (!watchable.syncUnsynced());
     for (const stream of [live, late]) assert.equal(takeAll(stream).at(-1).compactRevision, store.currentRev + 1);
+  });
+
+  it("matches few events at once if each is in many ranges, and every watcher still gets its events", (t) => {
+    const keys = Array.from({ length: 400 }, (_, i) => `${1_000 + i}`);
+    const { store, watchable } = storeWith(keys);
+    const streams = Array.from({ length: 2_000 }, (_, i) => {
+      const stream = watchable.openStream();
+      stream.create({ ...watchOn(keys[i % 100]), rangeEnd: bytesFromLatin1(`2${i}`) });
+      return stream;
+    });
+    const [idle, single] = [watch(watchable, "7"), watch(watchable, "1399")];
+    const visit = t.mock.method(WatcherGroup.prototype, "visit");
+    deleteAll(store);
+    watchable.publish();
+    assert.ok(visit.mock.callCount() < 150, `${visit.mock.callCount()} events were matched`);
+    assert.equal(watchable.counts.synced, 1);
+    while (!watchable.syncUnsynced());
+    for (const [i, stream] of streams.entries()) assert.deepEqual(receivedKeys(stream), keys.slice(i % 100));
+    assert.deepEqual([idle, single].map(receivedKeys), [[], ["1399"]]);
+  });
+
+  describe("with previous values of 1 MiB", () => {
+    const keys = Array.from({ length: 40 }, (_, i) => `${10 + i}`);
+    function largeValues(t) {
+      const { store, watchable } = storeWith([]);
+      const fill = store.write();
+      for (const key of keys) fill.put({ key: bytesFromLatin1(key), value: new Uint8Array(2 ** 20), lease: 0n });
+      fill.end();
+      const withPrevious = (startRevision = 0) => {
+        const stream = watchable.openStream();
+        stream.create({ ...watchOn("0"), rangeEnd: bytesFromLatin1("9"), prevKv: true, startRevision });
+        return stream;
+      };
+      return { store, watchable, withPrevious, reads: t.mock.method(watchable, "previousRow").mock };
+    }
+
+    /** Lets the watchers catch up, and returns the lengths of the previous values that `stream` receives. */
+    function catchUp({ watchable, reads }, stream) {
+      const events = [];
+      do {
+        reads.resetCalls();
+        watchable.syncUnsynced();
+        events.push(...takeAll(stream).flatMap(({ batch }) => batch?.decoded() ?? []));
+        assert.ok(reads.callCount() <= 5, `${reads.callCount()} values were read in one step`);
+      } while (watchable.isBehind);
+      return events.map(({ prevKv }) => prevKv.value.length);
+    }
+
+    it("reads those of a large deletion in steps, and does not delay other watchers", (t) => {
+      const lab = largeValues(t);
+      const [stream, plain] = [lab.withPrevious(), watchAll(lab.watchable)];
+      deleteAll(lab.store);
+      assert.deepEqual(receivedKeys(plain), keys);
+      assert.ok(lab.reads.callCount() <= 17);
+      assert.deepEqual(catchUp(lab, stream), Array(40).fill(2 ** 20));
+    });
+
+    it("reads those of many old revisions in steps, even if another watcher has cached the events", (t) => {
+      const lab = largeValues(t);
+      const from = lab.store.currentRev + 1;
+      for (const key of keys) deleteKeys(lab.store, key, `${key}\0`);
+      watchAll(lab.watchable, from);
+      assert.deepEqual(catchUp(lab, lab.withPrevious(from)), Array(40).fill(2 ** 20));
+    });
+
+    it("cancels only the watchers that need more of them than fit in memory", (t) => {
+      const { store, watchable, withPrevious, reads } = largeValues(t);
+      watchable.maxPreviousBytes = 8 * 2 ** 20;
+      const live = withPrevious();
+      deleteAll(store);
+      const [late, plain] = [withPrevious(store.currentRev), watchAll(watchable, store.currentRev)];
+      while (!watchable.syncUnsynced());
+      for (const stream of [live, late]) assert.equal(takeAll(stream).at(-1).compactRevision, store.currentRev + 1);
+      assert.deepEqual(receivedKeys(plain), keys);
+      assert.ok(reads.callCount() < keys.length);
+    });
   });
 
   it("reads a large old revision in several steps, and delivers it whole", (t) => {

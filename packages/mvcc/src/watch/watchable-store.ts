@@ -41,6 +41,8 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
    * again.
    */
   maxRevisionEvents: number = Number.POSITIVE_INFINITY;
+  /** The same for the previous values of one revision. It concerns only watchers with `prev_kv`. */
+  maxPreviousBytes: number = Number.POSITIVE_INFINITY;
   #store: Store;
   readonly #synced: WatcherGroup = new WatcherGroup();
   readonly #unsynced: Set<Watcher> = new Set<Watcher>();
@@ -164,11 +166,14 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     const revision = changes[changes.length - 1]!.main;
     const events = changes.map((change) => new WatchEvent(change, this.#slab, this));
     const blocked: Watcher[] = [];
+    const postponed: Watcher[] = [];
     distribute(this.#synced, events, (watcher, batches) => {
+      if (batches === "postponed") return void postponed.push(watcher);
       watcher.minRev = revision + 1;
       if (!deliver(watcher, batches, revision)) blocked.push(watcher);
     });
     this.#makeVictims(blocked);
+    this.#readFrom(changes[0]!.main, postponed);
   }
 
   /**
@@ -181,9 +186,9 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
     this.publish();
     if (this.#unsynced.size === 0) return true;
     for (const watcher of this.#unsynced) if (watcher.minRev < this.#store.compactRev) this.#compacted(watcher);
-    const tooLarge = this.#catchUp.step(this.#store, this.#unsynced, limits, this.maxRevisionEvents);
-    if (tooLarge !== undefined)
-      for (const watcher of this.#unsynced) if (watcher.minRev === tooLarge) this.#compacted(watcher, tooLarge + 1);
+    const { maxRevisionEvents: maxEvents, maxPreviousBytes } = this;
+    const overrun = this.#catchUp.step(this.#store, this.#unsynced, { ...limits, maxEvents, maxPreviousBytes });
+    for (const watcher of overrun) this.#compacted(watcher, watcher.minRev + 1);
     let isDone = true;
     for (const watcher of this.#unsynced) {
       if (watcher.minRev <= this.#store.currentRev) {
@@ -276,9 +281,14 @@ export class WatchableStore implements ChangeFilter, CommitListener, PreviousRow
    */
   #readUnlisted(watchers: Iterable<Watcher>): void {
     this.publish();
-    for (const watcher of [...watchers]) {
+    this.#readFrom(this.#store.currentRev, [...watchers]);
+  }
+
+  /** Makes synced watchers read the backend, from `revision` on. */
+  #readFrom(revision: number, watchers: readonly Watcher[]): void {
+    for (const watcher of watchers) {
       if (watcher.state !== "synced" || watcher.minRev > this.#store.currentRev) continue;
-      watcher.minRev = this.#store.currentRev;
+      watcher.minRev = Math.max(watcher.minRev, revision);
       this.#synced.delete(watcher);
       this.#place(watcher);
     }

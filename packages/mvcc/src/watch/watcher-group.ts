@@ -3,6 +3,7 @@
  */
 
 import { KeyMap } from "@quorate/base";
+import { lowerBound } from "../lower-bound.ts";
 import { IntervalTree } from "./interval-tree.ts";
 import type { Watcher } from "./watcher.ts";
 
@@ -42,6 +43,17 @@ export class WatcherGroup {
     const named = this.#byKey.get(key);
     if (named !== undefined) visit(named);
     if (this.#ranges.size > 0) this.#ranges.stab(key, visit);
+  }
+
+  /** Returns the watchers that cover any of the keys. It meets each watcher once, however many keys it covers. */
+  ofKeys(keys: readonly string[]): Watcher[] {
+    const sorted = keys.toSorted();
+    const sets = new Set(sorted.flatMap((key) => this.#byKey.get(key) ?? []));
+    this.#ranges.visitAll((set, { from, to }) => {
+      const first = sorted[lowerBound(sorted.length, (at) => sorted[at]! < from)];
+      if (first !== undefined && first < to) sets.add(set);
+    });
+    return [...sets].flatMap((set) => [...set]);
   }
 
   *[Symbol.iterator](): IterableIterator<Watcher> {

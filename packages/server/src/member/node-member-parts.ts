@@ -69,8 +69,9 @@ export function partsOf(
     checkpoints,
     fail,
   });
+  const memory: NodeMemory = new NodeMemory(() => host.machine, options.config.memoryLimitBytes);
   const host: Host = new MemberHost(
-    options.member,
+    { ...options.member, maxResponseBytes: memory.maxValueBytes },
     { ...start, backend: state.backend },
     {
       log: { ...withCallbacks(storage, fail), read: (lo, hi, use) => void storage.read(lo, hi).then(use).catch(fail) },
@@ -83,7 +84,7 @@ export function partsOf(
       figures: memberObserver(metrics, slow, logger),
     },
   );
-  const memory = new NodeMemory(() => host.machine, options.config.memoryLimitBytes);
   host.watchable.maxRevisionEvents = memory.maxRevisionEvents;
+  host.watchable.maxPreviousBytes = memory.maxValueBytes;
   return { host, links, backends, memory, sharedTimers, historyFile: new HistoryFile(options.dir, logger) };
 }

@@ -81,6 +81,14 @@ export class NodeMemory implements MemoryPort {
     return Math.max(MIN_REVISION_EVENTS, Math.floor(limitBytes / LIMIT_BYTES_PER_EVENT));
   }
 
+  /**
+   * The most bytes of values that one response may hold in memory. They are there more than twice until they are sent.
+   * Most of that is outside the heap, whose limit counts only because each value has an object.
+   */
+  get maxValueBytes(): number {
+    return Math.min(this.#heapLimitBytes / 2, this.#limitBytes() / 4);
+  }
+
   collectGarbage(): void {
     this.#gc ??= globalThis.gc ?? obtainGc();
     this.#gc();
