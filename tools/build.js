@@ -4,7 +4,7 @@
  * the first command builds.
  */
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { beginBuild, finishFullBuild, hashInputs, isUpToDate } from "./build-stamp.js";
 import { INSTALL_INTO_CLONE, isInnerGlobalInstall, restoreGlobalFolder } from "./global-git-install.js";
@@ -14,8 +14,6 @@ const COMPILER = join(ROOT, "node_modules/typescript/bin/tsc");
 const BUNDLER = join(ROOT, "tools/dist/bundle-main.js");
 /** The projects needed to build the package: a third of all code. */
 const FOR_PACKAGE = ["packages/cli", "packages/raftexample", "tools"];
-/** This folder is left behind if packing the raft library is killed, and Node would load stale code from it. */
-const LEFT_BY_PACK = join(ROOT, "packages/raft/dist/node_modules");
 
 // npm sets the resolved location when it packs a package, but not after an install.
 const { npm_lifecycle_event: event, npm_package_resolved: packed } = process.env;
@@ -45,7 +43,6 @@ function build(projects, inputs) {
   const isFirst = !existsSync(BUNDLER);
   process.stderr.write(`building Quorate${isFirst ? "; the first time takes a while" : ""} ...\n`);
   beginBuild(ROOT, inputs);
-  rmSync(LEFT_BY_PACK, { recursive: true, force: true });
   run(COMPILER, "-b", ...projects);
   run(BUNDLER);
 }

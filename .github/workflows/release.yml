@@ -1,6 +1,7 @@
 # Publishes the commit of a tag vVERSION to npm, with provenance, under the name in the repository variable
 # NPM_PACKAGE_NAME. Without that variable it fails and publishes nothing. CONTRIBUTING.md has the steps of a release.
-# It also attaches the archives to a GitHub release, and pushes the images if the variable IMAGE_NAME is set.
+# It also attaches the archives and the separate libraries to a GitHub release, and pushes the images if the variable
+# IMAGE_NAME is set.
 name: release
 on:
   push:
@@ -42,6 +43,12 @@ jobs:
           node-version: 26
           package-manager-cache: false
       - run: npm ci
+      - run: mkdir "$RUNNER_TEMP/libraries" && npm run libraries "$RUNNER_TEMP/libraries"
+      - run: for file in "$RUNNER_TEMP"/libraries/*.tgz; do node_modules/.bin/publint --strict "$file"; done
+      - uses: actions/upload-artifact@v7
+        with:
+          name: libraries
+          path: ${{ runner.temp }}/libraries/*.tgz
       - name: Give the package the name that the repository's owner has set
         id: name
         env:
@@ -138,11 +145,14 @@ jobs:
         with:
           pattern: archive-*
           merge-multiple: true
-      - run: cat ./*.sha256 > SHA256SUMS && sha256sum --check SHA256SUMS
+      - uses: actions/download-artifact@v8
+        with:
+          name: libraries
+      - run: sha256sum ./*.tgz | cat ./*.sha256 - > SHA256SUMS && sha256sum --check SHA256SUMS
       - env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
-        run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes "See CHANGELOG.md." ./*.tar.gz SHA256SUMS
+        run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes "See CHANGELOG.md." ./*.tar.gz ./*.tgz SHA256SUMS
 
   publish-images:
     if: vars.IMAGE_NAME != ''

@@ -18,7 +18,7 @@ const worker = db.queue("queues/mails").work(sendMail, {
   onError: (error, job) => console.error(job ? `attempt ${job.attempt} failed: ${error.message}` : error),
 });
 
-// Finish the running jobs before exiting.
-for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => worker.close());
+// Give the running jobs 20 seconds to finish. The others return to the queue.
+for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => worker.close({ timeoutMs: 20_000 }));
 await worker.closed;
 await db.close();

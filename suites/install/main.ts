@@ -27,17 +27,11 @@ import { skipStep } from "../common/skip.ts";
 import { buildContextOf } from "./build-context.ts";
 import { tryConsumers } from "./consumers.ts";
 import { commandsOf, stagesOf } from "./dockerfile.ts";
-import {
-  downloadNode,
-  downloadNpm,
-  installLocally,
-  RAFT_EXAMPLE_OUTPUT,
-  tryGlobalInstall,
-  tryLocalInstall,
-} from "./installs.ts";
+import { downloadNode, downloadNpm, installLocally, tryGlobalInstall, tryLocalInstall } from "./installs.ts";
+import { tryClientPackage, tryRaftPackage } from "./libraries.ts";
 import { trySetupExamples } from "./manual-setup.ts";
 import { tryMusl, whyNoMusl } from "./musl.ts";
-import { compileAgainst, runRaftExample, serveOneKey } from "./trial.ts";
+import { serveOneKey } from "./trial.ts";
 
 const NODE_VERSIONS = ["26"];
 /** Node 26 comes with the first of these. */
@@ -93,14 +87,11 @@ function commitCompiledFiles(): void {
   git(...author, "commit", "--quiet", "--no-gpg-sign", "--no-verify", "--message=Add the compiled files");
 }
 
-/** Makes both packages in the clone, and tries the manual's commands and the other runtimes. */
+/** Makes all packages in the clone, and tries the manual's commands and the other runtimes. */
 async function tryCheckout(): Promise<void> {
   await tell("npm ci in a fresh clone", () => void npm(own, ["ci", ...QUIETLY], clone));
   await tell("npm pack", () => void npm(own, ["pack", "--pack-destination", folder], clone));
-  await tell("npm pack -w @quorate/raft", () => {
-    npm(own, ["pack", "-w", "@quorate/raft", "--pack-destination", folder], clone);
-    if (existsSync(join(clone, "packages/raft/dist/node_modules"))) throw new Error("it left something behind");
-  });
+  await tell("npm run libraries", () => void npm(own, ["run", "libraries", folder], clone));
   await trySetupExamples({ clone, tarball: tarballIn(folder), folder }, tell);
   await tryConsumers(tarballIn(folder), folder, tell);
   await tell("the installed dashboard in Chromium", tryDashboard);
@@ -121,16 +112,10 @@ async function tryToolchain(toolchain: Toolchain, nodeVersion: string): Promise<
   await tell(`${label}: global, upgraded from git`, () => tryGlobalInstall(toolchain, gitUrl, prefix));
   await tell(`${label}: local, from git`, () => tryLocalInstall(toolchain, gitUrl, folder));
   await tell(`${label}: local, from the tarball`, () => tryLocalInstall(toolchain, tarballIn(folder), folder));
-  await tell(`${label}: @quorate/raft from its tarball`, () => tryRaftLibrary(toolchain));
-}
-
-function tryRaftLibrary(toolchain: Toolchain): void {
-  const project = installLocally(toolchain, tarballIn(folder, /^quorate-raft-.*\.tgz$/), folder);
-  assert.equal(runRaftExample(toolchain, project, "@quorate/raft"), RAFT_EXAMPLE_OUTPUT);
-  compileAgainst(
-    project,
-    `import { RawNode } from "@quorate/raft"; export const id: bigint = new RawNode({} as never).status().id;`,
-  );
+  const alone = (name: string): string =>
+    installLocally(toolchain, tarballIn(folder, RegExp(`^quorate-${name}-`)), folder);
+  await tell(`${label}: @quorate/client from its tarball`, () => tryClientPackage(toolchain, alone("client")));
+  await tell(`${label}: @quorate/raft from its tarball`, () => tryRaftPackage(toolchain, alone("raft")));
 }
 
 function tryDashboard(): void {

@@ -20,7 +20,7 @@ import { TOURED } from "./client-tour.ts";
 type Page = { goto(url: string, options: object): Promise<unknown>; evaluate(script: string): Promise<unknown> };
 type Browser = { newPage(): Promise<Page>; close(): Promise<void> };
 
-const MAX_GZIPPED_BYTES = 71_400;
+const MAX_GZIPPED_BYTES = 76_000;
 const PATIENT = "timeoutMs: 60000, connectTimeoutMs: 60000";
 const RELEASED = findInstalled("quorate-bb4a519/dist/quorate.js");
 const SERVERS = [

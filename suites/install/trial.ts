@@ -50,9 +50,10 @@ export function runRaftExample({ node }: Toolchain, folder: string, name: string
  * Runs the backup and restore that the guide to a replicated service shows.
  * @throws what it printed, where it fails.
  */
-export function runReplicaExample({ node }: Toolchain, folder: string): void {
+export function runReplicaExample({ node }: Toolchain, folder: string, name = "quorate/replicate"): void {
   const page = readFileSync(join(ROOT, "docs/guides/replicated-service.md"), "utf8");
-  writeFileSync(join(folder, "backup.mjs"), /```js backup\.mjs\n([\s\S]*?)```/.exec(page)?.[1] ?? "no program");
+  const program = /```js backup\.mjs\n([\s\S]*?)```/.exec(page)?.[1] ?? "no program";
+  writeFileSync(join(folder, "backup.mjs"), program.replace("quorate/replicate", name));
   execFileSync(node, ["backup.mjs"], { cwd: folder, encoding: "utf8" });
 }
 

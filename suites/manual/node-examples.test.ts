@@ -50,6 +50,7 @@ describe("suites/manual/examples", () => {
     const peerPort = await freePort();
     mkdirSync(join(folder, "node_modules"));
     symlinkSync(ROOT, join(folder, "node_modules/quorate"), "junction");
+    symlinkSync(join(ROOT, "node_modules/@opentelemetry"), join(folder, "node_modules/@opentelemetry"), "junction");
     for (const { file, text } of examples) {
       const program = text.startsWith("import ") ? text : PRELUDE + text;
       assert.ok(!/connect\(\)/.test(program), "an example names its endpoints, so that they can be replaced");

@@ -1,7 +1,7 @@
 /** Bundles the dashboard for browsers. Scripts and styles have a hash in their names, so that they can be cached. */
 import { existsSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { type BuildOptions, build, type Plugin } from "esbuild";
+import { type BuildOptions, build } from "esbuild";
 import { extractExcerpts } from "./tour-excerpts.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
@@ -21,71 +21,6 @@ export const BROWSER_BUILD: BuildOptions & { metafile: true; write: false } = {
   write: false,
 };
 
-/** No page uses these modules of the client, but a bundler cannot tell that their methods are never called. */
-const UNUSED_RECIPES: Readonly<Record<string, readonly string[]>> = {
-  queue: ["Queue"],
-  election: ["Election"],
-  registration: ["Registration"],
-  transaction: ["Transaction"],
-  view: ["View"],
-  increment: ["increment"],
-  session: ["Leased", "Session", "Lock", "Leadership"],
-  "job-op": ["pushRequest", "pushResult", "ackRequest"],
-  "core/lock": ["acquireLock", "tryLock"],
-  "core/queue/claim": ["Claim", "appliedBy", "jobLost", "jobAcked"],
-  "core/queue/leftovers": ["freeIdIfDone", "removeLeftover", "removeAbandoned"],
-};
-
-const WITHOUT_RECIPES: Plugin = {
-  name: "without-recipes",
-  setup: ({ onLoad }) => {
-    const stubOf = (name: string): string =>
-      `export function ${name}() { throw new Error("the dashboard is bundled without ${name}"); }`;
-    for (const [module, names] of Object.entries(UNUSED_RECIPES)) {
-      const filter = new RegExp(`client/dist/${module}[.]js$`.replaceAll("/", String.raw`[\\/]`));
-      onLoad({ filter }, () => ({ contents: names.map(stubOf).join("\n") }));
-    }
-  },
-};
-
-/** The modules in each package's index that the first page does not need, and the importers that do need them. */
-const LAZY_MODULES = [
-  {
-    name: "proto",
-    file: "index.js",
-    modules: "load|raftpb|snappb|walpb|entry-batch",
-    importers: /dashboard.src.(?:load|playground)\b|packages.raft(?:kit)?\b/,
-  },
-  { name: "base", file: "index.js", modules: "crc32c", importers: /lease-rules|dump.format/ },
-  { name: "diagnosis", file: "index.js", modules: "largest-users", importers: /dashboard.src.load\b/ },
-  {
-    name: "client",
-    file: "browser/index.js",
-    modules: "load-summary|history|dump/format|lease-rules|restored-leases|core/contenders",
-    importers: /dashboard.src.(?:load|keys)\b|largest-users/,
-  },
-];
-
-/**
- * The bundler puts a module that any view uses on the first page, if that page imports an index that lists it. So an
- * index lists its lazy modules only for the views that need them.
- */
-const LAZY_INDEXES: Plugin = {
-  name: "lazy-indexes",
-  setup: ({ onLoad, onResolve }) => {
-    for (const { name, file, modules, importers } of LAZY_MODULES) {
-      const index = join(ROOT, "packages", name, "dist", file);
-      const lines = new RegExp(`.*(?:${modules})[.]js.*`, "g");
-      onResolve({ filter: new RegExp(`^@quorate/${name}$`) }, ({ importer }) =>
-        importers.test(importer.slice(ROOT.length)) ? { path: index, suffix: "?whole", sideEffects: false } : undefined,
-      );
-      onLoad({ filter: /index[.]js$/ }, ({ path, suffix }) =>
-        path === index && suffix === "" ? { contents: readFileSync(path, "utf8").replaceAll(lines, "") } : undefined,
-      );
-    }
-  },
-};
-
 /** Returns the files of `dist/ui` by their names. */
 export async function bundleDashboard(): Promise<Map<string, string>> {
   const { outputFiles, metafile } = await build({
@@ -93,7 +28,6 @@ export async function bundleDashboard(): Promise<Map<string, string>> {
     entryPoints: [join(SOURCES, "main.ts"), join(SOURCES, "styles/app.css")],
     entryNames: "[name]-[hash]",
     splitting: true,
-    plugins: [WITHOUT_RECIPES, LAZY_INDEXES],
   });
   const files = new Map(outputFiles.map(({ path, text }) => [basename(path), text]));
   const hashed = (_: string, stem: string): string =>

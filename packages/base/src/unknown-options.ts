@@ -10,6 +10,7 @@ export type OptionLists<T> = readonly (readonly (keyof T & string)[])[];
 export type AllListed<T, Names> = [keyof T] extends [Names] ? T : { readonly unlisted: Exclude<keyof T, Names> };
 
 const MAX_NAME_LENGTH = 64;
+const MAX_TYPOS = 3;
 
 /** Returns a message about the first option that is in none of the lists, or undefined if there is no such option. */
 export function unknownOptionIn(options: object, known: readonly (readonly string[])[]): string | undefined {
@@ -22,9 +23,20 @@ export function unknownOptionIn(options: object, known: readonly (readonly strin
   return undefined;
 }
 
+/** Returns the known name that `given` is probably a typo of, if there is one. */
+export function meantName(given: string, known: readonly string[]): string | undefined {
+  const name = given.slice(0, MAX_NAME_LENGTH);
+  const [nearest] = known.toSorted((a, b) => edits(name, a) - edits(name, b));
+  return nearest !== undefined && edits(name, nearest) <= Math.min(MAX_TYPOS, name.length / 3) ? nearest : undefined;
+}
+
 /** Returns the edit distance of two names, ignoring case. It is lower still if one name contains the other. */
 function distance(given: string, known: string): number {
   const [a, b] = [given.toLowerCase(), known.toLowerCase()];
+  return edits(a, b) - (b.includes(a) || a.includes(b) ? MAX_NAME_LENGTH : 0);
+}
+
+function edits(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, j) => j);
   for (let i = 0; i < a.length; i++) {
     const next = [i + 1];
@@ -32,5 +44,5 @@ function distance(given: string, known: string): number {
       next.push(Math.min(next[j]! + 1, row[j + 1]! + 1, row[j]! + Number(a[i] !== b[j])));
     row = next;
   }
-  return row[b.length]! - (b.includes(a) || a.includes(b) ? MAX_NAME_LENGTH : 0);
+  return row[b.length]!;
 }

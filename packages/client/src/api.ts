@@ -11,7 +11,7 @@ export type { JobState } from "./core/queue/listing.ts";
 export type { Election } from "./election.ts";
 export type { Entry, WatchEvent } from "./entry.ts";
 export type { IncrementOptions } from "./increment.ts";
-export type { Job, JobInfo } from "./job.ts";
+export type { Job, JobInfo, JsonJob } from "./job.ts";
 export type { JobOptions, JobRef, PushResult, QueueRef } from "./job-op.ts";
 export type { Schema } from "./json.ts";
 export type { JsonValues } from "./json-values.ts";
@@ -19,6 +19,14 @@ export type { Keyspace, ListOptions, SessionOptions } from "./keyspace.ts";
 export type { Lease, LeaseInfo, Leases } from "./leases.ts";
 export type { LockOptions } from "./lock.ts";
 export type { Alarm, KeyspaceHash, Maintenance, MemberOptions, MemberStatus } from "./maintenance.ts";
+export type {
+  CallEvent,
+  ConnectEvent,
+  JobEvent,
+  RetryEvent,
+  SessionLostEvent,
+  WatchResumeEvent,
+} from "./observe/events.ts";
 export {
   type Comparison,
   compare,
@@ -39,11 +47,11 @@ export {
   type TxnResult,
 } from "./op.ts";
 export type { ClientOptions, SecretOption } from "./options.ts";
-export type { PushOptions, Queue } from "./queue.ts";
+export type { JsonQueue, PushOptions, Queue } from "./queue.ts";
 export type { RegisterOptions, Registration } from "./registration.ts";
 export type { CallOptions, StatusOption } from "./scope.ts";
 export type { Leadership, Lock, Session } from "./session.ts";
-export type { Transaction, TransactOptions, UpdateOptions } from "./transaction.ts";
-export type { View } from "./view.ts";
+export type { JsonTransaction, Transaction, TransactOptions, UpdateOptions } from "./transaction.ts";
+export type { JsonView, View, ViewOptions } from "./view.ts";
 export type { Watch, WatchBatch, WatchOptions } from "./watch.ts";
 export type { Worker, WorkOptions } from "./worker.ts";

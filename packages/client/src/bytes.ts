@@ -117,6 +117,10 @@ export function checkOptions<T extends object, const Known extends OptionLists<T
   if (problem !== undefined) throw invalidArgument(problem);
 }
 
+export function checkFunction(given: unknown, name: string): void {
+  if (typeof given !== "function") throw invalidArgument(`${name} must be a function, not ${describe(given)}`);
+}
+
 export function describe(value: unknown): string {
   if (typeof value === "number" || value === undefined || value === null) return String(value);
   return typeof value === "object" ? "an object" : `a ${typeof value}`;

@@ -16,10 +16,18 @@ import { endpointUrl, parseEndpoint } from "./core/urls.ts";
 import { realHost } from "./host.ts";
 import { Keyspace } from "./keyspace.ts";
 import { type EndpointWork, Maintenance } from "./maintenance.ts";
+import { detached } from "./observe/context.ts";
+import type { Tracing } from "./observe/tracing.ts";
 import { type ClientOptions, DEFAULT_CONNECT_TIMEOUT_MS, endpointsOf } from "./options.ts";
-import { CALL_OPTIONS, type CallOptions, deferred, promiseOf, Scope } from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, closeAll, deferred, promiseOf, Scope } from "./scope.ts";
 
-export type ClientSetup = { readonly core: CoreOptions; readonly dial: Dial; readonly namespace: Bytes | undefined };
+/** @internal */
+export type ClientSetup = {
+  readonly core: CoreOptions;
+  readonly dial: Dial;
+  readonly namespace: Bytes | undefined;
+  readonly tracing?: Tracing;
+};
 
 /** An open client keeps the process alive. */
 export class Client extends Keyspace {
@@ -34,8 +42,10 @@ export class Client extends Keyspace {
   /** @internal Starts to connect, and does not wait. */
   constructor(setup: ClientSetup) {
     const prefix = bytesOf(setup.namespace ?? "", "namespace");
-    const core = new ClientCore(setup.core, realHost, setup.dial);
-    const scope = new Scope(core).namespace(prefix);
+    const host = { ...realHost, observer: setup.tracing?.observer };
+    const dial: Dial = (url, onClosed) => detached(() => setup.dial(url, onClosed));
+    const core = detached(() => new ClientCore(setup.core, host, dial));
+    const scope = Scope.of(core, setup.tracing).namespace(prefix);
     super(scope);
     this.#setup = { ...setup, namespace: prefix };
     this.#core = core;
@@ -118,13 +128,17 @@ export class Client extends Keyspace {
   }
 
   /**
-   * Ends watches and views, releases locks and sessions, waits for the calls that have been sent, and disconnects.
-   * With `force` it does not wait: leases are left to expire, and pending writes reject with `OutcomeUnknown`.
+   * Interrupts running jobs, ends watches and views, releases locks and sessions, waits for the calls that have been
+   * sent, and disconnects. With `force` it does not wait: leases are left to expire, and pending writes reject with
+   * `OutcomeUnknown`.
    */
   close(options: { readonly force?: boolean } = {}): Promise<void> {
     checkOptions(options, ["force"]);
     this.#closing ??= this.#close();
-    if (options.force === true) this.#core.pool.close();
+    if (options.force === true) {
+      void this.#scope.close();
+      this.#core.pool.close();
+    }
     return this.#closing;
   }
 
@@ -138,6 +152,9 @@ export class Client extends Keyspace {
   }
 
   async #close(): Promise<void> {
+    // A worker needs its leases and the connections to return its jobs.
+    const { workers } = this.#scope.shared;
+    if (!workers.isEmpty) await closeAll(workers);
     await this.#scope.close();
     await promiseOf(operationOf(this.#core.close()));
   }

@@ -12,9 +12,9 @@ import { operationOf } from "./core/task.ts";
 import { type Entry, entryOf } from "./entry.ts";
 import { abortable } from "./iterators.ts";
 import { type LockOptions, lockNameOf, lockRequest, waitForLock, withinTimeout } from "./lock.ts";
-import { CALL_OPTIONS, type CallOptions, onAbort, promiseOf, type Scope, timeoutOf } from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, onAbort, type Scope, timeoutOf } from "./scope.ts";
 import { Leadership } from "./session.ts";
-import { View } from "./view.ts";
+import { PLAIN_ENTRIES, View } from "./view.ts";
 
 export class Election {
   readonly #scope: Scope;
@@ -35,7 +35,7 @@ export class Election {
   /** Resumes a leadership after a restart, given its `lease`. Resolves to undefined if that leadership has ended. */
   async resume(lease: bigint, options: CallOptions = {}): Promise<Leadership | undefined> {
     const task = resumeLock(this.#scope.rpc, this.#lock, checkId(lease, "lease"), timeoutOf(options));
-    const hold = await this.#scope.run(task, options.signal);
+    const hold = await this.#scope.run(task, options.signal, options.timeoutMs);
     return hold === undefined ? undefined : new Leadership(this.#scope, hold);
   }
 
@@ -60,7 +60,7 @@ export class Election {
   /** The leader's key and value; undefined if there is no candidate. */
   async leader(options: CallOptions = {}): Promise<Entry | undefined> {
     const task = readLeader(this.#scope.rpc, this.#lock, { timeoutMs: timeoutOf(options) });
-    return entryOf(await promiseOf(operationOf(task), options.signal));
+    return entryOf(await this.#scope.finish(task, options));
   }
 
   /**
@@ -73,7 +73,7 @@ export class Election {
 
   async *#observe(options: CallOptions): AsyncGenerator<Entry | undefined, void> {
     checkOptions(options, CALL_OPTIONS);
-    const view = await View.open(this.#scope, queueOf(this.#lock.name), options);
+    const view = await View.open(this.#scope, queueOf(this.#lock.name), options, PLAIN_ENTRIES);
     let wake = (): void => {};
     const changed = (): Promise<void> =>
       new Promise((resolve) => {

@@ -242,10 +242,12 @@ export class FetchChannel implements Channel {
     exchange: Exchange,
     method: RpcMethod<Req, Res>,
     request: Req,
-    { token, requiresLeader }: CallHeaders,
+    { token, requiresLeader, traceparent }: CallHeaders,
   ): Promise<Response> {
     const message = requestOf(method, request);
     const headers: Record<string, string> = token === undefined ? {} : { Authorization: token };
+    // A member of another origin may not allow this header.
+    if (traceparent !== undefined && !this.#isCrossOrigin) headers["traceparent"] = traceparent;
     // A browser may repeat the request unnoticed. A member recognizes the repeat by this key, which etcd ignores.
     const isWrite = kindOf(method.path, request) === "write";
     if (isWrite)

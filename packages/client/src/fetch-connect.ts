@@ -4,6 +4,7 @@ import { Client } from "./client.ts";
 import { invalidArgument } from "./core/errors.ts";
 import type { Dial } from "./core/ports.ts";
 import { FetchChannel } from "./fetch-channel.ts";
+import { Tracing } from "./observe/tracing.ts";
 import { CLIENT_OPTIONS, type ClientOptions, coreOptionsOf } from "./options.ts";
 
 /**
@@ -40,7 +41,7 @@ export function createClient(options: ConnectOptions = {}): Client {
   const { fetch = (url, init) => globalThis.fetch(url, init), namespace } = options;
   if (typeof fetch !== "function") throw invalidArgument("the option fetch must be a function");
   const dial: Dial = (url, onClosed) => new FetchChannel({ url, fetch, pageOrigin, onClosed });
-  return new Client({ core, dial, namespace });
+  return new Client({ core, dial, namespace, tracing: new Tracing(options.openTelemetry) });
 }
 
 /** Prefixes the page's origin to endpoints that are only a path. Does nothing in a page that was loaded from a file. */

@@ -19,7 +19,7 @@ export async function increment(scope: Scope, key: Bytes, by: number, options: I
   const name = keyOf(key);
   if (options.guard !== undefined) return Transaction.run(scope, (tx) => addIn(tx, name, input), others, name);
   const { rpc, shared, background } = scope;
-  const call = { input, timeoutMs: checkTimeout(options.timeoutMs) ?? rpc.timeoutMs };
+  const call = { input, timeoutMs: checkTimeout(options.timeoutMs) ?? rpc.timeoutMs, enter: shared.tracing?.context };
   const sum = shared.increments.submit(scope.nameOf(name), call, () => incrementStep(rpc, name, background));
   return promiseOf(sum, options.signal, true);
 }

@@ -7,6 +7,7 @@ import type { Claim } from "./core/queue/claim.ts";
 import { ackOp, type PushResponse, pushOp } from "./core/queue/job-ops.ts";
 import type { JobQueue } from "./core/queue/job-queue.ts";
 import { givenIdOf } from "./core/queue/layout.ts";
+import type { JsonCodec } from "./json-codec.ts";
 
 export type JobOptions = {
   /** Deduplicates jobs: the push does nothing if a job with this ID is waiting, running, delayed or failed. */
@@ -17,8 +18,8 @@ export type JobOptions = {
 
 export type PushResult = { readonly id: string; readonly isDuplicate: boolean };
 
-/** A queue, as `db.queue(name)` returns it. */
-export type QueueRef = { push(value: Bytes): Promise<string> };
+/** A queue, as `db.queue(name)` or `db.json(schema).queue(name)` returns it. */
+export type QueueRef<Value = Bytes> = { push(value: Value): Promise<string> };
 /** A job, as `take` and `work` deliver it. */
 export type JobRef = { ack(): Promise<void> };
 
@@ -26,7 +27,17 @@ export const JOB_OPTIONS = ["id", "delayMs"] as const;
 /** IDs are limited because an ID is part of several keys, and members keep all keys in memory. */
 const MAX_ID_BYTES = 512;
 
-export function pushRequest(queue: QueueRef, value: Bytes, options: JobOptions): RequestOp {
+/** Returns the bytes of a job. The push must wait for `checked`, which is set if the schema is asynchronous. */
+export function encodeJob<Value>(queue: QueueRef<Value>, value: Value): { text: Bytes; checked?: Promise<unknown> } {
+  const codec = (queue as { readonly codec?: JsonCodec<Value, unknown> } | undefined)?.codec;
+  return codec?.encode(nameOfQueue(coreOf<JobQueue>(queue)!), value) ?? { text: value as Bytes };
+}
+
+export function nameOfQueue({ layout }: JobQueue): string {
+  return textOf(bytesFromLatin1(layout.prefix.slice(0, -1)));
+}
+
+export function pushRequest(queue: QueueRef<never>, value: Bytes, options: JobOptions): RequestOp {
   checkOptions(options, JOB_OPTIONS);
   const core = coreOf<JobQueue>(queue);
   if (core?.layout === undefined)
@@ -52,7 +63,7 @@ export function ackRequest(job: JobRef): RequestOp {
  * Returns the internal object behind a queue or job. Callers validate the object by testing for a field. Using
  * `instanceof` would add the queue's classes to every bundle, even if the program uses no queues.
  */
-function coreOf<Core>(given: QueueRef | JobRef): Core | undefined {
+function coreOf<Core>(given: QueueRef<never> | JobRef): Core | undefined {
   return (given as { readonly core?: Core } | undefined)?.core;
 }
 

@@ -4,15 +4,14 @@ import type { Compare, KeyValue } from "@quorate/proto";
 import { checkOptions, type StoredBytes } from "./bytes.ts";
 import { ClientError, outcomeUnknown } from "./core/errors.ts";
 import type { MaybeAbsolute } from "./core/namespace.ts";
-import { type Claim, type Decision, jobLost } from "./core/queue/claim.ts";
+import { type Claim, type Decision, jobLost, postponement } from "./core/queue/claim.ts";
 import { errorTextOf } from "./core/queue/error-text.ts";
 import type { JobState, ListedJob } from "./core/queue/listing.ts";
-import { operationOf } from "./core/task.ts";
 import { Entry } from "./entry.ts";
 import { checkDelay, idOf } from "./job-op.ts";
 import type { Schema } from "./json.ts";
 import type { Comparison } from "./op.ts";
-import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope } from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, checkTimeout, type Scope } from "./scope.ts";
 import { Leased } from "./session.ts";
 
 const NO_LEASE: PropertyDescriptor = { enumerable: false, get: () => refuseSharedLease("job.lease") };
@@ -33,12 +32,14 @@ export class Job extends Leased {
   readonly attempt: number;
   /** A comparison for transactions that is true only while this consumer holds the job. It works in every namespace. */
   readonly guard: Comparison;
+  readonly #scope: Scope;
   readonly #claim: Claim;
   readonly #entry: Entry;
 
   /** @internal */
   constructor(scope: Scope, claim: Claim) {
     super(scope, claim.session);
+    this.#scope = scope;
     this.#claim = claim;
     this.#entry = entryIn(scope, { ...claim.job, key: claim.queue.layout.key("jobs", claim.name) });
     this.id = idOf(claim.name);
@@ -71,9 +72,9 @@ export class Job extends Leased {
    */
   async ack(options: CallOptions = {}): Promise<void> {
     checkOptions(options, CALL_OPTIONS);
-    const ack = operationOf(this.#claim.ack(checkTimeout(options.timeoutMs)));
+    const ack = this.#claim.ack(checkTimeout(options.timeoutMs));
     try {
-      await promiseOf(ack, options.signal, true);
+      await this.#scope.finish(ack, options, true);
     } catch (error) {
       if (error instanceof ClientError && error.code === "LockLost") this.#claim.session.stop(error);
       throw error;
@@ -90,9 +91,7 @@ export class Job extends Leased {
 
   /** Delays the job, and does not count this attempt. Rejects with `LockLost` if the job was lost. */
   async postpone(delayMs: number, options: CallOptions = {}): Promise<void> {
-    const note = { attempts: this.attempt - 1, error: this.#claim.lastError };
-    const decision = { note, delayMs: checkDelay(delayMs, "the delay") };
-    return this.#decide(decision, "the job was postponed", options);
+    return this.#decide(postponement(this.#claim, checkDelay(delayMs, "the delay")), "the job was postponed", options);
   }
 
   /** Returns the job to its place in the queue, unless it was acknowledged. It never fails. */
@@ -120,12 +119,15 @@ export class Job extends Leased {
     const move = claim.move(decision, checkTimeout(options.timeoutMs));
     if (claim.isMoved) throw jobLost();
     claim.decision = decision;
-    const applied = await promiseOf(operationOf(move), options.signal, true);
+    const applied = await this.#scope.finish(move, options, true);
     if (applied !== "yes") claim.session.stop(jobLost());
     await this.revoke(why);
     if (applied !== "yes") throw applied === "no" ? jobLost() : outcomeUnknown(jobLost());
   }
 }
+
+/** A job of a queue with a schema. If the value does not fit, reading `data` throws `FailedPrecondition`. */
+export type JsonJob<Data> = Job & { readonly data: Data };
 
 /** A read-only description of a job, as returned by `queue.list` and `queue.get`. */
 export class JobInfo {

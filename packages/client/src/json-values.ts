@@ -1,12 +1,13 @@
 /** Reads and writes values as typed JSON. A schema validates every value that is read or written. */
-import { messageOf } from "@quorate/base";
-import { type Bytes, describe, keyOf, textOf } from "./bytes.ts";
-import { invalidArgument } from "./core/errors.ts";
+import { type Bytes, keyOf, textOf } from "./bytes.ts";
 import type { Entry } from "./entry.ts";
-import { accepted, checkSchema, type Schema, storedJsonOf } from "./json.ts";
+import type { Schema } from "./json.ts";
+import { JsonCodec } from "./json-codec.ts";
 import type { GuardOption, PutOptions, PutResult, ReadOptions } from "./op.ts";
-import type { CallOptions } from "./scope.ts";
+import { type JsonQueue, Queue } from "./queue.ts";
+import type { CallOptions, Scope } from "./scope.ts";
 import type { UpdateOptions } from "./transaction.ts";
+import { type JsonView, openView, type ViewOptions } from "./view.ts";
 
 /** The methods of a `Keyspace` that the values are read and written with. */
 type Keys = {
@@ -25,12 +26,14 @@ type Keys = {
  */
 export class JsonValues<Input, Output = Input> {
   readonly #keys: Keys;
-  readonly #schema: Schema<Input, Output>;
+  readonly #scope: Scope;
+  readonly #codec: JsonCodec<Input, Output>;
 
   /** @internal */
-  constructor(keys: Keys, schema: Schema<Input, Output>) {
+  constructor(keys: Keys, scope: Scope, schema: Schema<Input, Output>) {
     this.#keys = keys;
-    this.#schema = checkSchema(schema);
+    this.#scope = scope;
+    this.#codec = new JsonCodec(schema);
   }
 
   /** Resolves to the validated value, or to undefined if the key does not exist. */
@@ -41,9 +44,10 @@ export class JsonValues<Input, Output = Input> {
 
   async put(key: Bytes, value: Input, options: PutOptions & GuardOption & CallOptions = {}): Promise<PutResult> {
     const [name, given] = [keyOf(key), { ...options }];
-    const text = this.#checked(name, value);
+    const { text, checked } = this.#codec.encode(textOf(name), value);
     // Do not await a synchronous schema, because a later call could then overtake this put.
-    return this.#keys.put(name, typeof text === "string" ? text : await text, given);
+    if (checked !== undefined) await checked;
+    return this.#keys.put(name, text, given);
   }
 
   /** Works like `db.update`, with parsed values. Resolves to the last result of `change`. */
@@ -56,39 +60,28 @@ export class JsonValues<Input, Output = Input> {
     let value!: T;
     const changeText = async (entry: Entry | undefined): Promise<string | undefined> => {
       value = await change(entry && (await this.parse(entry)));
-      return value === undefined ? undefined : this.#checked(name, value);
+      if (value === undefined) return undefined;
+      const { text, checked } = this.#codec.encode(textOf(name), value);
+      await checked;
+      return text;
     };
     await this.#keys.update(name, changeText, options);
     return value;
   }
 
   /** Parses and validates the value of an entry from a list, watch, view or queue. */
-  async parse(entry: Pick<Entry, "key" | "json">): Promise<Output> {
-    return accepted(await this.#schema["~standard"].validate(storedJsonOf(entry)), entry.key, "FailedPrecondition");
+  parse(entry: Pick<Entry, "key" | "json">): Promise<Output> {
+    return this.#codec.parse(entry);
   }
 
-  /**
-   * Serializes and validates a value. The schema checks the value as a reader would parse it, because `JSON.stringify`
-   * may drop or change parts of the original.
-   */
-  #checked(key: Uint8Array, value: unknown): string | Promise<string> {
-    const text = stringify(value);
-    const result = this.#schema["~standard"].validate(JSON.parse(text));
-    const pass = (ready: Awaited<typeof result>): string => {
-      accepted(ready, textOf(key), "InvalidArgument");
-      return text;
-    };
-    return "then" in result ? result.then(pass) : pass(result);
+  /** Returns a queue whose jobs are values of the schema. A job that does not fit fails like any other attempt. */
+  queue(name: Bytes): JsonQueue<Input, Output> {
+    return new Queue(this.#scope, name, this.#codec);
   }
-}
 
-function stringify(value: unknown): string {
-  let text: string | undefined;
-  try {
-    text = JSON.stringify(value);
-  } catch (cause) {
-    throw invalidArgument(`the value cannot be written as JSON: ${messageOf(cause)}`);
+  /** Works like `db.view`, with parsed values. The schema must be synchronous. */
+  view(options: ViewOptions): Promise<JsonView<Output>> {
+    const value = (entry: Entry): Output => entry.json(this.#codec.schema);
+    return openView(this.#scope, options, { value, item: (entry): [string, Output] => [entry.key, value(entry)] });
   }
-  if (text === undefined) throw invalidArgument(`the value cannot be written as JSON: it is ${describe(value)}`);
-  return text;
 }

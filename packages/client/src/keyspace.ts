@@ -7,7 +7,6 @@ import {
   checkOptions,
   checkWhole,
   describe,
-  intervalOf,
   type KeyRange,
   keyOf,
   RANGE_OPTIONS,
@@ -55,10 +54,10 @@ import {
 } from "./op.ts";
 import { Queue } from "./queue.ts";
 import { type RegisterOptions, Registration } from "./registration.ts";
-import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope, type StatusOption } from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope } from "./scope.ts";
 import { Lock, Session } from "./session.ts";
 import { Transaction, type TransactOptions, type UpdateOptions } from "./transaction.ts";
-import { View } from "./view.ts";
+import { openView, PLAIN_ENTRIES, type View, type ViewOptions } from "./view.ts";
 import { Watch, type WatchOptions } from "./watch.ts";
 
 /** The options of `list`. `timeoutMs` applies to each page separately. */
@@ -96,8 +95,7 @@ export class Keyspace {
   }
 
   /**
-   * Reads keys at one revision, and returns them in the given order. Each request reads up to 128 keys, and `timeoutMs`
-   * applies to each request separately.
+   * Reads keys at one revision, and returns them in the given order. Each request reads up to 128 keys.
    */
   async getMany(keys: readonly Bytes[], options: ReadOptions & CallOptions = {}): Promise<(Entry | undefined)[]> {
     checkOptions(options, READ_OPTIONS, CALL_OPTIONS);
@@ -111,7 +109,7 @@ export class Keyspace {
         timeoutMs: checkTimeout(options.timeoutMs),
       },
     );
-    return (await promiseOf(operationOf(task), options.signal)).map(entryOf);
+    return (await this.#scope.finish(task, options)).map(entryOf);
   }
 
   async put(key: Bytes, value: Bytes, options: PutOptions & GuardOption & CallOptions = {}): Promise<PutResult> {
@@ -164,10 +162,12 @@ export class Keyspace {
     return new Watch(this.#scope, options);
   }
 
-  /** Creates a live local copy of a range, and resolves when it is loaded. Aborting `signal` later closes the view. */
-  async view(options: KeyRange & StatusOption & CallOptions): Promise<View> {
-    checkOptions(options, RANGE_OPTIONS, ["onStatus"], CALL_OPTIONS);
-    return View.open(this.#scope, intervalOf(options), options);
+  /**
+   * Creates a live local copy of a range, and resolves when it is loaded. To limit that wait, use `timeoutMs`, because
+   * aborting `signal` later closes the view.
+   */
+  view(options: ViewOptions): Promise<View> {
+    return openView(this.#scope, options, PLAIN_ENTRIES);
   }
 
   /** Runs an atomic transaction, whose parts are built with `compare` and `op`. */
@@ -276,12 +276,12 @@ export class Keyspace {
 
   /** Returns the job queue with this name. Its keys are under the prefix `name/`. */
   queue(name: Bytes): Queue {
-    return new Queue(this.#scope, name);
+    return new Queue(this.#scope, name, undefined);
   }
 
   /** Returns an API that reads and writes values as JSON, and validates them with `schema`. */
   json<Input, Output = Input>(schema: Schema<Input, Output>): JsonValues<Input, Output> {
-    return new JsonValues(this, schema);
+    return new JsonValues(this, this.#scope, schema);
   }
 
   election(name: Bytes): Election {

@@ -8,6 +8,8 @@ import { Client } from "./client.ts";
 import { invalidArgument } from "./core/errors.ts";
 import { checkNoPath, grpcDial } from "./node-grpc.ts";
 import { discover, type SrvOptions } from "./node-srv.ts";
+import { bound } from "./observe/context.ts";
+import { Tracing } from "./observe/tracing.ts";
 import { CLIENT_OPTIONS, type ClientOptions, coreOptionsOf } from "./options.ts";
 
 /** Certificates and keys are PEM text, not file names. */
@@ -62,11 +64,12 @@ export function createClient(options: ConnectOptions = {}): Client {
   if (tls !== undefined && core.endpoints.every(isPlain))
     throw invalidArgument("TLS options were given, but no endpoint uses TLS: write https:// or leave the scheme out");
   const fixed = typeof tls === "function" ? undefined : connectionOptionsOf(tls ?? {});
+  const ask = bound(tls as () => TlsOptions);
   const current = (): ConnectionOptions => {
-    const given = fixed ?? connectionOptionsOf((tls as () => TlsOptions)());
+    const given = fixed ?? connectionOptionsOf(ask());
     return { ...given, ca: given.ca ?? (given.rejectUnauthorized === false ? [] : defaultCas()) };
   };
-  return new Client({ core, dial: grpcDial({ tls: current }), namespace });
+  return new Client({ core, dial: grpcDial({ tls: current }), namespace, tracing: new Tracing(options.openTelemetry) });
 }
 
 /** @internal Resolves the option `srv`, if it is given, and replaces it with endpoints and a TLS server name. */

@@ -170,10 +170,11 @@ function isEmpty(txn: Partial<TxnRequest> | undefined): boolean {
 function metadataOf(headers: CallHeaders): Metadata {
   let metadata = metadataOfHeaders.get(headers);
   if (metadata === undefined) {
-    const { token, requiresLeader } = headers;
+    const { token, requiresLeader, traceparent } = headers;
     metadata = Metadata.of([
       ...(token === undefined ? [] : [["token", token] as const]),
       ...(requiresLeader ? [["hasleader", "true"] as const] : []),
+      ...(traceparent === undefined ? [] : [["traceparent", traceparent] as const]),
     ]);
     metadataOfHeaders.set(headers, metadata);
   }

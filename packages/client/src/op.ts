@@ -31,9 +31,11 @@ import {
 } from "./bytes.ts";
 import { invalidArgument } from "./core/errors.ts";
 import type { ExpiringPut } from "./core/expiring-puts.ts";
+import { ignore } from "./core/task.ts";
 import { Entry, entryOf } from "./entry.ts";
 import {
   ackRequest,
+  encodeJob,
   type JobOptions,
   type JobRef,
   type PushResult,
@@ -157,7 +159,7 @@ export type OpBuilders = {
   delete(keys: Bytes | KeyRange, options?: DeleteOptions): Op<DeleteResult>;
   txn<const S extends readonly Op[] = [], const F extends readonly Op[] = []>(txn: Txn<S, F>): Op<TxnResult<S, F>>;
   /** Pushes a job. The queue must belong to the same client as the transaction, but may be in another namespace. */
-  push(queue: QueueRef, value: Bytes, options?: JobOptions): Op<PushResult>;
+  push<Value = Bytes>(queue: QueueRef<Value>, value: NoInfer<Value>, options?: JobOptions): Op<PushResult>;
   /** Finishes a job. If the job was lost, neither branch is applied and the transaction rejects with `LockLost`. */
   ack(job: JobRef): Op<undefined>;
 };
@@ -186,7 +188,12 @@ export const op: OpBuilders = {
     return opOf({ kind: "requestDeleteRange", value: deleteRequest(keys, options) }, deleteResult);
   },
   txn: (txn) => opOf({ kind: "requestTxn", value: txnRequest(txn) }, txnDecoder(txn)),
-  push: (queue, value, options = {}) => ({ request: pushRequest(queue, value, options), decode: pushResult }),
+  push(queue, value, options = {}) {
+    const { text, checked } = encodeJob(queue, value);
+    if (checked === undefined) return { request: pushRequest(queue, text, options), decode: pushResult };
+    checked.catch(ignore);
+    throw invalidArgument("this queue's schema is asynchronous: use tx.push in db.transact");
+  },
   ack: (job) => ({ request: ackRequest(job), decode: () => undefined }),
 };
 

@@ -9,6 +9,7 @@ import type { SyncOptions } from "./core/sync.ts";
 import { delay, ignore, type Operation, type Result, race } from "./core/task.ts";
 import { endpointUrl } from "./core/urls.ts";
 import { realHost } from "./host.ts";
+import { bound } from "./observe/context.ts";
 import { checkTimeout, deferred } from "./scope.ts";
 
 /** A password or token. If it is a function, it is called for each login, so that the secret can be rotated. */
@@ -30,7 +31,10 @@ export type ClientOptions = {
   readonly token?: SecretOption | undefined;
   /** A prefix for all keys. */
   readonly namespace?: Bytes | undefined;
-  /** The timeout of a call, including all its retries. Default: 10 s. */
+  /**
+   * The timeout of each request, including all its retries. A call may consist of several requests, and its own
+   * `timeoutMs` limits them together. Default: 10 s.
+   */
   readonly timeoutMs?: number | undefined;
   /** How long `connect` waits for a first endpoint, and how long a connection attempt may take. Default: 5 s. */
   readonly connectTimeoutMs?: number | undefined;
@@ -58,6 +62,11 @@ export type ClientOptions = {
    * Called when an endpoint becomes ready, stops responding, fails a connection attempt, or is found to be a learner.
    */
   readonly onEndpointChange?: ((status: EndpointStatus) => void) | undefined;
+  /**
+   * The module `@opentelemetry/api`. With it, the client makes spans for calls and jobs, records the durations of
+   * calls, and sends `traceparent`.
+   */
+  readonly openTelemetry?: { readonly trace: object; readonly context: object; readonly metrics: object } | undefined;
   /** Cancels `connect`. */
   readonly signal?: AbortSignal | undefined;
 };
@@ -75,6 +84,7 @@ export const CLIENT_OPTIONS = [
   "sync",
   "syncIntervalMs",
   "onEndpointChange",
+  "openTelemetry",
   "signal",
 ] as const;
 const DEFAULT_ENDPOINT = "127.0.0.1:2379";
@@ -122,9 +132,10 @@ function secretOf(given: SecretOption, what: "password" | "token", timeoutMs: nu
   const failed = (why: string, cause?: unknown): Result<string> => ({
     error: new ClientError("Unauthenticated", `the function for the ${what} has failed: ${why}`, { cause }),
   });
+  const ask = bound(given);
   const asked: Operation<string> = (done) => {
     Promise.resolve()
-      .then(async () => checkSecret(await given(), what))
+      .then(async () => checkSecret(await ask(), what))
       .then(
         (value) => done({ value }),
         (cause: unknown) => done(failed(messageOf(cause), cause)),

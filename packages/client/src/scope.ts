@@ -6,7 +6,7 @@
 import { type AllListed, bytesFromLatin1, type Cancel, latin1FromBytes } from "@quorate/base";
 import { type Compare, KVService, kindOf, type TxnRequest, type TxnResponse } from "@quorate/proto";
 import { checkOptions } from "./bytes.ts";
-import { Batches } from "./core/batches.ts";
+import { Batches, GRACE_MS } from "./core/batches.ts";
 import { Callbacks } from "./core/callbacks.ts";
 import type { Increment } from "./core/counter.ts";
 import { ClientError, clientClosed, invalidArgument, outcomeUnknown } from "./core/errors.ts";
@@ -14,14 +14,17 @@ import { sendTxn } from "./core/expiring-puts.ts";
 import { inNamespace, type MaybeAbsolute } from "./core/namespace.ts";
 import type { Host, RpcMethod } from "./core/ports.ts";
 import { closeAcked, hasJobOps, type Sender, sendWithJobs } from "./core/queue/job-ops.ts";
+import { timedOut } from "./core/retries.ts";
 import type { Rpc } from "./core/rpc.ts";
-import { type Operation, operationOf, type Result, type Task } from "./core/task.ts";
+import { type Operation, operationOf, type Result, type Task, within } from "./core/task.ts";
 import { Turns } from "./core/turns.ts";
+import { bound } from "./observe/context.ts";
+import type { Tracing } from "./observe/tracing.ts";
 
 export type CallOptions = {
   /** Cancels the call. It rejects with `Aborted`, or with `OutcomeUnknown` if it is a write. */
   readonly signal?: AbortSignal | undefined;
-  /** The timeout of the call, including all its retries. Default: the client's `timeoutMs`. */
+  /** The timeout of the whole call, including all its retries. Without it, each request has the client's `timeoutMs`. */
   readonly timeoutMs?: number | undefined;
 };
 
@@ -35,6 +38,10 @@ type Close = () => void | Promise<void>;
 /** The state that all namespaces of a client share. Keys are identified by their full names, from `Scope.nameOf`. */
 type Shared = {
   readonly open: Callbacks<Close>;
+  /** These are closed first. */
+  readonly workers: Callbacks<Close>;
+  /** @internal */
+  readonly tracing: Tracing | undefined;
   readonly updates: Turns;
   readonly increments: Batches<Increment, number>;
   readonly pushes: Batches<Uint8Array, string>;
@@ -54,7 +61,12 @@ export class Scope {
   readonly shared: Shared;
   readonly #prefix: string;
 
-  constructor(rpc: Rpc, shared: Shared = newShared(rpc.host), prefix = "") {
+  /** @internal */
+  static of(rpc: Rpc, tracing: Tracing | undefined): Scope {
+    return new Scope(rpc, newShared(rpc.host, tracing), "");
+  }
+
+  private constructor(rpc: Rpc, shared: Shared, prefix: string) {
     this.rpc = rpc;
     this.shared = shared;
     this.#prefix = prefix;
@@ -100,9 +112,15 @@ export class Scope {
     const { rpc } = this;
     const options = { timeoutMs: checkTimeout(timeoutMs), doubts };
     const send = (txn: TxnRequest): Operation<TxnResponse> => sendTxn(rpc, txn, options, this.background);
-    if (!hasJobOps(request))
-      return promiseOf(send(request), signal, signal !== undefined && kindOf(KVService.txn.path, request) === "write");
-    return commitJobs(request, { rpc, timeoutMs: timeoutMs ?? rpc.timeoutMs, send }, signal);
+    if (hasJobOps(request))
+      return this.#commitJobs(request, { rpc, timeoutMs: timeoutMs ?? rpc.timeoutMs, send }, { signal, timeoutMs });
+    const isWrite = (signal ?? timeoutMs) !== undefined && kindOf(KVService.txn.path, request) === "write";
+    return promiseOf(this.#limit(send(request), timeoutMs, isWrite), signal, isWrite);
+  }
+
+  /** Runs a call that may consist of several requests. Its own `timeoutMs` limits them together. */
+  finish<T>(task: Task<T>, { signal, timeoutMs }: CallOptions, isWrite = false): Promise<T> {
+    return promiseOf(this.#limit(operationOf(task), timeoutMs, isWrite), signal, isWrite);
   }
 
   /** Runs a task in the background. Closing the scope waits until the task has finished. */
@@ -112,8 +130,8 @@ export class Scope {
   };
 
   /** Runs a task, and cancels it if `signal` fires or the scope is closed. The task must clean up when cancelled. */
-  async run<T>(task: Task<T>, signal: AbortSignal | undefined): Promise<T> {
-    const operation = operationOf(task);
+  async run<T>(task: Task<T>, signal: AbortSignal | undefined, timeoutMs?: number): Promise<T> {
+    const operation = this.#limit(operationOf(task), timeoutMs, false);
     let forget: Cancel | undefined;
     try {
       return await promiseOf<T>((done) => {
@@ -134,25 +152,37 @@ export class Scope {
     return this.shared.open.add(close);
   }
 
-  /** Closes all open resources. It loops because more can appear meanwhile, such as a lock that was just granted. */
-  async close(): Promise<void> {
-    while (!this.shared.open.isEmpty) {
-      const open: Close[] = [];
-      this.shared.open.takeEach((close) => open.push(close));
-      await Promise.all(open.map(async (close) => close()));
-    }
+  close(): Promise<void> {
+    return closeAll(this.shared.open);
+  }
+
+  async #commitJobs(request: TxnRequest, sender: Sender, options: CallOptions): Promise<TxnResponse> {
+    const response = await this.finish(sendWithJobs(request, sender), options, true);
+    await promiseOf(operationOf(closeAcked(request)));
+    return response;
+  }
+
+  #limit<T>(operation: Operation<T>, timeoutMs: number | undefined, isWrite: boolean): Operation<T> {
+    if (timeoutMs === undefined) return operation;
+    const late = (): ClientError => (isWrite ? outcomeUnknown(timedOut(timeoutMs)) : timedOut(timeoutMs));
+    return within(this.rpc.host, checkTimeout(timeoutMs) + GRACE_MS, operation, late);
   }
 }
 
-async function commitJobs(request: TxnRequest, sender: Sender, signal: AbortSignal | undefined): Promise<TxnResponse> {
-  const response = await promiseOf(operationOf(sendWithJobs(request, sender)), signal, true);
-  await promiseOf(operationOf(closeAcked(request)));
-  return response;
+/** It loops because more resources can appear meanwhile, such as a lock that was just granted. */
+export async function closeAll(resources: Callbacks<Close>): Promise<void> {
+  while (!resources.isEmpty) {
+    const open: Close[] = [];
+    resources.takeEach((close) => open.push(close));
+    await Promise.all(open.map(async (close) => close()));
+  }
 }
 
-function newShared(host: Host): Shared {
+function newShared(host: Host, tracing: Tracing | undefined): Shared {
   return {
+    tracing,
     open: new Callbacks(),
+    workers: new Callbacks(),
     updates: new Turns(host),
     increments: new Batches(host),
     pushes: new Batches(host),
@@ -209,13 +239,16 @@ function listenTo(signal: AbortSignal): AbortListeners {
   return entry;
 }
 
-/** Wraps a user's listener to run in a microtask, so that its exceptions cannot break the connection's code. */
+/**
+ * Wraps a user's listener to run in the context of this call. It runs in a microtask, so that its exceptions cannot
+ * break the connection's code.
+ */
 export function deferred<T>(
   listener: ((value: T) => void) | undefined,
   name: string,
 ): ((value: T) => void) | undefined {
   if (listener !== undefined && typeof listener !== "function") throw invalidArgument(`${name} must be a function`);
-  return listener && ((value) => queueMicrotask(() => listener(value)));
+  return listener && bound((value) => queueMicrotask(() => listener(value)));
 }
 
 function aborted(signal: AbortSignal): ClientError {

@@ -7,6 +7,7 @@ import type { Hold } from "./core/lock.ts";
 import { createdAt, putOp, rangeOp } from "./core/requests.ts";
 import { type HeldSession, REVOKE_TIMEOUT_MS } from "./core/session.ts";
 import { ignore, operationOf } from "./core/task.ts";
+import { bound } from "./observe/context.ts";
 import type { Comparison } from "./op.ts";
 import { type CallOptions, promiseOf, type Scope } from "./scope.ts";
 
@@ -39,7 +40,7 @@ export class Leased {
     if (this.#signal === undefined) {
       const controller = new AbortController();
       this.#signal = controller.signal;
-      this.#session.ended(({ error }) => controller.abort(error));
+      this.#session.ended(bound(({ error }) => controller.abort(error)));
     }
     return this.#signal;
   }

@@ -1,16 +1,19 @@
 /** An optimistic read-modify-write transaction, like etcd's STM. The user's function runs again after each conflict. */
 import type { TxnRequest, TxnResponse } from "@quorate/proto";
-import { type Bytes, checkOptions, keyOf } from "./bytes.ts";
+import { type Bytes, checkOptions, keyOf, textOf } from "./bytes.ts";
 import { AccessSet, type Isolation } from "./core/access-set.ts";
 import { ClientError, guardFailed, invalidArgument } from "./core/errors.ts";
 import { readForWrite, refreshHistory } from "./core/rpc.ts";
-import { operationOf, pauseAfterConflicts, perform } from "./core/task.ts";
+import { ignore, operationOf, pauseAfterConflicts, perform } from "./core/task.ts";
+import { Deadline } from "./deadline.ts";
 import { type Entry, entryOf } from "./entry.ts";
-import { ackRequest, type JobOptions, type JobRef, pushRequest, type QueueRef } from "./job-op.ts";
+import { ackRequest, encodeJob, type JobOptions, type JobRef, pushRequest, type QueueRef } from "./job-op.ts";
+import type { Schema } from "./json.ts";
+import { JsonCodec } from "./json-codec.ts";
 import { comparesOf, type GuardOption, op, type PutOptions, type TtlOption } from "./op.ts";
 import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope } from "./scope.ts";
 
-/** `timeoutMs` applies to each request separately. Conflicts are retried until `signal` fires. */
+/** Conflicts are retried until `timeoutMs` has passed or `signal` fires. By default there is no limit. */
 export type TransactOptions = CallOptions &
   GuardOption & {
     /** Default: `serializable-snapshot`. */
@@ -22,10 +25,20 @@ export type UpdateOptions = TtlOption & GuardOption & CallOptions;
 const ISOLATIONS: readonly string[] = ["serializable-snapshot", "serializable", "repeatable-read", "read-committed"];
 const MUST_AWAIT = "the function of a transaction must await all its work";
 
+/** The reads and writes of a transaction, with values that must fit a schema. */
+export type JsonTransaction<Input, Output = Input> = {
+  get(key: Bytes): Promise<Output | undefined>;
+  put(key: Bytes, value: Input, options?: Pick<PutOptions, "lease" | "ttl">): void;
+};
+
+type Limits = { readonly signal: AbortSignal | undefined; readonly deadline: Deadline };
+
 export class Transaction {
   readonly #scope: Scope;
   readonly #accesses: AccessSet;
-  readonly #options: CallOptions;
+  readonly #limits: Limits;
+  /** The pending checks of asynchronous schemas. */
+  readonly #checks: Promise<unknown>[] = [];
   /** The first read determines the transaction's revision, so concurrent reads wait for it. */
   #firstRead: Promise<void> | undefined;
   /**
@@ -39,10 +52,10 @@ export class Transaction {
   /** Counts the calls of `get` that have not returned. It no longer changes once the function has returned. */
   #openReads = 0;
 
-  private constructor(scope: Scope, accesses: AccessSet, options: CallOptions) {
+  private constructor(scope: Scope, accesses: AccessSet, limits: Limits) {
     this.#scope = scope;
     this.#accesses = accesses;
-    this.#options = options;
+    this.#limits = limits;
   }
 
   /**
@@ -60,22 +73,43 @@ export class Transaction {
     const { isolation = "serializable-snapshot", guard = [], signal, timeoutMs } = options;
     if (!ISOLATIONS.includes(isolation)) throw invalidArgument(`the isolation must be one of ${ISOLATIONS.join(", ")}`);
     const guards = comparesOf([guard].flat());
+    const deadline = new Deadline(scope.rpc.host, checkTimeout(timeoutMs));
     for (let conflicts = 0; ; conflicts++) {
-      const endTurn = key && (await promiseOf(scope.shared.updates.take(scope.nameOf(key)), signal));
+      const endTurn = key && (await promiseOf(deadline.limit(scope.shared.updates.take(scope.nameOf(key))), signal));
       try {
-        const tx = new Transaction(scope, new AccessSet(isolation, guards), { signal, timeoutMs });
+        const tx = new Transaction(scope, new AccessSet(isolation, guards), { signal, deadline });
         const committed = await tx.#attempt(work);
         if (committed !== undefined) return committed.value;
       } finally {
         endTurn?.();
       }
-      if (conflicts > 0) await scope.run(perform(pauseAfterConflicts(scope.rpc.host, conflicts)), signal);
+      if (conflicts > 0)
+        await scope.run(perform(deadline.limit(pauseAfterConflicts(scope.rpc.host, conflicts))), signal);
     }
   }
 
   /** Reads a key. The result reflects the transaction's own earlier writes. */
   get(key: Bytes): Promise<Entry | undefined> {
-    const read = this.#get(key);
+    return this.#counted(this.#get(key));
+  }
+
+  /** Returns the same transaction with parsed values. A value that does not fit fails as with `db.json`. */
+  json<Input, Output = Input>(schema: Schema<Input, Output>): JsonTransaction<Input, Output> {
+    const codec = new JsonCodec(schema);
+    return {
+      get: (key) => this.#counted(this.#get(key).then((entry) => entry && codec.parse(entry))),
+      put: (key, value, options) => this.put(key, this.#textOf(codec.encode(textOf(keyOf(key)), value)), options),
+    };
+  }
+
+  #textOf({ text, checked }: { readonly text: Bytes; readonly checked?: Promise<unknown> }): Bytes {
+    if (checked === undefined) return text;
+    checked.catch(ignore);
+    this.#checks.push(checked);
+    return text;
+  }
+
+  #counted<T>(read: Promise<T>): Promise<T> {
     this.#countReads(1);
     // This runs directly before the caller continues, so the function cannot return between the two.
     const end = (): void => this.#countReads(-1);
@@ -112,9 +146,9 @@ export class Transaction {
   }
 
   /** Pushes a job as part of the commit. The queue may be in any namespace of this client. */
-  push(queue: QueueRef, value: Bytes, options: JobOptions = {}): void {
+  push<Value = Bytes>(queue: QueueRef<Value>, value: NoInfer<Value>, options: JobOptions = {}): void {
     this.#checkOpen();
-    this.#accesses.addJobOp(pushRequest(queue, value, options));
+    this.#accesses.addJobOp(pushRequest(queue, this.#textOf(encodeJob(queue, value)), options));
   }
 
   /**
@@ -130,7 +164,7 @@ export class Transaction {
   async #attempt<T>(work: (tx: Transaction) => T | Promise<T>): Promise<{ readonly value: T } | undefined> {
     let value: T;
     try {
-      value = await work(this);
+      value = await this.#limits.deadline.race(() => work(this));
     } catch (error) {
       // The cluster no longer has this attempt's revision. Treat that as a conflict, and retry at a new revision.
       if (error !== undefined && error === this.#outdated) return undefined;
@@ -139,6 +173,7 @@ export class Transaction {
       this.#isOver = true;
     }
     if (this.#openReads > 0) throw invalidArgument(`a read is still open: ${MUST_AWAIT}`);
+    if (this.#checks.length > 0) await this.#limits.deadline.race(() => Promise.all(this.#checks));
     if (await this.#mayBeRestored()) return undefined;
     const request = this.#accesses.commitRequest();
     if (request === undefined) return { value };
@@ -155,15 +190,16 @@ export class Transaction {
   async #mayBeRestored(): Promise<boolean> {
     if (this.#begun === undefined) return false;
     const { rpc } = this.#scope;
-    const { signal, timeoutMs } = this.#options;
-    await promiseOf(operationOf(refreshHistory(rpc, timeoutMs, this.#begun.atMs)), signal);
+    const { signal, deadline } = this.#limits;
+    await promiseOf(operationOf(refreshHistory(rpc, deadline.leftMs(), this.#begun.atMs)), signal);
     return rpc.history.doubts !== this.#begun.doubts;
   }
 
   /** Sends the commit. Resolves to undefined, without sending it, if the cluster may have been restored meanwhile. */
   async #commit(request: TxnRequest): Promise<TxnResponse | undefined> {
+    const { signal, deadline } = this.#limits;
     try {
-      return await this.#scope.txn(request, this.#options, this.#begun?.doubts);
+      return await this.#scope.txn(request, { signal, timeoutMs: deadline.leftMs() }, this.#begun?.doubts);
     } catch (error) {
       if (error instanceof ClientError && error.code === "ClusterChanged") return undefined;
       throw error;
@@ -173,11 +209,8 @@ export class Transaction {
   async #read(key: Uint8Array): Promise<void> {
     try {
       const request = this.#accesses.readRequest(key);
-      const { signal, timeoutMs } = this.#options;
-      this.#accesses.addRead(
-        key,
-        await promiseOf(readForWrite(this.#scope.rpc, request, checkTimeout(timeoutMs)), signal),
-      );
+      const { signal, deadline } = this.#limits;
+      this.#accesses.addRead(key, await promiseOf(readForWrite(this.#scope.rpc, request, deadline.leftMs()), signal));
       const { host, history } = this.#scope.rpc;
       this.#begun ??= { atMs: host.now(), doubts: history.doubts };
     } catch (error) {

@@ -2,7 +2,7 @@
 import type { Flag } from "./flag.ts";
 import { quote } from "./go-values.ts";
 import { formatHelp, type Help } from "./help.ts";
-import { type ParsedFlags, parseFlags } from "./parse.ts";
+import { explainProblem, type ParsedFlags, parseFlags } from "./parse.ts";
 
 export type Command = Help & {
   /** The full name of the command, such as "quorate migrate check". */
@@ -19,9 +19,11 @@ export type EarlyExit =
 
 export function readCommand(command: Command, argv: readonly string[]): ParsedFlags | EarlyExit {
   const { sections = [], hidden = [] } = command;
-  const line = parseFlags(argv, [...sections.flatMap(([, flags]) => flags), ...hidden], "pflag");
+  const shown = sections.flatMap(([, flags]) => flags);
+  const line = parseFlags(argv, [...shown, ...hidden], "pflag");
   if (line.kind === "help") return printHelp(command);
-  return line.kind === "problem" ? usageError(command, line.problem) : line;
+  const names = shown.map(({ name }) => name);
+  return line.kind === "problem" ? usageError(command, explainProblem(line, names)) : line;
 }
 
 /** Handles a command group, such as `quorate migrate`, that was run without a valid subcommand. */

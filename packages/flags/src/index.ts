@@ -22,7 +22,7 @@ export {
 } from "./go-values.ts";
 export { formatHelp } from "./help.ts";
 export { findTlsFault, nodeTlsHost } from "./node-tls-host.ts";
-export { type CommandLine, type ParsedFlags, parseFlags } from "./parse.ts";
+export { type CommandLine, explainProblem, type ParsedFlags, parseFlags } from "./parse.ts";
 export { type DroppedRestriction, droppedRestriction, RESTRICTIONS, termsOf } from "./restrictions.ts";
 export { isCredentialFlag, redactCommandLine, redactFlagValue, redactText } from "./secrets.ts";
 export { errorText, printable, printableLines, shellWord } from "./terminal-text.ts";

@@ -2,6 +2,7 @@
  * Parses the command lines of the member and of tools such as `export` and `gateway`, with the syntax and error
  * messages of the Go libraries that etcd uses. The client commands use commander instead (cli/src/ctl/node-parse.ts).
  */
+import { meantName } from "@quorate/base";
 import { type Flag, FlagValues } from "./flag.ts";
 import { quote } from "./go-values.ts";
 
@@ -25,8 +26,10 @@ export type ParsedFlags = {
   readonly args: readonly string[];
 };
 
-export type CommandLine =
-  ParsedFlags | { readonly kind: "help" } | { readonly kind: "problem"; readonly problem: string };
+/** `unknown` is the name of a flag that does not exist, without its dashes. */
+type Problem = { readonly kind: "problem"; readonly problem: string; readonly unknown?: string };
+
+export type CommandLine = ParsedFlags | { readonly kind: "help" } | Problem;
 
 type Syntax = {
   readonly allowsArgsBetween: boolean;
@@ -81,7 +84,8 @@ export function parseFlags(argv: readonly string[], flags: readonly Flag[], styl
     if (name === undefined) return problem(`bad flag syntax: ${arg}`);
     if (syntax.helpNames.includes(name)) return { kind: "help" };
     const flag = flags.find((one) => syntax.matches(one, name));
-    if (flag === undefined) return problem(`${syntax.unknown}: ${syntax.dash}${name}`);
+    if (flag === undefined)
+      return { ...problem(`${syntax.unknown}: ${syntax.dash}${name}`), unknown: name.replace(/^-+/, "") };
     const text = inline ?? (flag.form === "switch" ? "true" : rest.shift());
     if (text === undefined) return problem(`flag needs an argument: ${syntax.dash}${name}`);
     const whole = flag.form === "list" && given.has(flag.name) ? `${given.get(flag.name)},${text}` : text;
@@ -93,6 +97,12 @@ export function parseFlags(argv: readonly string[], flags: readonly Flag[], styl
   return { kind: "flags", values, given, args: [...args, ...rest] };
 }
 
-function problem(text: string): CommandLine {
+/** Returns the text of a problem. After a mistyped flag, a second line names the flag that was meant. */
+export function explainProblem({ problem: text, unknown = "" }: Problem, names: readonly string[]): string {
+  const meant = meantName(unknown, names);
+  return meant === undefined ? text : `${text}\nDid you mean --${meant}?`;
+}
+
+function problem(text: string): Problem {
   return { kind: "problem", problem: text };
 }

@@ -1,9 +1,11 @@
 /** `deploy auth` and `deploy app`, which create users in the running cluster. Each of their steps can be repeated. */
 
 import { randomBytes } from "node:crypto";
-import type { Access, Auth, Permission } from "@quorate/client";
+import { hasCode } from "@quorate/base";
+import type { Access, Auth, Client, Permission } from "@quorate/client";
 import { pathExists } from "@quorate/files";
 import { shellWord } from "@quorate/flags";
+import { AuthService } from "@quorate/proto";
 import { type Command, type Context, command } from "../ctl/command.ts";
 import { ConnectFailure, EXIT, Failure, usageError } from "../ctl/failure.ts";
 import { connectOrExplain } from "../ctl/node-connection.ts";
@@ -25,7 +27,7 @@ export const auth: Command = command({
   flags: { dir },
   async run(context, _, flags) {
     const folder = ClusterFolder.existing(flags.dir, context.out);
-    await asRoot(context, folder, enableAuth);
+    await asRoot(context, folder, (client) => enableAuth(client.auth));
     await folder.locked(() => folder.markStarted());
     context.out.result(
       { users: SYSTEM_USERS },
@@ -77,25 +79,41 @@ export const app: Command = command({
       folder.checkNameIsFree("apps", name);
       if (certificates.isRevoked(identity))
         throw new Failure(`${name} is revoked: first run \`quorate deploy renew ${name} --new-key\``);
-      const { prefix, access, others } = await asRoot(context, folder, (api) =>
-        addApplication(api, { name, prefix: flags.prefix, access: flags.access, isNew, passwordFile, getsPassword }),
-      );
+      const application = { name, prefix: flags.prefix, access: flags.access, isNew, passwordFile, getsPassword };
+      const { prefix, access, others, isStale } = await asRoot(context, folder, async (client) => ({
+        ...(await addApplication(client.auth, application)),
+        isStale: passwordFile !== undefined && !(await logsIn(client, name, passwordFile)),
+      }));
+      const login = isStale
+        ? `${passwordFile} does not have the password of the user ${name}, which was changed. Write the current password to that file.`
+        : `Login: the user ${name}, with the password in ${passwordFile}`;
       // Issue the certificate last, so that an application gets none if its user could not be created.
       if (getsPassword) await certificates.issue({ ...identity, commonName: undefined }, flags);
       else await certificates.ensure(identity, flags);
       await folder.generate(plan);
       const [path, endpoints] = [folder.path(identity.folder), endpointsOf(plan)];
       context.out.result(
-        { name, prefix, access, folder: path, endpoints, passwordFile },
+        { name, prefix, access, folder: path, endpoints, passwordFile, ...(isStale && { isPasswordStale: true }) },
         `${name} has ${access} access to the keys that begin with ${prefix}`,
         ...others.map((other) => `It also has ${other}`),
         `Files: ca.crt, ${name}.crt and ${name}.key in ${path}`,
-        ...(passwordFile === undefined ? [] : [`Login: the user ${name}, with the password in ${passwordFile}`]),
+        ...(passwordFile === undefined ? [] : [login]),
         `Endpoints: ${endpoints.join(",")}`,
       );
     });
   },
 });
+
+async function logsIn(client: Client, name: string, passwordFile: string): Promise<boolean> {
+  if (!pathExists(passwordFile)) return false;
+  try {
+    await client.call(AuthService.authenticate, { name, password: requireText(passwordFile).replace(/\r?\n$/, "") });
+    return true;
+  } catch (error) {
+    if (hasCode(error, "AuthFailed")) return false;
+    throw error;
+  }
+}
 
 type Application = {
   readonly name: string;
@@ -179,7 +197,7 @@ async function ensureUser(
  * Runs `work` as the root user. The endpoints and the certificate come from the cluster's folder. The ETCDCTL_*
  * variables are not used for them, because the variables may point to another cluster.
  */
-async function asRoot<T>(context: Context, folder: ClusterFolder, work: (api: Auth) => Promise<T>): Promise<T> {
+async function asRoot<T>(context: Context, folder: ClusterFolder, work: (client: Client) => Promise<T>): Promise<T> {
   const { givenFlags, timeoutMs, out } = context;
   out.progress("Waiting for the cluster");
   const client = await connectOrExplain({
@@ -191,7 +209,7 @@ async function asRoot<T>(context: Context, folder: ClusterFolder, work: (api: Au
   }).catch(explain);
   out.endProgress();
   try {
-    return await work(client.auth);
+    return await work(client);
   } finally {
     await client.close();
   }

@@ -27,7 +27,7 @@ function remarksOn({ http }: ReachableMember): Remark[] {
   if (flags === undefined) return [{ mark: "look", text: "not visible to clients" }];
   if (flags.length === 0) return [{ mark: "look", text: "settings are in ETCD_ variables, which Quorate reads too" }];
   const line = parseCommandLine(flags);
-  if (line.kind === "problem") return [{ mark: "stop", text: sanitize(line.problem) }];
+  if (line.kind === "problem") return [{ mark: "stop", text: sanitize(line.problem.split("\n")[0]!) }];
   if (line.kind === "help") return [];
   const remarks: Remark[] = [];
   const { values } = line;

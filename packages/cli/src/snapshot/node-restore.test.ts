@@ -65,6 +65,15 @@ describe("cli/snapshot/node-restore", () => {
     }
   });
 
+  it("names the command for a folder, and the flag for a typo", async () => {
+    const [folder, progress] = [tempFolder(), new Progress({ isTerminal: false, write: () => {} })];
+    const { request } = readSnapshotCommand(["restore", folder, `--data-dir=${join(root, "new")}`]);
+    await assert.rejects(restoreSnapshot(request, progress), /is a folder.*`quorate backup restore`/);
+    mkdirSync(join(folder, "member"));
+    await assert.rejects(readStatus(folder, progress), /is a folder.*give .*member.snap.db$/);
+    assert.match(readSnapshotCommand(["restore", "--datadir=a"]).problem, /--datadir\nDid you mean --data-dir\?\n/);
+  });
+
   it("refuses, as `status` does, rows that were damaged before the SHA-256 was computed", async () => {
     const key = encodeRevision({ main: 2, sub: 0 });
     const row = encodeKeyValue(newKeyValue({ key: encodeUtf8("k"), createRevision: 2, modRevision: 2, version: 1 }));

@@ -1,6 +1,8 @@
 /** Opens and verifies a file written by `snapshot save`, or a backend copied from a data directory. */
 import { statSync } from "node:fs";
+import { join } from "node:path";
 import { messageOf } from "@quorate/base";
+import { pathExists } from "@quorate/files";
 import { checkStamp, STAMP_BYTES } from "@quorate/server";
 import { BboltImage, type FileSource, hasDigest, newSha256, openFileSource, openSnapshot } from "@quorate/storage";
 import type { Progress } from "@quorate/telemetry";
@@ -14,6 +16,7 @@ export class BadFileError extends Error {
 
 /** Opens a file for `read`, and converts the errors of `read` to BadFileError. */
 export function withFile<T>(path: string, read: (source: FileSource) => T): T {
+  if (statSync(path).isDirectory()) throw folderError(path);
   const source = openFileSource(path);
   try {
     return read(source);
@@ -24,6 +27,14 @@ export function withFile<T>(path: string, read: (source: FileSource) => T): T {
   } finally {
     source.close();
   }
+}
+
+function folderError(path: string): BadFileError {
+  const member = join(path, "member");
+  const advice = pathExists(member)
+    ? `For a data directory, give ${join(member, "snap", "db")}`
+    : `If it holds a backup, use \`quorate backup restore\` or \`quorate backup list\``;
+  return new BadFileError(`${path} is a folder, not a snapshot file. ${advice}`);
 }
 
 /**

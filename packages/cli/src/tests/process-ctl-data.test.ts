@@ -115,6 +115,8 @@ describe("cli/process-ctl-data", () => {
     const script = 'echo "$ETCD_WATCH_EVENT_TYPE $ETCD_WATCH_KEY $(cat)"; exit 7';
     const ran = await ctl.run("watch", "w/a", `--rev=${revision}`, "--", "sh", "-c", script);
     assert.deepEqual([ran.code, ran.out], [7, 'PUT\nw/a\n1\n"PUT" "w/a" 1\n']);
+    const first = await ctl.run("watch", "w/a", "--initial", "--", "sh", "-c", script);
+    assert.deepEqual([first.code, first.out], [7, 'PUT\nw/a\n2\n"PUT" "w/a" 2\n']);
   });
 
   it("prints a history up to a deletion, and what a compaction has left", async () => {

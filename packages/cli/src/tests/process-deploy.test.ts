@@ -664,6 +664,9 @@ describe("cli/process-deploy", { skip }, () => {
         assert.match(await post("kv/range", { key: btoa("other") }, { authorization: token }), /permission denied/);
         // etcd serves this call although it has no token, which is why the security reference warns of etcd members.
         if (name === "Quorate") assert.match(await post("kv/range", { key: btoa("shop/a") }), /user name is empty/);
+        assert.match(await ok("app shop --with-password"), /Login: the user shop/);
+        assert.equal((await admin.run("user", "passwd", "shop:changed")).code, 0);
+        assert.match(await ok("app shop --with-password"), /password does not have the password of the user shop/);
       });
       await ok("revoke shop");
       assert.match((await shop.run("get", "shop/a")).err, /cannot connect/);

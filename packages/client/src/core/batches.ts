@@ -18,19 +18,25 @@ export type BatchedCall<In, Out> = { readonly input: In; readonly end: (result: 
  */
 export type Step<In, Out> = (batch: Batch<In, Out>) => Task<void>;
 
+/** Runs a function in the context of a caller, so that a trace shows a batch as part of that caller's request. */
+export type Enter = <T>(work: () => T) => T;
+
+type Submission<In> = { readonly input: In; readonly timeoutMs: number; readonly enter?: Enter | undefined };
+
 type Pending<In, Out> = BatchedCall<In, Out> & {
   readonly deadlineMs: number;
   readonly expire: () => void;
+  readonly enter: Enter | undefined;
   isSent: boolean;
   isOver: boolean;
 };
 
 const MAX_BATCH_CALLS = 1_000;
 /**
- * A call's timer fires this long after its deadline. That lets the batch's request time out first, which gives a more
+ * A call's timer fires this long after its deadline. That lets the call's request time out first, which gives a more
  * precise error.
  */
-const GRACE_MS = 50;
+export const GRACE_MS = 50;
 
 export class Batches<In, Out> {
   readonly #host: Host;
@@ -46,11 +52,7 @@ export class Batches<In, Out> {
    * @param newStep creates the function that processes the batches. If calls for `name` are already pending, their
    *   function is reused and `newStep` is not called.
    */
-  submit(
-    name: string,
-    { input, timeoutMs }: { readonly input: In; readonly timeoutMs: number },
-    newStep: () => Step<In, Out>,
-  ): Operation<Out> {
+  submit(name: string, submission: Submission<In>, newStep: () => Step<In, Out>): Operation<Out> {
     return (done) => {
       const running = this.#waiting.get(name);
       const waiting = running ?? new Set();
@@ -58,13 +60,17 @@ export class Batches<In, Out> {
         done({ error: overloaded() });
         return ignore;
       }
-      const cancel = this.#add(waiting, { input, end: done }, timeoutMs);
+      const cancel = this.#add(waiting, submission, done);
       if (running === undefined) operationOf(this.#run(name, waiting, newStep()))(ignore);
       return cancel;
     };
   }
 
-  #add(waiting: Set<Pending<In, Out>>, { input, end }: BatchedCall<In, Out>, timeoutMs: number): Cancel {
+  #add(
+    waiting: Set<Pending<In, Out>>,
+    { input, timeoutMs, enter }: Submission<In>,
+    end: (result: Result<Out>) => void,
+  ): Cancel {
     const remove = (): boolean => {
       call.isOver = true;
       cancelTimer();
@@ -72,6 +78,7 @@ export class Batches<In, Out> {
     };
     const call: Pending<In, Out> = {
       input,
+      enter,
       end: (result) => void (remove() && end(result)),
       deadlineMs: this.#host.now() + timeoutMs,
       expire: () => call.end({ error: call.isSent ? outcomeUnknown(timedOut(timeoutMs)) : timedOut(timeoutMs) }),
@@ -89,7 +96,8 @@ export class Batches<In, Out> {
       const calls: Pending<In, Out>[] = [];
       for (const call of waiting) if (calls.push(call) === MAX_BATCH_CALLS) break;
       const batch = new Batch(this.#host, calls);
-      const { error } = yield* attempt(operationOf(step(batch)));
+      const [{ enter }, run] = [calls[0]!, operationOf(step(batch))];
+      const { error } = yield* attempt<void>(enter === undefined ? run : (done) => enter(() => run(done)));
       if (error !== undefined) batch.fail(error);
     }
     this.#waiting.delete(name);

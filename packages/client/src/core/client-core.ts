@@ -114,7 +114,7 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
   }
 
   call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options: RequestOptions = NO_OPTIONS): Operation<Res> {
-    return operationOf(this.#counted(this.#deps, method, request, options));
+    return this.#observed(method, options, (given) => operationOf(this.#counted(this.#deps, method, request, given)));
   }
 
   watch(request: WatchCreateRequest, listener: WatchListener): WatchControl {
@@ -171,9 +171,18 @@ export class ClientCore<C extends Channel = Channel> implements Rpc {
   }
 
   #loginWith(credentials: Credentials): Login {
+    const method = AuthService.authenticate;
     return new Login(credentials, (request) =>
-      operationOf(call(this.#deps, AuthService.authenticate, request, NO_OPTIONS)),
+      this.#observed(method, NO_OPTIONS, (given) => operationOf(call(this.#deps, method, request, given))),
     );
+  }
+
+  #observed<Res>(
+    { path }: { readonly path: string },
+    options: RequestOptions,
+    start: (options: RequestOptions) => Operation<Res>,
+  ): Operation<Res> {
+    return this.host.observer?.call(path, options, start) ?? start(options);
   }
 
   *#counted<Req, Res>(deps: CallDeps, method: RpcMethod<Req, Res>, request: Req, options: RequestOptions): Task<Res> {

@@ -67,6 +67,8 @@ export class Connection<C extends Channel = Channel> {
   isSilent = false;
   /** A counter that rises whenever data has arrived. */
   responses = 0;
+  /** Called whenever the member has answered a probe. */
+  onAnswered: (() => void) | undefined;
   readonly #deps: ConnectionDeps;
   readonly #onRevived: () => void;
   /** The callbacks of the calls and streams that must be notified when the client stops using this connection. */
@@ -219,6 +221,7 @@ export class Connection<C extends Channel = Channel> {
     this.#silentTicks = -1;
     this.isSilent = false;
     this.leader.onProbeAnswered();
+    this.onAnswered?.();
     // A sudden rise of the round-trip time may only be due to a handshake or a paused process. Measure again soon,
     // because an inflated value would delay the detection of failures.
     if (roundTripMs > this.lastRoundTripMs + TICK_MS / 2) this.probeSoon();

@@ -201,13 +201,22 @@ export class Endpoint<C extends Channel = Channel> {
   }
 
   #dial(): Connection<C> {
-    const channel = this.#deps.dial(this.url, (why) => {
-      this.#connections.delete(connection);
-      if (connection === this.#current) this.#lose(why);
-    });
+    const opened = this.#deps.host.observer?.connecting(this.url);
+    let channel: C;
+    try {
+      channel = this.#deps.dial(this.url, (why) => {
+        opened?.(why);
+        this.#connections.delete(connection);
+        if (connection === this.#current) this.#lose(why);
+      });
+    } catch (error) {
+      opened?.(messageOf(error));
+      throw error;
+    }
     const connection: Connection<C> = new Connection(channel, this.#deps, () => {
       if (connection === this.#current) this.#change("ready", "");
     });
+    connection.onAnswered = opened;
     this.#connections.add(connection);
     return connection;
   }

@@ -1,6 +1,7 @@
 /** A request that has been started, and its options. */
 import type { RequestKind } from "@quorate/proto";
 import type { CallWindow } from "./call-window.ts";
+import type { CallTrace } from "./observer.ts";
 import type { RpcMethod } from "./ports.ts";
 import type { Retries, RetryDeps } from "./retries.ts";
 import type { WatchBarrier } from "./watch-barrier.ts";
@@ -29,6 +30,9 @@ export type RequestOptions = {
   readonly onAnswered?: ((sentMs: number) => void) | undefined;
   /** A write depends on this read, so it goes to a voter even if the client prefers replicas. */
   readonly isPartOfWrite?: boolean | undefined;
+  /** The client repeats this call for as long as it runs, so the call is part of no user's request. */
+  readonly isBackground?: boolean | undefined;
+  readonly trace?: CallTrace | undefined;
 };
 
 export type CallDeps = RetryDeps & {

@@ -3,6 +3,7 @@
  * provide them.
  */
 import type { Cancel, MethodDescriptor, Random } from "@quorate/base";
+import type { Observer } from "./observer.ts";
 
 /** The gRPC status that ends a call. */
 export type Status = { readonly code: number; readonly message: string };
@@ -14,6 +15,7 @@ export type CallHeaders = {
   readonly token: string | undefined;
   /** etcd's `hasleader`: a member without a leader refuses the call, or ends the stream. */
   readonly requiresLeader: boolean;
+  readonly traceparent?: string | undefined;
 };
 
 export type UnaryOptions = {
@@ -108,4 +110,5 @@ export type Host = {
   readonly after: (ms: number, wake: () => void) => Cancel;
   /** Lease IDs are generated from this source, so two clients must not get the same sequence of numbers. */
   readonly random: Random;
+  readonly observer?: Observer | undefined;
 };

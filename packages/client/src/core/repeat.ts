@@ -35,6 +35,7 @@ export function* repeat<Req, Res>(call: Call<Req, Res>, attemptOn: (route: Route
       if (mayHaveApplied) options.onUnknown?.();
       if (!retries.learn(route, failure) || (mayHaveApplied && !isRepeatable(call))) throw error;
       yield* retries.backOff(error);
+      deps.host.observer?.retried(method.path, route.endpoint.url, error);
     }
   } catch (error) {
     throw mayHaveApplied && error instanceof ClientError ? outcomeUnknown(error) : error;

@@ -15,8 +15,8 @@ export type SendOptions = {
 };
 
 export function send<Req, Res>(
-  { deps, method, request, kind, retries, options: { flushes } }: Call<Req, Res>,
-  { connection, headers }: Route,
+  { deps, method, request, kind, retries, options: { flushes, trace } }: Call<Req, Res>,
+  { endpoint, connection, headers }: Route,
   { overtakes = false, onLeave = ignore }: SendOptions,
 ): Attempt<Res> {
   return (done) => {
@@ -33,7 +33,9 @@ export function send<Req, Res>(
       slow.ended(method.path, kind === "write", sentMs, end);
       return true;
     };
-    const options = { headers, timeoutMs: retries.remainingMs, overtakes, flushes };
+    if (trace !== undefined) trace.endpoint = endpoint.url;
+    const sent = trace?.traceparent === undefined ? headers : { ...headers, traceparent: trace.traceparent };
+    const options = { headers: sent, timeoutMs: retries.remainingMs, overtakes, flushes };
     const cancelCall = connection.channel.unary(method, request, options, (end) => {
       if (!finish(end)) return;
       // With `overtakes` the call used a separate socket, so its response does not prove that the main socket is alive.

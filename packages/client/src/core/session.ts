@@ -7,6 +7,7 @@
  */
 import { type Cancel, hasCode } from "@quorate/base";
 import { LeaseService } from "@quorate/proto";
+import type { RequestOptions } from "./call.ts";
 import { ClientError, isRecoverable, underlying } from "./errors.ts";
 import type { Host } from "./ports.ts";
 import { timedOut } from "./retries.ts";
@@ -86,7 +87,7 @@ export function* revokeLease(rpc: Rpc, id: bigint, timeoutMs?: number): Task<boo
 export function* renewLease(
   rpc: Rpc,
   id: bigint,
-  options: { readonly timeoutMs?: number | undefined; readonly attemptMs?: number },
+  options: Pick<RequestOptions, "timeoutMs" | "attemptMs" | "isBackground">,
 ): Task<LeaseTerm> {
   let sentMs = rpc.host.now();
   const onAnswered = (ms: number): void => {
@@ -176,6 +177,8 @@ export class LeaseSession {
     this.#end = reason;
     this.#cancelExpiry();
     this.#cancelRenewals();
+    if (reason.code === "LeaseLost" || reason.code === "LockLost")
+      this.#rpc.host.observer?.sessionLost(this.id, reason);
     this.#waiters.wake({ error: reason });
   }
 
@@ -194,7 +197,7 @@ export class LeaseSession {
       if (doubts === history.doubts)
         yield* perform(race(delay(host, Math.max(0, dueMs - host.now())), history.doubted));
       doubts = history.doubts;
-      const options = { timeoutMs: ttlMs, attemptMs: ttlMs * ATTEMPT_PART };
+      const options = { timeoutMs: ttlMs, attemptMs: ttlMs * ATTEMPT_PART, isBackground: true };
       const result = yield* attempt(operationOf(renewLease(this.#rpc, this.id, options)));
       const { error } = result;
       if (error === undefined) {

@@ -45,7 +45,7 @@ export function* syncEndpoints(
     return isDirect ? [...configured, ...advertised.filter((url) => !isSeed(url)).map(({ text }) => text)] : [];
   };
   for (;;) {
-    const result = yield* attempt(rpc.call(ClusterService.memberList, { linearizable: true }));
+    const result = yield* attempt(rpc.call(ClusterService.memberList, { linearizable: true }, { isBackground: true }));
     // If the member list cannot be read, all known members may have been replaced, so add the configured endpoints
     // again. If the endpoints belong to different clusters, keep only the configured endpoints.
     const kept = result.error?.code === "ClusterMismatch" ? [] : pool.statuses.map(({ url }) => url);

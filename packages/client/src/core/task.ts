@@ -10,15 +10,10 @@
 import { type Cancel, TaskRun } from "@quorate/base";
 import { Callbacks } from "./callbacks.ts";
 import { asClientError, type ClientError, isTransient } from "./errors.ts";
+import type { Operation, Result } from "./operation.ts";
 import type { Host } from "./ports.ts";
 
-export type Result<T> = { readonly value: T; readonly error?: undefined } | { readonly error: ClientError };
-
-/**
- * A function that starts asynchronous work, and returns a function that cancels it. `done` is called once, possibly
- * synchronously, and never after the cancellation.
- */
-export type Operation<T> = (done: (result: Result<T>) => void) => Cancel;
+export type { Operation, Result };
 
 export type Task<T> = Generator<Operation<unknown>, T, Result<unknown>>;
 

@@ -116,6 +116,7 @@ export class ResumingWatch implements WatchControl {
   #createLimitMs = FIRST_CREATE_LIMIT_MS;
   #cancelCreateLimit: Cancel = ignore;
   #isIdle = false;
+  #hasConnected = false;
   /** The error with which a response has just ended the current stream. */
   #refusal: ClientError | undefined;
   #releaseWrites: Cancel = ignore;
@@ -347,7 +348,9 @@ export class ResumingWatch implements WatchControl {
     this.#connected(stream, revision);
   }
 
-  #connected({ slot, heartbeatMs }: WatchStream, revision: number): void {
+  #connected({ slot, heartbeatMs, route }: WatchStream, revision: number): void {
+    if (this.#hasConnected) this.#deps.host.observer?.watchResumed(route.endpoint.url, this.#cursor.nextRevision - 1);
+    this.#hasConnected = true;
     if (heartbeatMs > 0) this.#silence.expect(slot, heartbeatMs);
     this.#failures = 0;
     this.#retries.reset();

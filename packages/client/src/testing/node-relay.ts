@@ -12,6 +12,8 @@ type Link = { readonly sockets: readonly Socket[]; sender: bigint | undefined };
 export class Relay {
   readonly url: string;
   responseBytes = 0;
+  /** Responses arrive this much later. */
+  delayMs = 0;
   readonly #server: Server;
   readonly #links = new Set<Link>();
   #loses: "nothing" | "responses" | "everything" = "nothing";
@@ -84,7 +86,9 @@ export class Relay {
     });
     far.on("data", (chunk: Buffer) => {
       this.responseBytes += chunk.length;
-      if (this.#loses === "nothing" && !isBlocked()) near.write(chunk);
+      if (this.#loses !== "nothing" || isBlocked()) return;
+      if (this.delayMs === 0) near.write(chunk);
+      else setTimeout(() => near.write(chunk), this.delayMs);
     });
     const end = (): void => {
       this.#links.delete(link);

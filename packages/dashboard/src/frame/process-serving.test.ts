@@ -3,7 +3,7 @@ import { after, before, describe, it } from "node:test";
 import { gzipSync } from "node:zlib";
 import { LabCluster, urlOf } from "@quorate/harness";
 
-const MAX_GZIPPED_BYTES = 150_000;
+const MAX_GZIPPED_BYTES = 190_000;
 const BROWSER = { headers: { Accept: "text/html,*/*" }, redirect: "manual" } as const;
 
 describe("dashboard/frame/process-serving", () => {
@@ -46,7 +46,7 @@ describe("dashboard/frame/process-serving", () => {
     assert.deepEqual([headers.get("x-frame-options"), headers.get("cache-control")], ["DENY", "no-cache"]);
   });
 
-  it("loads at most 150 kB for the first page, compressed and cacheable", async (t) => {
+  it("loads at most 190 kB for the first page, compressed and cacheable", async (t) => {
     const page = await (await fetch(`${on}/ui/`)).text();
     const names = new Set(Array.from(page.matchAll(/"([\w-]+\.(?:js|css))"/g), ([, name]) => name));
     const named = [...names];

@@ -9,7 +9,7 @@ import { button } from "../testing/locators.ts";
 import { describeInBrowser, STEADY_LEADER, typeValue } from "../testing/node-browser-lab.ts";
 
 const FAILING = { expectFailedRequests: true };
-const MAX_FIRST_PAGE_BYTES = 150_000;
+const MAX_FIRST_PAGE_BYTES = 190_000;
 
 const open = (page: Page, view: string) => page.locator(".sidebar").getByRole("link", { name: view }).click();
 const row = (page: Page, name: string) => page.getByRole("treeitem", { name });
@@ -45,7 +45,7 @@ describeInBrowser("dashboard/frame/process-state", { flags: [STEADY_LEADER] }, (
     assert.deepEqual(asked.slice(0, 2), [true, false]);
   });
 
-  it("loads at most 150 kB for the first page, with all that it imports", async (t) => {
+  it("loads at most 190 kB for the first page, with all that it imports", async (t) => {
     const page = await lab.open(t, "");
     await page.getByText("3 of 3").waitFor();
     const sizes = await page.evaluate(() =>

@@ -1,5 +1,6 @@
 /** All flags of a member: lookup by any of a flag's names, and the command line. */
-import { type CommandLine, type Flag, flag, parseFlags } from "@quorate/flags";
+import { meantName } from "@quorate/base";
+import { type CommandLine, explainProblem, type Flag, flag, parseFlags } from "@quorate/flags";
 import { type FlagSpec, specsOf } from "./flag-spec.ts";
 import * as member from "./flags-member.ts";
 import * as sections from "./flags-sections.ts";
@@ -67,6 +68,24 @@ const COMMAND_LINE_ONLY: readonly Flag[] = [
   ...Array.from(IGNORED_FLAGS, (name): Flag => ({ ...flag("string", name, "", ""), form: "switch" })),
 ];
 
+/** A mistyped flag of the client commands arrives here if it comes before the command. */
+const CLIENT_FLAGS = [
+  "endpoints",
+  "user",
+  "password",
+  "cacert",
+  "cert",
+  "write-out",
+  "dial-timeout",
+  "command-timeout",
+];
+
 export function parseCommandLine(argv: readonly string[]): CommandLine {
-  return parseFlags(argv, [...FLAGS, ...COMMAND_LINE_ONLY], "go");
+  const flags = [...FLAGS, ...COMMAND_LINE_ONLY];
+  const line = parseFlags(argv, flags, "go");
+  if (line.kind !== "problem") return line;
+  const names = flags.map(({ name }) => name).filter((name) => !IGNORED_FLAGS.has(name));
+  const meant = meantName(line.unknown ?? "", [...names, ...CLIENT_FLAGS]);
+  const hint = CLIENT_FLAGS.includes(meant ?? "") ? " It is a flag of the client commands, such as get and put." : "";
+  return { ...line, problem: explainProblem(line, meant === undefined ? [] : [meant]) + hint };
 }

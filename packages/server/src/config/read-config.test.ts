@@ -630,6 +630,11 @@ describe("server/config/read-config, what is printed and refused", () => {
 
   for (const [argv, message] of [
     [["--nope"], "flag provided but not defined: -nope"],
+    [["--datadir=a"], "flag provided but not defined: -datadir\nDid you mean --data-dir?"],
+    [
+      ["--endpoint", "a:1", "get", "k"],
+      "flag provided but not defined: -endpoint\nDid you mean --endpoints? It is a flag of the client commands, such as get and put.",
+    ],
     [["--name"], "flag needs an argument: -name"],
     [["---x"], "bad flag syntax: ---x"],
     [["-=x"], "bad flag syntax: -=x"],

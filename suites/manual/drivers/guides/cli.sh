@@ -3,8 +3,9 @@ one_member
 section Keys
 test -z "$(quorate get --prefix jobs/)"
 
+quorate put config/mode slow
 background watch "React to changes"
-await logs watch Watching
+await grep -qsx slow mode.txt
 quorate put config/mode fast
 await grep -qsx fast mode.txt
 stop watch

@@ -31,7 +31,7 @@ export const watch: Command = command({
     "each change, with the value on standard input and etcdctl's ETCD_WATCH_* variables.",
   // The key is optional here, because it may come from an environment variable, as in etcdctl.
   args: "[key] [end] [program...]",
-  flags: WATCH_FLAGS,
+  flags: { ...WATCH_FLAGS, initial: toggle("begin with the current values") },
   examples: ["quorate watch --prefix config/ --json", "quorate watch config/nginx -- nginx -s reload"],
   async run(context, args, flags) {
     const { out } = context;
@@ -39,11 +39,14 @@ export const watch: Command = command({
     const keys = args.slice(0, Math.max(1, args.length - context.argsAfterDashes));
     const program = args.slice(keys.length);
     if (keys.length > 2) throw usageError("too many arguments: put -- before a program");
+    const { initial, rev, prevKv } = flags;
+    if (initial && rev !== undefined)
+      throw usageError("--initial begins with the current values, so it takes no --rev");
     const range = rangeOf(keys, flags);
     const db = await context.connect({ follow: true });
     const signal = program.length > 0 ? context.interruption() : undefined;
-    const options = { fromRevision: flags.rev, previous: flags.prevKv, signal, onStatus: statusReporter(out) };
-    const print = changePrinter(out, flags.prevKv);
+    const options = { initial, fromRevision: rev, previous: prevKv, signal, onStatus: statusReporter(out) };
+    const print = changePrinter(out, prevKv);
     for await (const { events, revision } of db.watch({ ...range, ...options }).batches()) {
       if (events.length === 0 && flags.progressNotify)
         out.result({ type: "progress", revision }, `progress notify: ${revision}`);

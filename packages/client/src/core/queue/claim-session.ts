@@ -3,7 +3,7 @@
  * to states further down this list:
  *
  *     running    The job's signal has not fired.
- *     storing    The attempt has timed out. The claim is kept until the worker has stored the failure.
+ *     storing    The attempt has timed out or was interrupted. The claim is kept until the worker has stored that.
  *     abandoned  The claim is left to expire with its lease. If the lease is shared, the consumer deletes the claim.
  *     released   The claim is being deleted. If that fails, it is treated as abandoned.
  */

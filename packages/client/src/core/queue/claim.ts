@@ -292,6 +292,11 @@ export function appliedBy<T>(result: Result<T>, hasEnded: (response: T) => boole
   return hasEnded(result.value) ? "yes" : "no";
 }
 
+/** Delays a job, and takes its attempt back. */
+export function postponement({ attempt, lastError }: Claim, delayMs: number): Move {
+  return { note: { attempts: attempt - 1, error: lastError }, delayMs };
+}
+
 export function jobLost(): ClientError {
   return new ClientError("LockLost", "this consumer no longer has the job");
 }

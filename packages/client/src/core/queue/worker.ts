@@ -1,8 +1,11 @@
 /** Runs a handler for each job, and decides after each attempt whether the job is done, delayed or failed. */
 import { asClientError, ClientError, isRecoverable, underlying } from "../errors.ts";
+import { REVOKE_TIMEOUT_MS } from "../session.ts";
 import {
   allSettled,
   attempt,
+  delay,
+  ignore,
   type Operation,
   operationOf,
   pauseAfter,
@@ -12,7 +15,7 @@ import {
   type Task,
   within,
 } from "../task.ts";
-import type { Claim, Move } from "./claim.ts";
+import { type Claim, type Move, postponement } from "./claim.ts";
 import type { Consumer } from "./consumer.ts";
 import type { Consumers } from "./consumers.ts";
 import { errorTextOf } from "./error-text.ts";
@@ -36,6 +39,11 @@ export type WorkPlan = LeasePlan & {
   readonly onError: (error: unknown, claim?: Claim) => void;
 };
 
+/** How an attempt has ended if the worker was interrupted: the handler has stopped in time, or it is still running. */
+type Interrupted = "stopped" | "running";
+
+/** A handler has this long to end after the worker's interruption has fired its signal. */
+const STOP_MS = 3_000;
 const NO_RESULT =
   "the last attempt ended without a result: its worker died, lost or released the job, or could not write";
 /** A cluster refuses writes with these codes until its alarm ends. */
@@ -51,6 +59,8 @@ export class QueueWorker {
    */
   readonly #over = new ClientError("Closed", "the attempt is over");
   readonly #stopping = new Flag();
+  readonly #interrupted = new Flag();
+  #releasesRunning = false;
 
   constructor(queue: JobQueue, consumers: Consumers, plan: WorkPlan) {
     this.#queue = queue;
@@ -60,7 +70,31 @@ export class QueueWorker {
 
   /** Processes jobs until `stop` is called or a fatal error occurs, and then waits for the running jobs. */
   *run(): Task<void> {
-    if (this.#stopping.isRaised) return;
+    if (!this.#stopping.isRaised) yield* perform(race(operationOf(this.#work()), operationOf(this.#awaitLimit())));
+  }
+
+  stop(): void {
+    this.#stopping.raise();
+  }
+
+  /**
+   * Stops, and fires the signals of the running jobs. A job whose handler then ends returns to the queue, and its
+   * attempt does not count.
+   * @param releasesRunning whether the other jobs return too. Otherwise their claims are left to expire.
+   */
+  interrupt(releasesRunning: boolean): void {
+    this.#releasesRunning ||= releasesRunning;
+    this.stop();
+    this.#interrupted.raise();
+  }
+
+  /** After an interruption, the worker ends in a limited time even if the cluster is unreachable. */
+  *#awaitLimit(): Task<void> {
+    yield* perform(this.#interrupted.raised);
+    yield* perform(delay(this.#queue.rpc.host, STOP_MS + REVOKE_TIMEOUT_MS));
+  }
+
+  *#work(): Task<void> {
     const serves = this.#plan.concurrency === 1 ? "serial workers" : "concurrent workers";
     const consumer = this.#consumers.of(this.#queue, { ...this.#plan, serves });
     const remove = consumer.addWorker((error) => this.#plan.onError(error));
@@ -72,10 +106,6 @@ export class QueueWorker {
     }
     yield* consumer.tidy();
     for (const { error } of results) if (error) throw error;
-  }
-
-  stop(): void {
-    this.#stopping.raise();
   }
 
   *#runSlot(consumer: Consumer): Task<void> {
@@ -100,6 +130,10 @@ export class QueueWorker {
     let next: Claim | undefined;
     try {
       const move = yield* this.#attempt(claim);
+      if (move === "running") {
+        if (this.#releasesRunning) yield* claim.session.close(this.#over);
+        return undefined;
+      }
       if (move !== undefined) yield* this.#store(claim, () => claim.move(move));
       else if (!claim.isAcked) {
         const combined = yield* attempt(consumer.acks.finish(claim, () => !this.#stopping.isRaised));
@@ -125,14 +159,17 @@ export class QueueWorker {
   }
 
   /** Runs one attempt. Returns how to delay or fail the job, or undefined if the job is done. */
-  *#attempt(claim: Claim): Task<Move | undefined> {
+  *#attempt(claim: Claim): Task<Move | "running" | undefined> {
     const { attempts, onError, backoffMs } = this.#plan;
     if (claim.attempt > attempts) {
       onError(new ClientError("LockLost", NO_RESULT), claim);
       return { note: { attempts: claim.attempt - 1, error: NO_RESULT } };
     }
-    const thrown = yield* this.#handle(claim);
+    const ending = this.#interrupted.isRaised ? "stopped" : yield* this.#handle(claim);
     const { decision } = claim;
+    if (typeof ending === "string" && !claim.isAcked && decision === undefined)
+      return ending === "running" ? ending : postponement(claim, 0);
+    const thrown = typeof ending === "string" ? undefined : ending;
     const failure = thrown ?? (decision?.delayMs === undefined ? decision : undefined);
     if (failure !== undefined) onError(failure.cause, claim);
     if (claim.isAcked) return undefined;
@@ -141,14 +178,29 @@ export class QueueWorker {
     return claim.attempt === attempts ? { note } : { note, delayMs: backoffMs(claim.attempt) };
   }
 
-  *#handle(claim: Claim): Task<Thrown | undefined> {
+  *#handle(claim: Claim): Task<Thrown | Interrupted | undefined> {
     const { handle, timeoutMs } = this.#plan;
     const late = (): ClientError => new ClientError("Timeout", `the job did not end within ${timeoutMs} ms`);
-    const result = yield* attempt(within(this.#queue.rpc.host, timeoutMs, handle(claim), late));
+    const handler = within(this.#queue.rpc.host, timeoutMs, handle(claim), late);
+    let isInterrupted = false;
+    const giveUp: Operation<"running"> = (done) => {
+      let cancelTimer = ignore;
+      const cancelWait = this.#interrupted.raised(() => {
+        isInterrupted = claim.session.isAlive;
+        claim.session.timeOut(new ClientError("Closed", "the worker is closing"));
+        cancelTimer = this.#queue.rpc.host.after(STOP_MS, () => done({ value: "running" }));
+      });
+      return () => {
+        cancelWait();
+        cancelTimer();
+      };
+    };
+    const result = yield* attempt(race<Thrown | "running" | undefined>(handler, giveUp));
     if (result.error !== undefined) {
       claim.session.timeOut(result.error);
       return { cause: result.error };
     }
+    if (isInterrupted && result.value !== "running") return "stopped";
     if (result.value !== undefined || claim.isAcked || claim.decision || claim.session.isAlive) return result.value;
     // The handler returned after its abort signal had fired, so its work may be incomplete. Count that as a failure.
     return { cause: (yield* attempt(claim.session.ended)).error };

@@ -13,6 +13,7 @@ import {
   ClientError,
   Consumers,
   DONE,
+  delay,
   ignore,
   JobQueue,
   type Operation,
@@ -58,6 +59,11 @@ const BULK_JOB = `${PLAIN_JOB} bulk`;
 const BULK_SHARE = 0.1;
 /** This is more than a consumer reads at first. */
 const BULK = { requests: 8, jobs: 40, concurrency: 40 };
+/** This share of the processes is replaced after a random time, and interrupts its jobs. */
+const DEPLOY = { share: 0.2, maxMs: 10_000 };
+
+/** A process that is deployed may take back any of its attempts. */
+type Process = { readonly crash: () => void; readonly isDeployed: boolean };
 
 /** Counts the clients that are pushing, and those that are working. The first turn decides on `hasBulk`. */
 type Busy = { producers: number; workers: number; hasBulk?: boolean; bulkRequests: number };
@@ -129,6 +135,7 @@ function* runProcess(ctx: ClientContext, random: Prng, busy: Busy): Script<End> 
   const crashed = new Waiters();
   let end = "crashed" as End;
   const concurrency = busy.hasBulk ? BULK.concurrency : 1 + random.below(3);
+  const deployMs = random.chance(DEPLOY.share) ? random.below(DEPLOY.maxMs) : Number.POSITIVE_INFINITY;
   const probe = new IdleProbe(ctx, concurrency);
   const stop = (why: End): void => {
     end = why;
@@ -147,7 +154,7 @@ function* runProcess(ctx: ClientContext, random: Prng, busy: Busy): Script<End> 
         probe.occupy(
           detached(
             ctx,
-            handle(ctx, random, claim, () => crashed.wake(DONE)),
+            handle(ctx, random, claim, { crash: () => crashed.wake(DONE), isDeployed: Number.isFinite(deployMs) }),
           ),
         ),
       ),
@@ -160,7 +167,15 @@ function* runProcess(ctx: ClientContext, random: Prng, busy: Busy): Script<End> 
     },
   });
   const cancel = operationOf(drain(ctx, busy))(() => stop("drained"));
+  const cancelDeploy = delay(
+    probe.host,
+    deployMs,
+  )(() => {
+    stop(end);
+    worker.interrupt(deployMs % 2 === 0);
+  });
   yield* outlast(ctx, worker.run(), crashed.next);
+  cancelDeploy();
   cancel();
   probe.stop();
   if (end !== "drained") restart(ctx);
@@ -192,13 +207,18 @@ function detached<T>({ world }: ClientContext, script: Script<T>): Operation<T> 
   return ended.next;
 }
 
-function* handle(ctx: ClientContext, random: Prng, claim: Claim, crash: () => void): Script<Thrown | undefined> {
+function* handle(
+  ctx: ClientContext,
+  random: Prng,
+  claim: Claim,
+  { crash, isDeployed }: Process,
+): Script<Thrown | undefined> {
   const { history } = ctx.world;
   const value = latin1FromBytes(claim.job.value);
   const isPlain = value.startsWith(PLAIN_JOB);
   const dice = ctx.isStopping() ? Number.POSITIVE_INFINITY : random.below(value.startsWith(BULK_JOB) ? 2_000 : 100);
   const postpones = dice >= 44 && dice < 50 && !value.startsWith(DEADLY_JOB);
-  recordCall(ctx, history.now(), { kind: "run", value, attempt: claim.attempt, postpones });
+  recordCall(ctx, history.now(), { kind: "run", value, attempt: claim.attempt, postpones: postpones || isDeployed });
   const workMs = random.below(MAX_WORK_MS);
   if (random.chance(READ_LEASE_CHANCE)) readLeaseAfter(ctx, claim, random.below(2 * workMs + 1));
   yield* sleep(ctx, workMs);

@@ -1,0 +1,23 @@
+/**
+ * Keeps a user's callback in the `AsyncLocalStorage` context of the call that has registered it. Otherwise it would run
+ * in the context in which a socket was opened. In a browser, these functions change nothing.
+ */
+import type { Enter } from "../core/batches.ts";
+
+/** It is undefined in a browser. */
+export const builtinModule: typeof process.getBuiltinModule | undefined = globalThis.process?.getBuiltinModule;
+
+const storage = builtinModule?.("node:async_hooks").AsyncLocalStorage;
+
+/** Returns a function that runs its argument in the context of this call. */
+export function currentContext(): Enter {
+  return storage?.snapshot() ?? ((work) => work());
+}
+
+/** Runs the client's own work, which outlives the call that starts it, outside the context of that call. */
+export const detached: Enter = currentContext();
+
+export function bound<Args extends unknown[], T>(callback: (...args: Args) => T): (...args: Args) => T {
+  const enter = currentContext();
+  return (...args) => enter(() => callback(...args));
+}
