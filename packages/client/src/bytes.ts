@@ -125,3 +125,8 @@ export function describe(value: unknown): string {
   if (typeof value === "number" || value === undefined || value === null) return String(value);
   return typeof value === "object" ? "an object" : `a ${typeof value}`;
 }
+
+export function checkTimeout<N extends number | undefined>(ms: N, name = "timeoutMs"): N {
+  if (ms === undefined || (typeof ms === "number" && ms > 0)) return ms;
+  throw invalidArgument(`${name} must be a positive number of milliseconds, or Infinity`);
+}

@@ -1,4 +1,4 @@
-/** The time that is left for a transaction, whose steps are requests, waits and runs of the user's function. */
+/** The time that is left for a call whose steps are requests, waits and runs of the user's function. */
 import { ClientError } from "./core/errors.ts";
 import type { Host } from "./core/ports.ts";
 import { type Operation, within } from "./core/task.ts";
@@ -7,9 +7,14 @@ export class Deadline {
   readonly #host: Host;
   readonly #timeoutMs: number | undefined;
   readonly #startedMs: number;
+  readonly #missed: string;
 
-  /** @param timeoutMs undefined if there is no deadline. */
-  constructor(host: Host, timeoutMs: number | undefined) {
+  /**
+   * @param timeoutMs undefined if there is no deadline.
+   * @param missed the start of the error's message.
+   */
+  constructor(host: Host, timeoutMs: number | undefined, missed: string) {
+    this.#missed = missed;
     this.#host = host;
     this.#timeoutMs = timeoutMs;
     this.#startedMs = timeoutMs === undefined ? 0 : host.now();
@@ -40,6 +45,6 @@ export class Deadline {
   }
 
   #late(): ClientError {
-    return new ClientError("Timeout", `the transaction did not commit within ${this.#timeoutMs} ms`);
+    return new ClientError("Timeout", `${this.#missed} within ${this.#timeoutMs} ms`);
   }
 }

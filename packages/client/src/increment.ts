@@ -1,8 +1,8 @@
 /** Implements `db.increment`. A client's increments of one key are batched, except for increments with a guard. */
-import { type Bytes, checkOptions, checkWhole, describe, keyOf } from "./bytes.ts";
+import { type Bytes, checkOptions, checkTimeout, checkWhole, describe, keyOf } from "./bytes.ts";
 import { countOf, type Increment, incrementStep, sumOf, ttlAfter } from "./core/counter.ts";
 import { invalidArgument } from "./core/errors.ts";
-import { CALL_OPTIONS, checkTimeout, promiseOf, type Scope } from "./scope.ts";
+import { CALL_OPTIONS, promiseOf, type Scope } from "./scope.ts";
 import { Transaction, type UpdateOptions } from "./transaction.ts";
 
 export type IncrementOptions = UpdateOptions & {

@@ -1,7 +1,7 @@
 /** `Job` is a job that a consumer has taken from a queue. `JobInfo` is a read-only description of a job. */
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { Compare, KeyValue } from "@quorate/proto";
-import { checkOptions, type StoredBytes } from "./bytes.ts";
+import { checkOptions, checkTimeout, type StoredBytes } from "./bytes.ts";
 import { ClientError, outcomeUnknown } from "./core/errors.ts";
 import type { MaybeAbsolute } from "./core/namespace.ts";
 import { type Claim, type Decision, jobLost, postponement } from "./core/queue/claim.ts";
@@ -11,7 +11,7 @@ import { Entry } from "./entry.ts";
 import { checkDelay, idOf } from "./job-op.ts";
 import type { Schema } from "./json.ts";
 import type { Comparison } from "./op.ts";
-import { CALL_OPTIONS, type CallOptions, checkTimeout, type Scope } from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, type Scope } from "./scope.ts";
 import { Leased } from "./session.ts";
 
 const NO_LEASE: PropertyDescriptor = { enumerable: false, get: () => refuseSharedLease("job.lease") };

@@ -37,17 +37,14 @@ export class JsonValues<Input, Output = Input> {
   }
 
   /** Resolves to the validated value, or to undefined if the key does not exist. */
-  async get(key: Bytes, options?: ReadOptions & CallOptions): Promise<Output | undefined> {
-    const entry = await this.#keys.get(key, options);
-    return entry && this.parse(entry);
+  get(key: Bytes, options?: ReadOptions & CallOptions): Promise<Output | undefined> {
+    return this.#codec.read(this.#scope.rpc, options, () => this.#keys.get(key, options));
   }
 
   async put(key: Bytes, value: Input, options: PutOptions & GuardOption & CallOptions = {}): Promise<PutResult> {
     const [name, given] = [keyOf(key), { ...options }];
     const { text, checked } = this.#codec.encode(textOf(name), value);
-    // Do not await a synchronous schema, because a later call could then overtake this put.
-    if (checked !== undefined) await checked;
-    return this.#keys.put(name, text, given);
+    return this.#codec.inTurn(this.#scope.rpc, checked, given, (left) => this.#keys.put(name, text, left));
   }
 
   /** Works like `db.update`, with parsed values. Resolves to the last result of `change`. */

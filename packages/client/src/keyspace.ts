@@ -5,6 +5,7 @@ import {
   bytesOf,
   checkId,
   checkOptions,
+  checkTimeout,
   checkWhole,
   describe,
   type KeyRange,
@@ -54,7 +55,7 @@ import {
 } from "./op.ts";
 import { Queue } from "./queue.ts";
 import { type RegisterOptions, Registration } from "./registration.ts";
-import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope } from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, promiseOf, type Scope } from "./scope.ts";
 import { Lock, Session } from "./session.ts";
 import { Transaction, type TransactOptions, type UpdateOptions } from "./transaction.ts";
 import { openView, PLAIN_ENTRIES, type View, type ViewOptions } from "./view.ts";

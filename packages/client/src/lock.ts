@@ -1,10 +1,10 @@
 /** The options and the timeout handling that locks, elections, registrations and `queue.take` share. */
-import { type Bytes, bytesOf, checkOptions, checkWhole, keyOf } from "./bytes.ts";
+import { type Bytes, bytesOf, checkOptions, checkTimeout, checkWhole, keyOf } from "./bytes.ts";
 import type { LockName } from "./core/contenders.ts";
 import { ClientError } from "./core/errors.ts";
 import { acquireLock, type Hold, type LockRequest } from "./core/lock.ts";
 import { type Operation, operationOf, perform, within } from "./core/task.ts";
-import { CALL_OPTIONS, type CallOptions, checkTimeout, type Scope } from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, type Scope } from "./scope.ts";
 
 export type LockOptions = {
   /** If the holder dies, the lock is released after this many seconds. Default: 10. */

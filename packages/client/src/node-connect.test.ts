@@ -168,6 +168,18 @@ for (const { minor, program, skip } of SERVERS) {
 }
 
 describe("client/node-connect", () => {
+  it("lets the process exit although a TLS handshake never ends", async () => {
+    // This timer is shorter than a server's wait for a peer to read, and far longer than the client needs.
+    const program = `import { connect } from ${JSON.stringify(import.meta.resolve("./library.js"))};
+      import { createServer } from "node:net";
+      const silent = createServer((socket) => socket.unref()).listen(0, "127.0.0.1", async () => {
+        await connect({ endpoints: "https://127.0.0.1:" + silent.address().port, connectTimeoutMs: 100 }).catch(() => {});
+        silent.unref();
+        setTimeout(() => process.exit(1), 15_000).unref();
+      });`;
+    await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program]);
+  });
+
   it("sends a name as SNI, and never an address", async (t) => {
     const names: unknown[] = [];
     const pair = authority.issue("member", { hosts: ["localhost", "example.test"], ipv4: ["127.0.0.1"] });

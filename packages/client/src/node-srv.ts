@@ -2,12 +2,12 @@
 import { isIP } from "node:net";
 import { messageOf } from "@quorate/base";
 import { type ClientRecord, findClientRecords, NameResolver } from "@quorate/tls";
-import { checkOptions } from "./bytes.ts";
+import { checkOptions, checkTimeout } from "./bytes.ts";
 import { ClientError, invalidArgument } from "./core/errors.ts";
 import { delay, type Operation, race } from "./core/task.ts";
 import { realHost } from "./host.ts";
 import { DEFAULT_CONNECT_TIMEOUT_MS } from "./options.ts";
-import { checkTimeout, promiseOf } from "./scope.ts";
+import { promiseOf } from "./scope.ts";
 
 /** The records are `_etcd-client-ssl._tcp.DOMAIN` for TLS, and `_etcd-client._tcp.DOMAIN` for plain text. */
 export type SrvOptions = {

@@ -1,6 +1,6 @@
 /** Validates the options of `connect` that all runtimes share, and converts them to `CoreOptions`. */
 import { messageOf } from "@quorate/base";
-import { type Bytes, checkText } from "./bytes.ts";
+import { type Bytes, checkText, checkTimeout } from "./bytes.ts";
 import type { CoreOptions } from "./core/client-core.ts";
 import type { EndpointStatus } from "./core/endpoint.ts";
 import { ClientError, invalidArgument } from "./core/errors.ts";
@@ -10,7 +10,7 @@ import { delay, ignore, type Operation, type Result, race } from "./core/task.ts
 import { endpointUrl } from "./core/urls.ts";
 import { realHost } from "./host.ts";
 import { bound } from "./observe/context.ts";
-import { checkTimeout, deferred } from "./scope.ts";
+import { deferred } from "./scope.ts";
 
 /** A password or token. If it is a function, it is called for each login, so that the secret can be rotated. */
 export type SecretOption = string | (() => string | Promise<string>);

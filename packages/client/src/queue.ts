@@ -1,5 +1,5 @@
 /** The public API of a job queue that several processes share. */
-import { type Bytes, bytesOf, checkFunction, checkOptions, keyOf } from "./bytes.ts";
+import { type Bytes, bytesOf, checkFunction, checkOptions, checkTimeout, keyOf } from "./bytes.ts";
 import { guardFailed } from "./core/errors.ts";
 import { Consumers } from "./core/queue/consumers.ts";
 import { cancelJob, countJobs, getJob, type JobCounts, resolveFailed } from "./core/queue/inspect.ts";
@@ -11,7 +11,7 @@ import { encodeJob, JOB_OPTIONS, type JobOptions, pushRequest, pushResult, store
 import type { JsonCodec } from "./json-codec.ts";
 import { type LockOptions, ttlOf, withinTimeout } from "./lock.ts";
 import { choose, comparesOf, type GuardOption } from "./op.ts";
-import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope, timeoutOf } from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, promiseOf, type Scope, timeoutOf } from "./scope.ts";
 import { Worker, type WorkOptions } from "./worker.ts";
 
 export type PushOptions = JobOptions & GuardOption & CallOptions;
@@ -56,11 +56,17 @@ export class Queue<Value = Bytes, Taken extends Job = Job> {
   /** Adds a job to the queue. Resolves to the job's ID once the job is stored. */
   async push(value: Value, options: PushOptions = {}): Promise<string> {
     checkOptions(options, JOB_OPTIONS, ["guard"], CALL_OPTIONS);
-    const { id, delayMs, guard, signal, timeoutMs } = options;
     const { text, checked } = encodeJob(this, value);
-    if (checked !== undefined) await checked;
-    if (id === undefined && delayMs === undefined && guard === undefined)
-      return this.#pushInBatch(text, { signal, timeoutMs });
+    if (this.codec === undefined) return this.#push(text, options);
+    return this.codec.inTurn(this.#scope.rpc, checked, { ...options }, (left) => this.#push(text, left));
+  }
+
+  #push(text: Bytes, options: PushOptions): Promise<string> {
+    const isPlain = options.id === undefined && options.delayMs === undefined && options.guard === undefined;
+    return isPlain ? this.#pushInBatch(text, options) : this.#pushAlone(text, options);
+  }
+
+  async #pushAlone(text: Bytes, { id, delayMs, guard, signal, timeoutMs }: PushOptions): Promise<string> {
     const compare = comparesOf(guard === undefined ? [] : [guard].flat());
     const success = [pushRequest(this, text, { id, delayMs })];
     const { succeeded, responses } = await this.#scope.txn({ compare, success, failure: [] }, { signal, timeoutMs });

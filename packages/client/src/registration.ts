@@ -1,22 +1,14 @@
 /** A key that exists for as long as this process does. */
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { Cancel } from "@quorate/base";
-import { type Bytes, bytesOf, checkOptions, keyOf, textOf } from "./bytes.ts";
+import { type Bytes, bytesOf, checkOptions, checkTimeout, keyOf, textOf } from "./bytes.ts";
 import { outcomeUnknown } from "./core/errors.ts";
 import { type KeptKey, register } from "./core/registration.ts";
 import { timedOut } from "./core/retries.ts";
 import { REVOKE_TIMEOUT_MS } from "./core/session.ts";
 import { operationOf, within } from "./core/task.ts";
 import { type LockOptions, ttlOf, withinTimeout } from "./lock.ts";
-import {
-  CALL_OPTIONS,
-  type CallOptions,
-  checkTimeout,
-  deferred,
-  promiseOf,
-  type Scope,
-  type StatusOption,
-} from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, deferred, promiseOf, type Scope, type StatusOption } from "./scope.ts";
 
 export type RegisterOptions = LockOptions & StatusOption;
 

@@ -5,7 +5,7 @@
 
 import { type AllListed, bytesFromLatin1, type Cancel, latin1FromBytes } from "@quorate/base";
 import { type Compare, KVService, kindOf, type TxnRequest, type TxnResponse } from "@quorate/proto";
-import { checkOptions } from "./bytes.ts";
+import { checkOptions, checkTimeout } from "./bytes.ts";
 import { Batches, GRACE_MS } from "./core/batches.ts";
 import { Callbacks } from "./core/callbacks.ts";
 import type { Increment } from "./core/counter.ts";
@@ -24,7 +24,7 @@ import type { Tracing } from "./observe/tracing.ts";
 export type CallOptions = {
   /** Cancels the call. It rejects with `Aborted`, or with `OutcomeUnknown` if it is a write. */
   readonly signal?: AbortSignal | undefined;
-  /** The timeout of the whole call, including all its retries. Without it, each request has the client's `timeoutMs`. */
+  /** The timeout of the whole call, including its retries. Without it, each request has the client's `timeoutMs`. */
   readonly timeoutMs?: number | undefined;
 };
 
@@ -259,9 +259,4 @@ function aborted(signal: AbortSignal): ClientError {
 export function checkSignal(signal: AbortSignal | undefined): AbortSignal | undefined {
   if (signal === undefined || typeof signal?.addEventListener === "function") return signal;
   throw invalidArgument("signal must be an AbortSignal, such as controller.signal");
-}
-
-export function checkTimeout<N extends number | undefined>(ms: N, name = "timeoutMs"): N {
-  if (ms === undefined || (typeof ms === "number" && ms > 0)) return ms;
-  throw invalidArgument(`${name} must be a positive number of milliseconds, or Infinity`);
 }

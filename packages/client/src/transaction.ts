@@ -1,6 +1,6 @@
 /** An optimistic read-modify-write transaction, like etcd's STM. The user's function runs again after each conflict. */
 import type { TxnRequest, TxnResponse } from "@quorate/proto";
-import { type Bytes, checkOptions, keyOf, textOf } from "./bytes.ts";
+import { type Bytes, checkOptions, checkTimeout, keyOf, textOf } from "./bytes.ts";
 import { AccessSet, type Isolation } from "./core/access-set.ts";
 import { ClientError, guardFailed, invalidArgument } from "./core/errors.ts";
 import { readForWrite, refreshHistory } from "./core/rpc.ts";
@@ -11,7 +11,7 @@ import { ackRequest, encodeJob, type JobOptions, type JobRef, pushRequest, type 
 import type { Schema } from "./json.ts";
 import { JsonCodec } from "./json-codec.ts";
 import { comparesOf, type GuardOption, op, type PutOptions, type TtlOption } from "./op.ts";
-import { CALL_OPTIONS, type CallOptions, checkTimeout, promiseOf, type Scope } from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, promiseOf, type Scope } from "./scope.ts";
 
 /** Conflicts are retried until `timeoutMs` has passed or `signal` fires. By default there is no limit. */
 export type TransactOptions = CallOptions &
@@ -73,7 +73,7 @@ export class Transaction {
     const { isolation = "serializable-snapshot", guard = [], signal, timeoutMs } = options;
     if (!ISOLATIONS.includes(isolation)) throw invalidArgument(`the isolation must be one of ${ISOLATIONS.join(", ")}`);
     const guards = comparesOf([guard].flat());
-    const deadline = new Deadline(scope.rpc.host, checkTimeout(timeoutMs));
+    const deadline = new Deadline(scope.rpc.host, checkTimeout(timeoutMs), "the transaction did not commit");
     for (let conflicts = 0; ; conflicts++) {
       const endTurn = key && (await promiseOf(deadline.limit(scope.shared.updates.take(scope.nameOf(key))), signal));
       try {

@@ -2,7 +2,16 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { Cancel } from "@quorate/base";
 import type { Event } from "@quorate/proto";
-import { type Bytes, bytesOf, checkOptions, checkWhole, intervalOf, type KeyRange, RANGE_OPTIONS } from "./bytes.ts";
+import {
+  type Bytes,
+  bytesOf,
+  checkOptions,
+  checkTimeout,
+  checkWhole,
+  intervalOf,
+  type KeyRange,
+  RANGE_OPTIONS,
+} from "./bytes.ts";
 import type { Enter } from "./core/batches.ts";
 import { ClientError } from "./core/errors.ts";
 import { Mirror } from "./core/mirror.ts";
@@ -12,15 +21,7 @@ import { ignore, type Operation, operationOf, race } from "./core/task.ts";
 import { Entry, entryOf, WatchEvent } from "./entry.ts";
 import { withinTimeout } from "./lock.ts";
 import { bound, currentContext } from "./observe/context.ts";
-import {
-  CALL_OPTIONS,
-  type CallOptions,
-  checkTimeout,
-  deferred,
-  onAbort,
-  type Scope,
-  type StatusOption,
-} from "./scope.ts";
+import { CALL_OPTIONS, type CallOptions, deferred, onAbort, type Scope, type StatusOption } from "./scope.ts";
 
 export type ViewOptions = KeyRange & StatusOption & CallOptions;
 

@@ -2,7 +2,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { Cancel } from "@quorate/base";
 import { type Event, FilterType, newWatchCreateRequest } from "@quorate/proto";
-import { checkOptions, checkWhole, intervalOf, type KeyRange, RANGE_OPTIONS } from "./bytes.ts";
+import { checkOptions, checkTimeout, checkWhole, intervalOf, type KeyRange, RANGE_OPTIONS } from "./bytes.ts";
 import { type ClientError, clientClosed, invalidArgument } from "./core/errors.ts";
 import { watchFromList } from "./core/initial-watch.ts";
 import { ignore } from "./core/task.ts";
@@ -11,7 +11,7 @@ import { WatchEvent } from "./entry.ts";
 import { Feed } from "./feed.ts";
 import { interruptible } from "./iterators.ts";
 import { choose } from "./op.ts";
-import { checkSignal, checkTimeout, deferred, onAbort, type Scope } from "./scope.ts";
+import { checkSignal, deferred, onAbort, type Scope } from "./scope.ts";
 
 export type WatchOptions = KeyRange & {
   /**

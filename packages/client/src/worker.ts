@@ -1,6 +1,6 @@
 /** Validates the options of `queue.work`, and adapts the user's async functions to the core's `QueueWorker`. */
 /// <reference lib="esnext.disposable" preserve="true" />
-import { checkFunction, checkOptions, checkWhole, describe } from "./bytes.ts";
+import { checkFunction, checkOptions, checkTimeout, checkWhole, describe } from "./bytes.ts";
 import { MAX_PENDING_CALLS } from "./core/call-window.ts";
 import { type ClientError, invalidArgument } from "./core/errors.ts";
 import type { Claim } from "./core/queue/claim.ts";
@@ -13,7 +13,7 @@ import { checkDelay } from "./job-op.ts";
 import { DEFAULT_TTL } from "./lock.ts";
 import { bound, currentContext, detached } from "./observe/context.ts";
 import type { EndJob } from "./observe/tracing.ts";
-import { checkSignal, checkTimeout, onAbort, type Scope } from "./scope.ts";
+import { checkSignal, onAbort, type Scope } from "./scope.ts";
 
 export type WorkOptions = {
   /** How many jobs run at once. Default: 1. */
@@ -36,7 +36,10 @@ export type WorkOptions = {
   readonly sharedLease?: boolean | undefined;
   /** Closes the worker. */
   readonly signal?: AbortSignal | undefined;
-  /** Receives the cause of each failed attempt, with its job. Errors that only delay the worker come without a job. */
+  /**
+   * Receives the cause of each failed attempt, with its job. That job has no `data`, because it may not fit the schema.
+   * Errors that only delay the worker come without a job.
+   */
   readonly onError?: ((error: unknown, job: Job | undefined) => void) | undefined;
 };
 
@@ -75,8 +78,8 @@ export class Worker {
   }
 
   /**
-   * Takes no more jobs, and waits until the running ones are finished. After `timeoutMs`, which may be 0, it fires their
-   * signals. A job whose handler ends within 3 more seconds returns to the queue, and its attempt does not count.
+   * Takes no more jobs, and waits until the running ones are finished. After `timeoutMs`, which may be 0, it fires
+   * their signals. A job whose handler ends within 3 more seconds returns to the queue, and its attempt does not count.
    */
   close(options: { readonly timeoutMs?: number | undefined } = {}): Promise<void> {
     checkOptions(options, ["timeoutMs"]);

@@ -82,6 +82,7 @@ export class GrpcClient {
     if (options.connectMs !== undefined) limitConnecting(socket, options.connectMs, tls !== undefined);
     this.#link = new Link(socket, turn, {
       limits,
+      closesSoon: true,
       onClosed: ({ message }) => {
         clearInterval(this.#ticker);
         this.#core.failWaiting(`connection lost: ${message}`);

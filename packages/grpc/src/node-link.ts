@@ -16,6 +16,8 @@ export type LinkOptions = {
   readonly limits: Limits;
   /** Set on a server, whose peers must not hold up the event loop with one chunk of input. */
   readonly isPaced?: boolean;
+  /** Set on a client, whose last frames matter to nobody, and whose process may be waiting to exit. */
+  readonly closesSoon?: boolean;
   /** Counts the output that waits in the socket. */
   readonly budget?: ConnectionBudget | undefined;
   /** Called once, when the socket has closed and the connection is no longer in use. */
@@ -198,7 +200,7 @@ export class Link<C, H> implements Flushable, Reader {
     this.#unread.clear();
     this.socket.resume();
     this.socket.end(() => this.#destroyIn(LINGER_MS));
-    this.#destroyIn(CLOSE_TIMEOUT_MS);
+    this.#destroyIn(this.#options.closesSoon ? LINGER_MS : CLOSE_TIMEOUT_MS);
   }
 
   #destroyIn(ms: number): void {

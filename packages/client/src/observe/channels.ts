@@ -1,12 +1,14 @@
 /** The client's diagnostics channels. A browser has none. */
-import type { Channel, TracingChannel } from "node:diagnostics_channel";
 import { ClientError } from "../core/errors.ts";
 import type { Observer } from "../core/observer.ts";
 import { ignore } from "../core/task.ts";
 import { builtinModule } from "./context.ts";
 import type { CallEvent, ConnectEvent, JobEvent, RetryEvent, SessionLostEvent, WatchResumeEvent } from "./events.ts";
 
-type Tracing<Event extends object> = TracingChannel<Event> | undefined;
+type Channel = { readonly hasSubscribers: boolean; publish(event: unknown): void };
+type Tracing<Event> =
+  | { readonly hasSubscribers: boolean; tracePromise(work: () => Promise<void>, event: Event): Promise<void> }
+  | undefined;
 
 /** Starts some work. The work calls `end` once, after it has set the outcome in the event. */
 export type Traced<T> = (end: (error?: Error) => void) => T;

@@ -8,6 +8,7 @@ import type { Enter } from "../core/batches.ts";
 export const builtinModule: typeof process.getBuiltinModule | undefined = globalThis.process?.getBuiltinModule;
 
 const storage = builtinModule?.("node:async_hooks").AsyncLocalStorage;
+const ownWork = storage && new storage<true>();
 
 /** Returns a function that runs its argument in the context of this call. */
 export function currentContext(): Enter {
@@ -15,7 +16,11 @@ export function currentContext(): Enter {
 }
 
 /** Runs the client's own work, which outlives the call that starts it, outside the context of that call. */
-export const detached: Enter = currentContext();
+export const detached: Enter = ownWork?.run(true, currentContext) ?? currentContext();
+
+export function isDetached(): boolean {
+  return ownWork?.getStore() === true;
+}
 
 export function bound<Args extends unknown[], T>(callback: (...args: Args) => T): (...args: Args) => T {
   const enter = currentContext();

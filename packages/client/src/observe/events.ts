@@ -5,7 +5,7 @@ import type { ClientError, ClientErrorCode } from "../core/errors.ts";
 export type CallEvent = {
   /** The gRPC method, such as `Put` or `LeaseGrant`. */
   readonly method: string;
-  /** True for the renewals of leases, and for the client's own reads of the member list. */
+  /** True for the client's own requests: renewals of leases, reads of the member list, and those of a worker. */
   readonly isBackground: boolean;
   /** The endpoint of the last attempt. It and the further fields are set when the call ends. */
   endpoint?: string | undefined;
@@ -22,7 +22,7 @@ export type JobEvent = {
   readonly queue: string;
   readonly id: string;
   readonly attempt: number;
-  /** `interrupted` means that the attempt has timed out, the job was lost, or the worker was closed. */
+  /** `interrupted` means that the attempt has timed out, the job was lost or released, or the worker was closed. */
   outcome?: "ok" | "failed" | "postponed" | "interrupted";
   /** It names only the outcome, because the handler's error may contain the job's value. */
   error?: Error;

@@ -6,7 +6,7 @@ import type { JobQueue } from "../core/queue/job-queue.ts";
 import { ignore, type Operation } from "../core/task.ts";
 import { nameOfQueue } from "../job-op.ts";
 import { CALLS, JOBS, methodOf, publisher, traceOn } from "./channels.ts";
-import { bound, currentContext } from "./context.ts";
+import { bound, currentContext, isDetached } from "./context.ts";
 import type { CallEvent, JobEvent } from "./events.ts";
 import { type OpenSpan, OpenTelemetry } from "./open-telemetry.ts";
 
@@ -56,7 +56,7 @@ export class Tracing {
     return (done) => {
       // The caller may go on with another call, which belongs to the same trace.
       const resume = bound(done);
-      const event: CallEvent = { method: methodOf(path), isBackground: options.isBackground === true };
+      const event: CallEvent = { method: methodOf(path), isBackground: options.isBackground ?? isDetached() };
       const span = this.#openTelemetry?.call(event);
       const trace: CallTrace = { traceparent: span?.traceparent, endpoint: undefined };
       return traceOn(CALLS, event, (end) => {

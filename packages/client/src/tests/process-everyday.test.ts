@@ -68,6 +68,26 @@ forEachTarget("client/everyday", (target) => {
     });
   }
 
+  it("keeps the order of writes, and their timeouts, while a schema validates", async (t) => {
+    const db = await server.empty(t);
+    const slow = Promise.withResolvers();
+    const waits = { 1: slow.promise, 2: Promise.resolve(), 4: never() };
+    const check = (value) => waits[value]?.then(() => ({ value })) ?? { value };
+    const numbers = db.json({ "~standard": { validate: check } });
+    const queue = numbers.queue("q");
+    const pushes = [1, 2, 3].map((value) => queue.push(value));
+    await db.get("time passes");
+    slow.resolve();
+    await Promise.all(pushes);
+    assert.equal((await collect(queue.list("waiting"))).map((job) => job.text()).join(), "1,2,3");
+
+    const brief = { timeoutMs: 50 };
+    await db.put("k", "4");
+    const calls = [numbers.put("k", 4, brief), queue.push(4, brief), numbers.get("k", { timeoutMs: 1_000 })];
+    await Promise.all(calls.map((call) => failsWith("Timeout", call)));
+    await numbers.put("k", 3);
+  });
+
   it("parses the values of a view", async (t) => {
     const db = await server.empty(t);
     await db.put("n/a", "1");

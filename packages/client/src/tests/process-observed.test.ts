@@ -191,7 +191,8 @@ describe("client/observed", () => {
       [namesBelow("put"), namesBelow("start"), namesBelow("process q")],
       [["LeaseGrant", "Txn"], [], ["Range"]],
     );
-    assert.equal(named("process q").parentSpanContext, undefined);
+    const roots = new Set(spans.filter((span) => span.parentSpanContext === undefined).map((span) => span.name));
+    assert.deepEqual([...roots].sort(), ["ann", "bob", "failed", "process q", "put", "start"]);
     const [txn, failed] = [childrenOf("put")[1], childrenOf("failed")[0]];
     const server = { "server.address": "127.0.0.1", "server.port": cluster.members[0].place.clientPort };
     const attributes = { "db.system.name": "etcd", "db.operation.name": "Txn", ...server };
