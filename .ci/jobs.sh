@@ -5,9 +5,9 @@ SKIPS=--expect-skips=.ci/skips/rights
 [[ ${QUORATE_NO_SKIPS:-} != 1 ]] || SKIPS=--expect-skips=/dev/null
 
 # The jobs' commands do what `npm test`, `npm run suite` and `npm run sim` do, without building again.
-tests() { node tools/dist/runner/main.js "$SKIPS" "$@"; }
-suite() { node suites/dist/main.js "$@"; }
-sim() { node packages/sim/dist/sim-main.js "$@"; }
+tests() { node tools/runner/main.ts "$SKIPS" "$@"; }
+suite() { node suites/main.ts "$@"; }
+sim() { node packages/sim/src/sim-main.ts "$@"; }
 
 # run_part PART: runs its commands one after another, and then its test files together.
 run_part() {

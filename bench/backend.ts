@@ -62,7 +62,7 @@ async function fill({ backend, commit }: Opened): Promise<{ putMs: number; commi
 
 export async function benchBackend(): Promise<Result[]> {
   // In the checkout, on a real disk: a temporary folder may be in memory.
-  const dir = mkdtempSync(join(fileURLToPath(new URL("../..", import.meta.url)), ".quorate-bench-"));
+  const dir = mkdtempSync(join(fileURLToPath(new URL("..", import.meta.url)), ".quorate-bench-"));
   try {
     const file = join(dir, "backend.mdb");
     const filled = await openAt(file);

@@ -29,7 +29,7 @@ const LOADS = [
 const CLIENTS: Readonly<Record<string, (endpoint: string) => Promise<Calls>>> = {
   "quorate/client": async (endpoint) => {
     // The bundle that users install.
-    const { connect } = (await import(new URL("../../dist/client.js", import.meta.url).href)) as typeof Library;
+    const { connect } = (await import(new URL("../dist/client.js", import.meta.url).href)) as typeof Library;
     const db = await connect({ endpoints: [endpoint] });
     return {
       get: async (key) => (await db.get(key))?.text(),

@@ -16,7 +16,7 @@ const MEMBERS = 3;
 
 export async function benchCluster(): Promise<Result[]> {
   // In the checkout, on a real disk: a temporary folder may be in memory.
-  const prefix = fileURLToPath(new URL("../../.quorate-bench-", import.meta.url));
+  const prefix = fileURLToPath(new URL("../.quorate-bench-", import.meta.url));
   const cluster = await ProcessCluster.start({ places: MEMBERS, founders: MEMBERS, prefix });
   try {
     const id = await cluster.leader(cluster.founders);

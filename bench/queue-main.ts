@@ -33,7 +33,7 @@ const AT_ONCE = [1, 64];
 const PRODUCERS = 8;
 /** A member reaches its full speed after about 4,000 requests of a kind. */
 const WARM_UP_JOBS = 5_000;
-const ROOT = fileURLToPath(new URL("../..", import.meta.url));
+const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
 const { values } = parseArgs({
   options: {

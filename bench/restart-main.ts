@@ -21,7 +21,7 @@ type Setup = { members: Record<number, string>; folder: string; rows: number };
 
 /** Reports the rows of the last command once it serves. Its first start fills the database, and takes the snapshot. */
 async function serve({ members, folder, rows }: Setup): Promise<void> {
-  const { Database } = await import(`${new URL("../../examples/sqlite/database.mjs", import.meta.url)}`);
+  const { Database } = await import(`${new URL("../examples/sqlite/database.mjs", import.meta.url)}`);
   const machine = new Database(join(folder, "work"));
   if (rows > 0) machine.query(FILL, rows);
   const ports = { storage: fileStorage(join(folder, "data")), transport: httpTransport(), timeoutMs: 120_000 };

@@ -9,17 +9,17 @@ import { parse } from "yaml";
 import { SUITES } from "./catalogue.ts";
 import { ROOT } from "./common/root.ts";
 
-const { BENCHMARKS } = await import(pathToFileURL(join(ROOT, "bench/dist/catalogue.js")).href);
+const { BENCHMARKS } = await import(pathToFileURL(join(ROOT, "bench/catalogue.ts")).href);
 const read = (path) => readFileSync(join(ROOT, path), "utf8");
 const jobsOf = (workflow) => parse(read(`.github/workflows/${workflow}.yml`)).jobs;
-const MAIN = join(import.meta.dirname, "main.js");
+const MAIN = join(import.meta.dirname, "main.ts");
 
 describe("suites/catalogue", () => {
   it("has a program for each entry, and an entry for each folder", () => {
     for (const { base, entries } of [SUITES, BENCHMARKS])
       for (const { run } of Object.values(entries)) assert.ok(existsSync(new URL(run[0], base)), run[0]);
     const others = readdirSync(join(ROOT, "suites")).filter((name) => !name.includes(".") && !(name in SUITES.entries));
-    assert.deepEqual(others, ["common", "dist"]);
+    assert.deepEqual(others, ["common"]);
   });
 
   it("lists the suites, passes arguments and exit codes on, and refuses an unknown name", async () => {
@@ -53,7 +53,7 @@ describe("suites/catalogue", () => {
   });
 
   it("skips the power cuts without root, unless skips are forbidden", async () => {
-    const args = ["--import=data:text/javascript,process.getuid=()=>1000", join(import.meta.dirname, "power/main.js")];
+    const args = ["--import=data:text/javascript,process.getuid=()=>1000", join(import.meta.dirname, "power/main.ts")];
     for (const strict of [0, 1]) {
       const env = { ...process.env, QUORATE_NO_SKIPS: `${strict}` };
       const { exitCode, stdout, stderr } = await runCommand(process.execPath, args, { env });

@@ -3,4 +3,4 @@ import { join } from "node:path";
 import { bundleDashboard } from "./package/dashboard-bundle.ts";
 import { replaceFolder } from "./package/replace-folder.ts";
 
-replaceFolder(join(import.meta.dirname, "../../dist/ui"), await bundleDashboard());
+replaceFolder(join(import.meta.dirname, "../dist/ui"), await bundleDashboard());

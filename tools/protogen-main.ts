@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generate } from "./protogen/generate.ts";
 
-const root = join(import.meta.dirname, "../..");
+const root = join(import.meta.dirname, "..");
 const protoDir = join(root, "packages/proto/proto");
 const genDir = join(root, "packages/proto/src/gen");
 

@@ -21,7 +21,6 @@ jobs:
           - suite -- artifacts
           - suite -- clients --slow
           - suite -- damage
-          - suite -- failover
           - suite -- fuzz --seed=random
           - suite -- install
           - suite -- leaks
@@ -39,7 +38,6 @@ jobs:
           - suite -- robustness
           - suite -- schedules --seed=random
           - suite -- services
-          - suite -- windows
           - bench -- micro
     env:
       # Building and running the images needs root, and so do power cuts and virtual machines.
@@ -52,8 +50,6 @@ jobs:
         with:
           node-version: 26
           cache: npm
-      - if: matrix.script == 'suite -- windows'
-        run: sudo apt-get update && sudo apt-get install -y --no-install-recommends wine wine64
       - uses: ./.github/actions/setup
       - run: .ci/install
       - if: startsWith(matrix.script, 'suite -- machines')

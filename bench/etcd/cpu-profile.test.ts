@@ -7,10 +7,10 @@ const frame = (functionName: string, url = "", lineNumber = -1): object => ({ fu
 const PROFILE = JSON.stringify({
   nodes: [
     { id: 1, callFrame: frame("(idle)") },
-    { id: 2, callFrame: frame("step", "file:///any/where/packages/raft/dist/step.js", 9) },
-    { id: 3, callFrame: frame("", "file:///any/where/packages/grpc/dist/http2/sender.js", 0) },
+    { id: 2, callFrame: frame("step", "file:///any/where/packages/raft/src/step.ts", 9) },
+    { id: 3, callFrame: frame("", "file:///any/where/packages/grpc/src/http2/sender.ts", 0) },
     // The same function, called from elsewhere.
-    { id: 4, callFrame: frame("step", "file:///any/where/packages/raft/dist/step.js", 9) },
+    { id: 4, callFrame: frame("step", "file:///any/where/packages/raft/src/step.ts", 9) },
     { id: 5, callFrame: frame("(garbage collector)") },
   ],
   samples: [1, 2, 3, 4, 5],
@@ -20,8 +20,8 @@ const PROFILE = JSON.stringify({
 describe("bench/cpu-profile", () => {
   it("sums a function's own time over all its callers, most first, idle time left out", () => {
     assert.deepEqual(selfTimes(PROFILE), [
-      { place: "step raft/step.js:10", ms: 6, share: 0.6 },
-      { place: "(anonymous) grpc/http2/sender.js:1", ms: 3, share: 0.3 },
+      { place: "step raft/step.ts:10", ms: 6, share: 0.6 },
+      { place: "(anonymous) grpc/http2/sender.ts:1", ms: 3, share: 0.3 },
       { place: "(garbage collector)", ms: 1, share: 0.1 },
     ]);
   });

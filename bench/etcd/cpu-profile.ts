@@ -45,6 +45,6 @@ function placeOf({ functionName, url, lineNumber }: CpuProfile["nodes"][number][
   const file = url
     .replace(/^file:\/\//, "")
     .replace(/^.*\/(?:packages|node_modules)\//, "")
-    .replace("/dist/", "/");
+    .replace("/src/", "/");
   return `${name} ${file}:${lineNumber + 1}`;
 }

@@ -16,7 +16,7 @@ export async function withDistantReplicas<T>(
   const [folder, relays] = [tempFolder(), new SlowLink({ roundTripMs: 2 * ONE_WAY_MS })];
   const replicas: LabMember[] = [];
   try {
-    const redirect = new URL("redirect-main.js", import.meta.url);
+    const redirect = new URL("redirect-main.ts", import.meta.url);
     for (const port of cluster.peerPorts) redirect.searchParams.set(String(port), String(await relays.open(port)));
     const { command, args } = findSubject([`--import=${redirect.href}`]);
     for (const name of ["r1", "r2"]) {

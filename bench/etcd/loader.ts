@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { commandOutput } from "@quorate/testkit";
 import type { Loads } from "./loader-main.ts";
 
-const MAIN = join(import.meta.dirname, "loader-main.js");
+const MAIN = join(import.meta.dirname, "loader-main.ts");
 /** Without it, every few megabytes of responses cause a full collection, on a core that the server needs. */
 const HEAP_FLAG = "--initial-old-space-size=256";
 /** Ends a load that hangs for this long beyond its duration. The largest fill must fit on a slow disk. */

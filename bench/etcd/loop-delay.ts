@@ -16,7 +16,7 @@ export function isNodeProgram({ system }: Turn): boolean {
 /** Returns a copy of the turn whose members preload the event-loop sampler. */
 export function withLoopSampler(turn: Turn): Turn {
   if (!isNodeProgram(turn)) return turn;
-  const preload = pathToFileURL(join(import.meta.dirname, "loop-delay-main.js"));
+  const preload = pathToFileURL(join(import.meta.dirname, "loop-delay-main.ts"));
   preload.search = encodeURIComponent(turn.folder);
   return { ...turn, system: { ...turn.system, args: ["--import", preload.href, ...turn.system.args] } };
 }

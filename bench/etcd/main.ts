@@ -1,12 +1,11 @@
 /** `npm run bench -- etcd`: puts the same loads on etcd and on Quorate in turns, and reports ratios. See bench/README.md. */
-import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { messageOf } from "@quorate/base";
 import { freeBytesNow } from "@quorate/storage";
 import { removeFolder } from "@quorate/testkit";
 import { SCENARIOS } from "./catalogue.ts";
-import { chartPage } from "./chart.ts";
 import { probeDisk } from "./disk.ts";
 import { Figures } from "./figures.ts";
 import { parseOptions } from "./options.ts";
@@ -66,7 +65,6 @@ async function main(args: string[]): Promise<void> {
   // An interrupted run keeps the rounds that it has finished.
   const afterRound = (): void => {
     if (commit !== undefined) writePage(run, commit);
-    if (options.html !== undefined) writeFileSync(options.html, chartPage(run));
   };
   const bench: Bench = { scale, figures, h2load: findH2load(), disk, folder, log, failures: [], afterRound };
   const skips = omissions.map(({ rows, reason }) => `SKIPPED ${rows.join(", ")}: ${reason}`);
@@ -77,7 +75,6 @@ async function main(args: string[]): Promise<void> {
     log("\nwritten to bench/RESULTS.md");
     updateHeadlines();
   }
-  if (options.html !== undefined) log(`\ndrawn in ${options.html}`);
   if (bench.failures.length > 0) throw new PlainError(`not everything was measured:\n${bench.failures.join("\n")}`);
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { compareBytes, toHex } from "@quorate/base";
+import { compareBytes } from "@quorate/base";
 import {
   CompareTarget,
   decodePutRequest,
@@ -22,7 +22,7 @@ const keysOf = (ops: RequestOp[]): unknown[] =>
 describe("bench/messages", () => {
   it("has distinct keys of 78 bytes, in random order and in all namespace groups", () => {
     const keys = Array.from({ length: 10_000 }, (_, i) => keyOf(i));
-    assert.equal(new Set(keys.map((key) => toHex(key))).size, keys.length);
+    assert.equal(new Set(keys.map((key) => key.toHex())).size, keys.length);
     assert.ok(keys.every((key) => key.length === 78));
     const ascents = keys.filter((key, i) => compareBytes(keys.at(i - 1)!, key) < 0).length;
     assert.ok(Math.abs(ascents - 5_000) < 200, `${ascents} ascents`);

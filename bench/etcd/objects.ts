@@ -3,14 +3,8 @@
  * mod_revision, so every compare must succeed. Nothing else may write to the cluster meanwhile.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { Prng } from "@quorate/base";
-import {
-  decodeRangeResponse,
-  decodeTxnResponse,
-  decodeUtf8,
-  encodeRangeRequest,
-  newRangeRequest,
-} from "@quorate/proto";
+import { decodeUtf8, Prng } from "@quorate/base";
+import { decodeRangeResponse, decodeTxnResponse, encodeRangeRequest, newRangeRequest } from "@quorate/proto";
 import { Connections, RANGE, runEach, runWorkers, secondsSince, type Target, TXN } from "./connections.ts";
 import { ALL_KEYS, keyOf } from "./keys.ts";
 import { GuardedPuts, PutBatches, succeededAt, watchAll } from "./messages.ts";

@@ -16,7 +16,6 @@ export type Options = {
   readonly also: string | undefined;
   readonly write: boolean;
   readonly list: boolean;
-  readonly html: string | undefined;
 };
 
 const TEXT = { type: "string" } as const;
@@ -35,7 +34,7 @@ const NUMBERS = {
   gb: TEXT,
   minutes: TEXT,
 };
-const OTHERS = { rows: TEXT, etcd: TEXT, also: TEXT, html: TEXT, quick: SWITCH, write: SWITCH, list: SWITCH };
+const OTHERS = { rows: TEXT, etcd: TEXT, also: TEXT, quick: SWITCH, write: SWITCH, list: SWITCH };
 
 /** @throws PlainError */
 export function parseOptions(args: string[]): Options {
@@ -69,8 +68,8 @@ export function parseOptions(args: string[]): Options {
   };
   if (scale.settleSeconds < scale.restSeconds)
     throw new PlainError(`--settle-seconds takes a number of at least ${scale.restSeconds}, which is --rest-seconds`);
-  const { also, write, list, html } = values;
-  return { rows: parseRows(values.rows), scale, etcd: parseEtcd(values.etcd), also, write, list, html };
+  const { also, write, list } = values;
+  return { rows: parseRows(values.rows), scale, etcd: parseEtcd(values.etcd), also, write, list };
 }
 
 function parseEtcd(text = "recorded"): EtcdChoice {

@@ -35,7 +35,7 @@ const DEFAULT_KEYS = 1_000_000;
 const WATCHED_EVENTS = 1_000;
 const KEYS = 100_000;
 /** Kept out of the repository. */
-const RESULTS = resolve(import.meta.dirname, "../../results");
+const RESULTS = resolve(import.meta.dirname, "../results");
 
 type Load = { readonly members: 1 | 3; readonly run: (turn: LoadTurn, cluster: Cluster) => Promise<unknown> };
 

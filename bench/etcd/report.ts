@@ -10,7 +10,7 @@ import { COLUMNS, mergeResults } from "./page.ts";
 import type { Row } from "./rows.ts";
 import type { Side } from "./sides.ts";
 
-const ROOT = resolve(import.meta.dirname, "../../..");
+const ROOT = resolve(import.meta.dirname, "../..");
 export const PAGE: string = join(ROOT, "bench/RESULTS.md");
 export const README: string = join(ROOT, "README.md");
 /** These pages have the table of headlines. */

@@ -15,7 +15,7 @@ export type System = {
 /** An error that is shown without a stack, such as a missing program and how to install it. */
 export class PlainError extends Error {}
 
-const ROOT = resolve(import.meta.dirname, "../../..");
+const ROOT = resolve(import.meta.dirname, "../..");
 /** Enough of a file to hold its shebang. */
 const SHEBANG_BYTES = 128;
 

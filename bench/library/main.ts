@@ -65,12 +65,12 @@ async function measure(program: readonly string[]): Promise<Figures> {
 }
 
 const hashicorp = join(tempFolder(), "hashicorp");
-const cwd = join(import.meta.dirname, "../../library/hashicorp");
+const cwd = join(import.meta.dirname, "../library/hashicorp");
 execFileSync("go", ["build", "-buildvcs=false", "-o", hashicorp, "."], { cwd, stdio: "inherit" });
 const ours: Figures[] = [];
 const theirs: Figures[] = [];
 for (let round = 0; round < ROUNDS; round++) {
-  ours.push(await measure([process.execPath, join(import.meta.dirname, "replica-main.js")]));
+  ours.push(await measure([process.execPath, join(import.meta.dirname, "replica-main.ts")]));
   theirs.push(await measure([hashicorp]));
 }
 console.log("| | quorate/replicate | hashicorp/raft | ratio (range of the rounds) |\n|---|---|---|---|");

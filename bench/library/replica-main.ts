@@ -12,7 +12,7 @@ const KEYS = 10_000;
 const COUNT_BYTES = 8;
 
 /** Users run the bundle, which is faster than the separate modules. */
-const BUNDLE = new URL("../../../dist/replicate.js", import.meta.url).href;
+const BUNDLE = new URL("../../dist/replicate.js", import.meta.url).href;
 const { startReplica, fileStorage, httpTransport } = (await import(BUNDLE)) as typeof Library;
 
 class Table {

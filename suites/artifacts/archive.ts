@@ -7,7 +7,7 @@ import { examplesRunBy, findInstalled, runCommand, tempFolder } from "@quorate/t
 import { ROOT } from "../common/root.ts";
 import { run, runVisibly } from "./steps.ts";
 
-const BUILDER = join(ROOT, "tools/dist/archive-main.js");
+const BUILDER = join(ROOT, "tools/archive-main.ts");
 
 /** Unpacks it with the README's commands, and returns its folder. A quick run packs the tests' Node, if there is one. */
 export async function buildArchive(isQuick: boolean): Promise<string> {
@@ -54,7 +54,7 @@ export async function tryLaunchers(archive: string): Promise<void> {
 }
 
 export function compareWithEtcd(archive: string): Promise<void> {
-  const args = [join(import.meta.dirname, "../clients/main.js"), "--quick", "--subject", join(archive, "etcd")];
+  const args = [join(import.meta.dirname, "../clients/main.ts"), "--quick", "--subject", join(archive, "etcd")];
   return runVisibly(process.execPath, args, { env: { ...process.env, PATH: pathWithoutNode() } });
 }
 

@@ -24,6 +24,6 @@ const skip = skipWithoutLinux("root, and its namespaces", CAN_RUN_CONTAINERS);
 if (skip === false) {
   const images = await buildImages(archive, isQuick);
   // The images and kubeadm's pod have fixed ports, so they get a network of their own.
-  const args = [join(import.meta.dirname, "containers-main.js"), JSON.stringify({ images, isQuick })];
+  const args = [join(import.meta.dirname, "containers-main.ts"), JSON.stringify({ images, isQuick })];
   await runVisibly("unshare", ["--net", process.execPath, ...args]);
 } else skipStep("the images", skip);

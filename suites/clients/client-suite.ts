@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { etcdRelease, runCommand } from "@quorate/testkit";
 import type { Part, PartResult } from "../common/part.ts";
 
-const RUN_TESTS = join(import.meta.dirname, "../../../tools/dist/runner/main.js");
+const RUN_TESTS = join(import.meta.dirname, "../../tools/runner/main.ts");
 /** The runner ends a file that hangs long before this. */
 const SUITE_MS = 3_600_000;
 
@@ -14,7 +14,7 @@ export async function testClientSuite({ reference, seed }: Part): Promise<PartRe
   const options = { env, timeoutMs: SUITE_MS };
   const { stdout, stderr, exitCode } = await runCommand(
     process.execPath,
-    [RUN_TESTS, "client/dist/tests/process-"],
+    [RUN_TESTS, "client/src/tests/process-"],
     options,
   );
   return {

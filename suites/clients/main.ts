@@ -14,7 +14,7 @@ import { findReference } from "../common/reference.ts";
 import { skipStep } from "../common/skip.ts";
 import { type Entry, partsNamed, runParts } from "./parts.ts";
 
-const SUBJECT = join(import.meta.dirname, "../../../bin/quorate");
+const SUBJECT = join(import.meta.dirname, "../../bin/quorate");
 const MAX_SHOWN_WHOLE = 10;
 const FALSIFY_CHANCE = 0.05;
 

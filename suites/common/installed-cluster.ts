@@ -25,7 +25,7 @@ export class InstalledCluster {
     return this.#cluster?.members.map(({ clientUrl }) => clientUrl) ?? [];
   }
 
-  /** Runs a program of `suites/dist` with the arguments `name`, the endpoints and `args`. It can import no workspace. */
+  /** Runs a program of `suites` with the arguments `name`, the endpoints and `args`. It can import no workspace. */
   fork(program: string, name: string, ...args: string[]): ChildProcess {
     const options = { cwd: this.folder, execArgv: ["--expose-gc"] };
     const child = fork(join(this.folder, "suites", program), [name, this.endpoints.join(), ...args], options);
@@ -43,7 +43,7 @@ export class InstalledCluster {
     const { folder } = this;
     const { tarball } = packBuilt(ownToolchain(), ROOT, folder);
     npm(ownToolchain(), ["install", "--prefix", folder, ...QUIETLY, tarball], folder);
-    cpSync(join(ROOT, "suites/dist"), join(folder, "suites"), { recursive: true });
+    cpSync(join(ROOT, "suites"), join(folder, "suites"), { recursive: true });
     writeFileSync(join(folder, "suites/package.json"), '{ "type": "module" }');
   }
 }

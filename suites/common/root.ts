@@ -1,4 +1,4 @@
 /** The root folder of the repository. */
 import { join } from "node:path";
 
-export const ROOT: string = join(import.meta.dirname, "../../..");
+export const ROOT: string = join(import.meta.dirname, "../..");

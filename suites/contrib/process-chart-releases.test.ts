@@ -83,7 +83,7 @@ describe("suites/contrib/chart-releases", { skip: skipWithoutKubernetes() }, () 
     await assert.rejects(plane.shell(`${DEPLOY} --set recovery=force-new-cluster`), /uninstall first/);
   });
 
-  for (const [release, commit] of Object.entries({ "0.2.1": "f6a19aa", "0.7.0": "bb4a519" })) {
+  for (const [release, commit] of Object.entries({ "0.6.0": "1466ccf", "0.7.0": "bb4a519" })) {
     const chart = findInstalled(`quorate-${commit}/contrib/chart`);
     const skip = chart === undefined && notInstalled(`release ${release}`, "releases");
     it(`upgrades the chart of ${release} with --reuse-values, which hides the new defaults`, { skip }, async () => {

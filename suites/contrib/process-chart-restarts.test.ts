@@ -1,4 +1,4 @@
-/** Takes a cluster from the manifest of 0.2.0 to the generated one and to Helm, and restarts it in every way. */
+/** Takes a cluster from the manifest of 0.6.0 to the generated one and to Helm, and restarts it in every way. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,7 +13,7 @@ const OWN_FLAG = "--quota-backend-bytes=4294967296";
 const [SAVE] = examplesRunBy("suites/contrib/process-chart-restore.test.ts");
 const [FORCE, RETURN] = examplesRunBy("suites/contrib/process-chart-restarts.test.ts");
 
-const skip = RELEASED === undefined && notInstalled("release 0.2.0", "releases");
+const skip = RELEASED === undefined && notInstalled("release 0.6.0", "releases");
 await inChartLab(
   { main: import.meta.filename, name: "chart-restarts", behaviour: "upgrades, restarts and loses no write", skip },
   run,
@@ -22,9 +22,9 @@ await inChartLab(
 async function run(lab: ChartLab): Promise<void> {
   const { plane, runner } = lab;
   const old = readFileSync(join(RELEASED!, "contrib/kubernetes.yaml"), "utf8");
-  for (const object of kubernetesObjects(old.replaceAll("quorate:0.2.0", "quorate:released")))
+  for (const object of kubernetesObjects(old.replaceAll("quorate:0.6.0", "quorate:released")))
     await plane.apply(object);
-  const founders = await lab.check("0.2.0", 3);
+  const founders = await lab.check("0.6.0", 3);
   const unchanged = async (step: string): Promise<void> => assert.deepEqual(await lab.check(step, 3), founders);
   const install = (...flags: string[]) =>
     lab.helm("install", "quorate", CHART, SHORT_WAIT, "--server-side=false", ...flags);

@@ -9,7 +9,7 @@ import { skipWithoutS3, startS3 } from "@quorate/testkit";
 import { type Container, DEPLOYMENTS, type Deployment } from "./testing/containers.ts";
 import { fetchText, inSandboxes, type RunningContainers } from "./testing/running-containers.ts";
 
-const SAMPLE_KEY = join(import.meta.dirname, "../../../packages/backup/testdata/format-2.key");
+const SAMPLE_KEY = join(import.meta.dirname, "../../packages/backup/testdata/format-2.key");
 const IDENTITY = "/run/secrets/quorate/identity.txt";
 /** The metric must cover so many writes of a cluster before that is lost. */
 const COVERED_WRITES = 50;

@@ -87,7 +87,7 @@ class TrialRunner {
 
   run(trial: Trial): Promise<Outcome> {
     if (++this.#trials % TRIALS_PER_PROCESS === 0) this.close();
-    this.#child ??= fork(join(import.meta.dirname, "damage-trial-main.js"), { execArgv: [], stdio: "pipe" });
+    this.#child ??= fork(join(import.meta.dirname, "damage-trial-main.ts"), { execArgv: [], stdio: "pipe" });
     const child = this.#child;
     let output = "";
     const collect = (text: Buffer): void => {

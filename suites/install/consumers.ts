@@ -1,10 +1,10 @@
 /** Uses the packed package as other projects do: with Bun, Deno, pnpm, esbuild, CommonJS and TypeScript 5. */
 import { execFileSync } from "node:child_process";
-import { copyFileSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { initialCluster, LabMember, newPlace } from "@quorate/harness";
 import { createCertificateAuthority, environment, freePort, npm, ownToolchain, type Toolchain } from "@quorate/testkit";
-import { buildSync } from "esbuild";
+import { buildSync, transformSync } from "esbuild";
 import { ROOT } from "../common/root.ts";
 import { TOURED } from "./client-tour.ts";
 import { embedMember } from "./trial.ts";
@@ -109,7 +109,8 @@ async function tryRuntimes(user: string, tell: Tell): Promise<void> {
   try {
     await member.loggedReady();
     writeFileSync(join(user, "client.mjs"), CLIENT_PROGRAM);
-    copyFileSync(join(import.meta.dirname, "client-tour.js"), join(user, "client-tour.mjs"));
+    const tour = readFileSync(join(import.meta.dirname, "client-tour.ts"), "utf8");
+    writeFileSync(join(user, "client-tour.mjs"), transformSync(tour, { loader: "ts" }).code);
     await tell("the client on Node, without addons", () => use(process.execPath, "--no-addons", "client.mjs"));
     await tell("the client on Bun", () => use(binaryOf(user, "@oven", "bin/bun"), "client.mjs"));
     const allowed = ["--allow-net", "--allow-read", "--allow-env", "--allow-sys"];

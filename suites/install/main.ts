@@ -50,8 +50,7 @@ try {
   execFileSync("git", ["clone", "--quiet", ROOT, clone]);
   await tell("the Dockerfile's commands", buildAsDocker);
   await tell("a release under another name, with an alias", tryAlias);
-  if (isQuick) await tell("reuse the compiled files", commitCompiledFiles);
-  else await tryCheckout();
+  if (!isQuick) await tryCheckout();
   for (const version of positionals.length === 0 ? NODE_VERSIONS : positionals) {
     const node = downloadNode(version, folder);
     for (const major of NPM_VERSIONS) await tryToolchain({ node, npm: downloadNpm(major, folder) }, version);
@@ -76,15 +75,6 @@ async function tryAlias(): Promise<void> {
   execFileSync("tar", ["-xzf", tarballIn(context)], { cwd: folder });
   npm(own, ["pkg", "set", "name=@owner/database"], renamed);
   await tryLocalInstall(own, `quorate@file:${packBuilt(own, renamed, folder).tarball}`, folder);
-}
-
-/** Commits the compiler's output to the clone. An install from git still runs the whole build, but has little to compile. */
-function commitCompiledFiles(): void {
-  const git = (...args: string[]): void =>
-    void execFileSync("git", ["--git-dir", join(clone, ".git"), ...args], { cwd: context });
-  git("add", "--force", ":(glob)packages/*/dist/**", "tools/dist", ":(exclude)*.map");
-  const author = ["-c", "user.name=Test", "-c", "user.email=test@example.com"];
-  git(...author, "commit", "--quiet", "--no-gpg-sign", "--no-verify", "--message=Add the compiled files");
 }
 
 /** Makes all packages in the clone, and tries the manual's commands and the other runtimes. */
@@ -123,7 +113,7 @@ function tryDashboard(): void {
   const command = join(installLocally(own, tarballIn(folder), folder), "node_modules/quorate/bin/quorate");
   const env = { ...environment(own.node), QUORATE_INSTALLED: command };
   // The runner reports failures on its standard output.
-  const test = [join(ROOT, "tools/dist/runner/main.js"), "dashboard/dist/frame/process-shell"];
+  const test = [join(ROOT, "tools/runner/main.ts"), "dashboard/src/frame/process-shell"];
   execFileSync(own.node, test, { env, stdio: ["ignore", "inherit", "pipe"] });
 }
 

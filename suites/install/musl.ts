@@ -2,12 +2,14 @@
  * Runs the package on a Node that was built for musl, as on Alpine. The member's root file system has no glibc, so
  * every addon must find and load its binary for musl.
  */
+
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
+import { decodeUtf8 } from "@quorate/base";
 import { authenticate, enableAuth, get, initialCluster, LabMember, newPlace, put } from "@quorate/harness";
-import { decodeUtf8, KVService, MaintenanceService } from "@quorate/proto";
+import { KVService, MaintenanceService } from "@quorate/proto";
 import { findInstalled, notInstalled, npm, ownToolchain, QUIETLY } from "@quorate/testkit";
 
 const MUSL_ROOT = findInstalled("musl");

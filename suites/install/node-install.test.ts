@@ -25,7 +25,6 @@ const BESIDE = [
   "docs/reference/openapi.json",
   "packages/raft/README.md",
   "packages/replicate/README.md",
-  ...["database", "service", "simulate"].map((name) => `packages/replicate/example/${name}.mjs`),
   ...readdirSync(join(ROOT, "examples"), { recursive: true, encoding: "utf8" })
     .filter((path) => /\.(mjs|md)$/.test(path))
     .map((path) => `examples/${path.replaceAll(sep, "/")}`),

@@ -10,7 +10,7 @@ import { buildContextOf } from "./build-context.ts";
 const FOLDERS = [
   ...[".", "bin", "contrib", "contrib/prometheus", "dist", "dist/ui", "dist/types", "docs"],
   ...["docs/guides", "docs/images", "docs/reference"],
-  ...["packages/raft", "packages/raft/dist", "packages/raft/src", "packages/dashboard/src", "tools"],
+  ...["packages/raft", "packages/raft/src", "packages/dashboard/src", "tools"],
 ];
 const inEachFolder = (names: readonly string[]): string[] =>
   FOLDERS.flatMap((folder) => names.map((name) => posix.join(folder, name)));
@@ -44,22 +44,14 @@ describe("suites/install/node-secrets", () => {
     mkdirSync(dirname(join(checkout, path)), { recursive: true });
     writeFileSync(join(checkout, path), text);
   };
-  const packedIn = (folder: string): string[] =>
-    packBuilt(ownToolchain(), join(checkout, folder), tempFolder()).paths.toSorted();
 
   before(() => {
     for (const path of [...SECRETS, ...UNKNOWN, ...WITHOUT_EXTENSION, ...NOTES]) write(path, "secret");
-    for (const path of [...SHIPPED, ".gitignore", ".dockerignore", "packages/raft/dist/index.js"])
-      write(path, read(path));
-    for (const path of ["package.json", "packages/raft/package.json"]) write(path, read(path));
+    for (const path of [...SHIPPED, ".gitignore", ".dockerignore", "package.json"]) write(path, read(path));
   });
 
   it("keeps a user's files out of the package", () => {
-    assert.deepEqual(packedIn("."), [...SHIPPED, "package.json"]);
-  });
-
-  it("keeps a user's files out of the raft library's package", () => {
-    assert.deepEqual(packedIn("packages/raft"), ["dist/index.js", "package.json"]);
+    assert.deepEqual(packBuilt(ownToolchain(), checkout, tempFolder()).paths.toSorted(), [...SHIPPED, "package.json"]);
   });
 
   it("keeps secrets and unknown kinds of files out of the build context", () => {

@@ -1,9 +1,11 @@
 /** What somebody does who has just installed the package: serve, write and read a key, use the libraries, compile against their types. */
+
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { decodeUtf8 } from "@quorate/base";
 import { get, initialCluster, LabMember, newPlace, put, urlOf } from "@quorate/harness";
-import { decodeUtf8, KVService } from "@quorate/proto";
+import { KVService } from "@quorate/proto";
 import { environment, type Toolchain } from "@quorate/testkit";
 import { ROOT } from "../common/root.ts";
 

@@ -133,7 +133,7 @@ backup_has() {
 
 # Between these two, a client writes a new key every PAUSE_MS. `check_writes` fails if one that was acknowledged is missing.
 start_writes() {
-  node "$ROOT/suites/dist/machines/writer-main.js" "writes/$SECONDS/" "${PAUSE_MS:-$((500 * SLOWDOWN))}" > writer.log 2>&1 &
+  node "$ROOT/suites/machines/writer-main.ts" "writes/$SECONDS/" "${PAUSE_MS:-$((500 * SLOWDOWN))}" > writer.log 2>&1 &
   PID[writer]=$!
   await logs writer writing
 }

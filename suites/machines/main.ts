@@ -27,7 +27,7 @@ const skip =
 if (skip === false) {
   for (const part of names) {
     const media = await step(`prepare the files for ${part}`, () => makeMedia(part));
-    const command = [process.execPath, join(import.meta.dirname, "part-main.js"), part, media];
+    const command = [process.execPath, join(import.meta.dirname, "part-main.ts"), part, media];
     await step(part, () => runVisibly("unshare", [...NAMESPACES, ...command]));
   }
 } else skipStep("the machines", skip);

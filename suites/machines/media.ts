@@ -73,7 +73,7 @@ async function prepareBuild(): Promise<{ buildah: Buildah; context: string; vers
 /** Returns the archive's path. */
 function packArchive(checkout: string, out: string): Promise<string> {
   const node = installed("node-26/bin/node", "node");
-  return run(process.execPath, [join(checkout, "tools/dist/archive-main.js"), "--out", out, "--node", node]);
+  return run(process.execPath, [join(checkout, "tools/archive-main.ts"), "--out", out, "--node", node]);
 }
 
 /** A developer's own settings for Compose would send the backup to a real bucket. */

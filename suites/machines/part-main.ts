@@ -1,5 +1,5 @@
 /**
- * `part-main.js PART MEDIA` runs one driver, in the namespaces that `main.ts` has made. Unlike the manual's own drivers,
+ * `part-main.ts PART MEDIA` runs one driver, in the namespaces that `main.ts` has made. Unlike the manual's own drivers,
  * it gets the blocks of several pages, with their real ports and addresses.
  */
 import { existsSync, mkdirSync, readFileSync } from "node:fs";

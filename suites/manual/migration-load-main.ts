@@ -1,5 +1,5 @@
 /**
- * `migration-load-main.js PORT...` writes to a cluster while its members are replaced, until SIGTERM. A failed write is
+ * `migration-load-main.ts PORT...` writes to a cluster while its members are replaced, until SIGTERM. A failed write is
  * retried on another member. Afterwards every member must have all acknowledged writes; the last line is the result.
  */
 import { setTimeout as sleep } from "node:timers/promises";

@@ -2,12 +2,14 @@
  * The examples of docs/guides/migrate.md for systemd and Docker. No service manager runs here: each test starts the
  * command that the manager would start, in a data directory that etcd has left.
  */
+
 import assert from "node:assert/strict";
 import { symlinkSync } from "node:fs";
 import { basename, delimiter, dirname, join } from "node:path";
 import { describe, it } from "node:test";
+import { decodeUtf8 } from "@quorate/base";
 import { get, initialCluster, LabMember, newPlace, put } from "@quorate/harness";
-import { decodeUtf8, KVService } from "@quorate/proto";
+import { KVService } from "@quorate/proto";
 import { etcdBinary, examplesRunBy, skipWithoutEtcd, tempFolder } from "@quorate/testkit";
 import { ROOT } from "../common/root.ts";
 

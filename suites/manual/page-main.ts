@@ -1,4 +1,4 @@
-/** Runs one driver and prints all output, for the author of a page: `page-main.js guides/backup [TOOL...]`. */
+/** Runs one driver and prints all output, for the author of a page: `page-main.ts guides/backup [TOOL...]`. */
 import { allDrivers } from "./drivers.ts";
 import { runPage, shellBlocksOf } from "./run-page.ts";
 

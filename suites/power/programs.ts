@@ -18,7 +18,5 @@ export async function run(program: string, ...args: string[]): Promise<string> {
 export function compile(source: string, ...flags: string[]): Promise<string> {
   const output = join(scratchFolder(), `${source}${flags.join("")}.out`);
   const args = ["-O2", "-o", output, join(ROOT, "suites/power", source), ...flags];
-  const build = builds.get(output) ?? run("cc", ...args).then(() => output);
-  builds.set(output, build);
-  return build;
+  return builds.getOrInsertComputed(output, () => run("cc", ...args).then(() => output));
 }

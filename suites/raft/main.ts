@@ -87,8 +87,8 @@ function checkSubjects(folder: string): void {
 }
 
 async function findMutants(folder: string): Promise<void> {
-  const register = pathToFileURL(join(ROOT, "packages/sim/dist/mutants/node-register-mutant.js")).href;
-  const args = ["--import", register, join(ROOT, "packages/testkit/dist/transcripts/corpus-main.js")];
+  const register = pathToFileURL(join(ROOT, "packages/sim/src/mutants/node-register-mutant.ts")).href;
+  const args = ["--import", register, join(ROOT, "packages/testkit/src/transcripts/corpus-main.ts")];
   const differences = replayCorpus(folder).filter(({ failure }) => failure !== undefined).length;
   report(differences === 0, `${differences} of ${CONTROL_SCRIPTS} scripts differ without a mutant`);
   for (const mutant of MUTANTS) {

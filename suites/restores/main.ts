@@ -35,7 +35,7 @@ const WRITERS = 4;
 const PHASE_REVISIONS = 100;
 /** Every tenth restore is of three members. */
 const CLUSTER_EVERY = 10;
-const KEY_FILE = join(import.meta.dirname, "../../../packages/backup/testdata/format-2.key");
+const KEY_FILE = join(import.meta.dirname, "../../packages/backup/testdata/format-2.key");
 /** Far more than the writes of a run. */
 const MIN_RAISED_REVISION = 1e13;
 

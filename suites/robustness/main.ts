@@ -22,8 +22,8 @@ const QUORATE = [process.execPath, SERVER_MAIN];
 /** A member that answers linearizable reads from its own store. Mutants patch modules, so it runs unbundled. */
 const STALE = [
   ...["env", "MUTANT=linearizable-read-unconfirmed", process.execPath],
-  `--import=${join(ROOT, "packages/sim/dist/mutants/node-register-mutant.js")}`,
-  join(ROOT, "packages/cli/dist/server-main.js"),
+  `--import=${join(ROOT, "packages/sim/src/mutants/node-register-mutant.ts")}`,
+  join(ROOT, "packages/cli/src/server-main.ts"),
 ];
 
 type Kind = (typeof KINDS)[number];

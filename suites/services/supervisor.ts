@@ -96,7 +96,7 @@ export class Supervisor {
   startWorkers(callsPerSecond: number, callBudget: number): void {
     const shares = [callsPerSecond, callBudget].map((total) => String(total / WORKERS.length));
     for (const name of WORKERS) {
-      const child = this.#trial.fork("services/worker-main.js", name, ...shares);
+      const child = this.#trial.fork("services/worker-main.ts", name, ...shares);
       const worker: Worker = { name, child, memory: [], status: undefined, isStopped: false };
       this.#workers.push(worker);
       child.on("message", (report: Report) => {
@@ -157,7 +157,7 @@ export class Supervisor {
   }
 
   async killConsumerWithJob(): Promise<void> {
-    const child = this.#trial.fork("services/doomed-main.js", "doomed");
+    const child = this.#trial.fork("services/doomed-main.ts", "doomed");
     child.once("message", ({ job, task }: { job: string; task: Attempt }) => {
       this.abandoned.push(job);
       this.crashedTasks.push(task);

@@ -17,7 +17,7 @@ const minutes = (rows) => new Map(Object.entries(rows).map(([name, n]) => [name,
 /** Returns what the scripts of CI start for a share, and what they report as left out. */
 async function dryRun(share) {
   const script = `set -euo pipefail; source .ci/steps.sh; source .ci/jobs.sh
-    "$0" tools/dist/ci/main.js plan ${share} >"$plan"
+    "$0" tools/ci/main.ts plan ${share} >"$plan"
     check() { if [[ $1 == *"test files" ]]; then printf 'started %s\\n' "\${@:4}"; else echo "started \${*:2}"; fi; }
     for part in ${PARTS.join(" ")}; do run_part $part; done; print_left_out`;
   const output = await commandOutput("bash", ["-c", script, process.execPath], { cwd: ROOT });
@@ -58,7 +58,7 @@ describe("tools/ci/shares", () => {
       new Set(NUMBERS.map((n) => shareOfTree(n.toString(16).padStart(2, "0").padStart(40, "f")))),
       new Set(NUMBERS),
     );
-    const args = [join(import.meta.dirname, "main.js"), "plan", `${SHARES + 1}`];
+    const args = [join(import.meta.dirname, "main.ts"), "plan", `${SHARES + 1}`];
     const { exitCode, stderr } = await runCommand(process.execPath, args);
     assert.equal(exitCode, 2);
     assert.match(stderr, /^there is no share/);

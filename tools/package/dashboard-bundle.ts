@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { type BuildOptions, build } from "esbuild";
 import { extractExcerpts } from "./tour-excerpts.ts";
 
-const ROOT = join(import.meta.dirname, "../../..");
+const ROOT = join(import.meta.dirname, "../..");
 export const SOURCES: string = join(ROOT, "packages/dashboard/src");
 
 export const BROWSER_BUILD: BuildOptions & { metafile: true; write: false } = {

@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { standaloneDeclarations } from "./declarations.ts";
 
 const WRITTEN: Readonly<Record<string, string>> = {
-  "raft/index.d.ts": `export { RawNode } from "./raw-node.ts";\nexport * from "./quorum/joint.ts";\n//# sourceMappingURL=index.d.ts.map`,
+  "raft/index.d.ts": `export { RawNode } from "./raw-node.ts";\nexport * from "./quorum/joint.ts";\n`,
   "raft/raw-node.d.ts": `import type { Entry } from "@quorate/proto";\nimport type { Socket } from "node:net";\n/** Comes from "afar". */\nexport declare class RawNode {}\n`,
   "raft/quorum/joint.d.ts": `import { X } from "../raw-node.ts";\nexport type Y = import("@quorate/proto").Entry;\n`,
   "proto/index.d.ts": `export * from "./gen/raftpb.ts";\n`,

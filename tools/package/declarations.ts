@@ -2,15 +2,36 @@
  * The type declarations of a package that stands alone: those that its entries reach, in one folder, where they name each other by their
  * place. As the compiler writes them they name packages of this workspace, which nobody else has.
  */
-import { posix } from "node:path";
+import { execFile } from "node:child_process";
+import { mkdtempDisposableSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, posix } from "node:path";
+import { promisify } from "node:util";
+import { ROOT } from "../tidy/repository.ts";
 
 /** `from "x"`, `import("x")` and `import "x"`. */
 const SPECIFIERS = /(\bfrom |\bimport\(|\bimport )"([^"\n]+)"/g;
 const WORKSPACE = /^@quorate\/([^/]+)$/;
-/** It names sources that are not in the package. */
-const SOURCE_MAP = /\n\/\/# sourceMappingURL=.*\s*$/;
 /** A comment that begins with the tag, and the declaration after it, whose further lines are indented or close it. */
 const INTERNAL = /^( *)\/\*\*[\s*]*@internal\b[\s\S]*?\*\/\n\1\S.*\n(?:\1[ }].*\n)*/gm;
+
+/**
+ * Runs the compiler, and returns the declarations of the libraries by their paths in `dist/`.
+ * @param libraries the module of each, such as `raft/index`.
+ */
+export async function libraryDeclarations(libraries: Readonly<Record<string, string>>): Promise<[string, string][]> {
+  using out = mkdtempDisposableSync(join(tmpdir(), "quorate-types-"));
+  const args = ["node_modules/typescript/bin/tsc", "-p", "tsconfig.declarations.json", "--outDir", out.path];
+  await promisify(execFile)(process.execPath, args, { cwd: ROOT });
+  const types = standaloneDeclarations(
+    Object.values(libraries).map((module) => `${module}.d.ts`),
+    (path) => readFileSync(join(out.path, path.replace("/", "/src/")), "utf8"),
+  );
+  return [
+    ...entryDeclarations(libraries),
+    ...types.entries().map(([path, text]): [string, string] => [`types/${path}`, text]),
+  ];
+}
 
 /**
  * Texts by path, which begins with the name of the package: `raft/index.d.ts`.
@@ -32,17 +53,13 @@ export function standaloneDeclarations(
       waiting.push(target);
       return `${keyword}"${relativeSpecifier(from, target)}"`;
     });
-    found.set(path, text.replace(SOURCE_MAP, "\n"));
+    found.set(path, text);
   }
   return found;
 }
 
-/**
- * The files that give each library its types, by their path in `dist/`. The folder `types` is declared CommonJS, which
- * both kinds of module can import, so both see the same classes.
- * @param libraries the module of each, such as `raft/index`.
- */
-export function entryDeclarations(libraries: Readonly<Record<string, string>>): [path: string, text: string][] {
+/** The folder `types` is declared CommonJS, which both kinds of module can import, so both see the same classes. */
+function entryDeclarations(libraries: Readonly<Record<string, string>>): [path: string, text: string][] {
   const entries = Object.entries(libraries).flatMap(([name, module]) =>
     ["d.ts", "d.cts"].map((extension): [string, string] => [
       `${name}.${extension}`,

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { excerptOf, extractExcerpts } from "./tour-excerpts.ts";
 
-const ROOT = join(import.meta.dirname, "../../..");
+const ROOT = join(import.meta.dirname, "../..");
 /** More would not fit below the picture. */
 const MAX_LINES = 11;
 

@@ -28,15 +28,10 @@ export function generate(sources: ReadonlyMap<string, string>): Map<string, stri
   return out;
 }
 
-/** One module exports all names, so each must be unique; so must a field number in its message. */
+/** One module exports all names, so each must be unique. */
 function refuseDuplicates(files: readonly ProtoFile[]): void {
-  const seen = new Set<string>();
-  const once = (what: string): void => {
-    if (seen.has(what)) throw new Error(`${what} is declared twice`);
-    seen.add(what);
-  };
-  for (const decl of files.flatMap(({ declarations }) => declarations)) {
-    once(decl.kind === "service" ? `${decl.name}Service` : decl.name);
-    if (decl.kind === "message") for (const { number } of decl.fields) once(`field ${number} of ${decl.name}`);
-  }
+  const declarations = files.flatMap((file) => file.declarations);
+  const names = declarations.map(({ kind, name }) => (kind === "service" ? `${name}Service` : name));
+  const repeated = names.find((name, i) => names.indexOf(name) < i);
+  if (repeated !== undefined) throw new Error(`${repeated} is declared twice`);
 }

@@ -1,9 +1,8 @@
 /**
- * Reads the subset of the protobuf language that this repository's .proto files use: one package a file, messages,
- * enums at the top or inside a message, oneofs, maps, services, imports, field labels, `jstype`, and the comments
- * before each declaration. Anything else is an error with file and line. Directives that protobuf lacks are in
- * comments: `@zeros`, `@saturate` and `@presence`.
+ * Reads a .proto file into the declarations that the generator needs. Directives that protobuf lacks are in comments:
+ * `@zeros`, `@saturate` and `@presence`.
  */
+import protobuf from "protobufjs";
 
 export type Syntax = "proto2" | "proto3";
 
@@ -76,166 +75,78 @@ export type ProtoFile = {
   readonly declarations: readonly Declaration[];
 };
 
-const FIELD = /^(?:(optional|required|repeated) )?([\w.]+) (\w+) = (\d+)( \[jstype = JS_NUMBER\])?;$/;
-const RPC = /^rpc (\w+)\((stream )?(\w+)\) returns \((stream )?(\w+)\);$/;
-const MAP = /^map<string, ([\w.]+)> (\w+) = (\d+);$/;
-
-type Line = { readonly text: string; readonly number: number };
-
-/** The parser's position: the lines of a file, the next one, and the comments just read. */
-type Cursor = { readonly path: string; readonly lines: readonly Line[]; at: number; doc: string[] };
-
-/** Parses one file. Throws an Error that names file and line. */
+/** Parses one file. Throws an Error that names the file. */
 export function parseProto(path: string, text: string): ProtoFile {
-  const lines = text.split("\n").map((line, i) => ({ text: line.trim(), number: i + 1 }));
-  const cursor: Cursor = { path, lines, at: 0, doc: [] };
-  const imports: string[] = [];
-  const declarations: Declaration[] = [];
-  let fileDoc: string[] | undefined;
-  let syntax: Syntax = "proto2";
-  let packageName = "";
-  for (let line = next(cursor); line !== undefined; line = next(cursor)) {
-    if (line.text.startsWith("syntax ")) {
-      fileDoc = takeDoc(cursor);
-      syntax = match(cursor, line, /^syntax = "(proto[23])";$/)[1] as Syntax;
-    } else if (line.text.startsWith("package ")) packageName = match(cursor, line, /^package ([\w.]+);$/)[1] ?? "";
-    else if (line.text.startsWith("import ")) imports.push(match(cursor, line, /^import "(.+)\.proto";$/)[1] ?? "");
-    else if (line.text.startsWith("enum ")) declarations.push(parseEnum(cursor, line));
-    else if (line.text.startsWith("service ")) declarations.push(parseService(cursor, line));
-    else declarations.push(...parseMessage(cursor, line, syntax));
-  }
-  return { path, syntax, packageName, doc: fileDoc ?? [], imports, declarations };
-}
-
-/** The next line that is neither empty nor a comment; comments right before it are kept. */
-function next(cursor: Cursor): Line | undefined {
-  cursor.doc = [];
-  while (cursor.at < cursor.lines.length) {
-    const line = cursor.lines[cursor.at++] as Line;
-    if (line.text.startsWith("//")) cursor.doc.push(line.text.slice(2).trim());
-    else if (line.text === "") cursor.doc = [];
-    else return line;
-  }
-  return undefined;
-}
-
-/** The lines of a body up to its closing brace. */
-function* body(cursor: Cursor, opening: Line): Generator<Line> {
-  for (let line = next(cursor); line?.text !== "}"; line = next(cursor)) {
-    if (line === undefined) throw new Error(`${cursor.path}:${opening.number}: no closing brace`);
-    yield line;
-  }
-}
-
-function takeDoc(cursor: Cursor): string[] {
-  const { doc } = cursor;
-  cursor.doc = [];
-  return doc;
-}
-
-function parseEnum(cursor: Cursor, opening: Line): EnumDecl {
-  const name = match(cursor, opening, /^enum (\w+) \{$/)[1] ?? "";
-  const doc = takeDoc(cursor);
-  const values: { name: string; number: number }[] = [];
-  for (const line of body(cursor, opening)) {
-    const value = match(cursor, line, /^(\w+) = (\d+);$/);
-    values.push({ name: value[1] ?? "", number: Number(value[2]) });
-  }
-  return { kind: "enum", name, doc, values };
-}
-
-function parseService(cursor: Cursor, opening: Line): ServiceDecl {
-  const name = match(cursor, opening, /^service (\w+) \{$/)[1] ?? "";
-  const doc = takeDoc(cursor);
-  const rpcs: Rpc[] = [];
-  for (const line of body(cursor, opening)) {
-    const [, method = "", clientStream, request = "", serverStream, response = ""] = match(cursor, line, RPC);
-    const streams = { isClientStreaming: clientStream !== undefined, isServerStreaming: serverStream !== undefined };
-    rpcs.push({ name: method, request, response, ...streams, doc: takeDoc(cursor) });
-  }
-  return { kind: "service", name, doc, rpcs };
-}
-
-/** A message and the enums inside it, which come first. */
-function parseMessage(cursor: Cursor, opening: Line, syntax: Syntax): (MessageDecl | EnumDecl)[] {
-  const [, name = "", closed] = match(cursor, opening, /^message (\w+) \{(\})?$/);
-  const doc = takeDoc(cursor);
-  const saturates = doc.includes("@saturate");
-  const enums: EnumDecl[] = [];
-  const fields: Field[] = [];
-  const lines = closed === undefined ? body(cursor, opening) : [];
-  for (const line of lines) {
-    const oneof = /^oneof (\w+) \{$/.exec(line.text);
-    if (/^reserved \d+;$/.test(line.text)) continue;
-    if (line.text.startsWith("enum ")) enums.push({ ...parseEnum(cursor, line), parent: name });
-    else if (oneof === null) fields.push(parseField(cursor, line, { syntax, saturates, oneof: undefined }));
-    else {
-      const named = { syntax, saturates, oneof: camelCase(oneof[1] ?? "") };
-      for (const member of body(cursor, line)) fields.push(parseField(cursor, member, named));
-    }
-  }
-  const zeros = doc.find((line) => line.startsWith("@zeros"))?.slice("@zeros".length) ?? "none";
-  const message: MessageDecl = {
-    kind: "message",
-    name,
-    doc: doc.filter((line) => !line.startsWith("@")),
-    zeros: zeros.trim(),
-    fields,
-  };
-  return [...enums, message];
-}
-
-type Around = { readonly syntax: Syntax; readonly saturates: boolean; readonly oneof: string | undefined };
-
-function parseField(cursor: Cursor, line: Line, { syntax, saturates, oneof }: Around): Field {
-  const doc = takeDoc(cursor);
-  const common = {
-    saturates,
-    hasPresence: doc.includes("@presence"),
-    oneof,
-    doc: doc.filter((text) => !text.startsWith("@")),
-  };
-  const map = MAP.exec(line.text);
-  if (map !== null) {
-    const [, type = "", name = "", number] = map;
+  try {
+    const parsed = protobuf.parse(text, { keepCase: true, alternateCommentMode: true });
+    const { package: packageName = "", imports = [], root } = parsed;
+    const syntax = /^syntax = "proto3";/m.test(text) ? "proto3" : "proto2";
+    const { nestedArray } = root.lookup(packageName) as protobuf.Namespace;
     return {
-      ...common,
-      label: "map",
-      type: lastWord(type),
-      name: camelCase(name),
-      protoName: name,
-      number: Number(number),
-      isNumber: false,
+      ...{ path, syntax, packageName, imports: imports.map((name) => name.replace(/\.proto$/, "")) },
+      doc:
+        text
+          .slice(0, text.search(/^syntax /m))
+          .match(/(?<=^\/\/).*/gm)
+          ?.map((line) => line.trim()) ?? [],
+      declarations: nestedArray.flatMap((declared) => declarationsOf(declared, syntax)),
     };
+  } catch (cause) {
+    throw new Error(`${path}: ${(cause as Error).message}`, { cause });
   }
-  const [, label, type = "", name = "", number, jstype] = match(cursor, line, FIELD);
-  // Outside of a oneof, proto2 labels every field and this subset of proto3 only repeated ones.
-  const isLabelled = label === "repeated" ? oneof === undefined : label !== undefined && syntax === "proto2";
-  if (isLabelled !== (label !== undefined) || (label === undefined && syntax === "proto2")) fail(cursor, line);
+}
+
+/** The enums inside a message come before it. */
+function declarationsOf(declared: protobuf.ReflectionObject, syntax: Syntax): Declaration[] {
+  const { name, parent } = declared;
+  const doc = docOf(declared);
+  if (declared instanceof protobuf.Service)
+    return [{ kind: "service", name, doc, rpcs: declared.methodsArray.map(rpcOf) }];
+  if (declared instanceof protobuf.Enum) {
+    const values = Object.entries(declared.values).map(([value, number]) => ({ name: value, number }));
+    return [{ kind: "enum", name, doc, values, ...(parent instanceof protobuf.Type && { parent: parent.name }) }];
+  }
+  if (!(declared instanceof protobuf.Type)) throw new Error(`${name} is not a message, an enum or a service`);
+  const zeros = /^@zeros(.*)/m.exec(declared.comment ?? "")?.[1]?.trim() ?? "none";
+  const fields = declared.fieldsArray.map((field) => fieldOf(field, syntax));
+  const enums = declared.nestedArray.flatMap((nested) => declarationsOf(nested, syntax));
+  return [...enums, { kind: "message", name, doc, zeros, fields }];
+}
+
+function rpcOf(method: protobuf.Method): Rpc {
+  const { name, requestType: request, responseType: response, requestStream = false, responseStream = false } = method;
+  const streams = { isClientStreaming: requestStream, isServerStreaming: responseStream };
+  return { name, request, response, ...streams, doc: docOf(method) };
+}
+
+function fieldOf(field: protobuf.Field, syntax: Syntax): Field {
+  const { name, id: number, partOf, options = {} } = field;
+  const isNumber = options["jstype"] === "JS_NUMBER";
+  const hasOtherKeys = field instanceof protobuf.MapField && field.keyType !== "string";
+  if (hasOtherKeys || Object.keys(options).length > Number(isNumber)) throw new Error(`field ${name} is not supported`);
   return {
-    ...common,
-    label: (label ?? "plain") as Field["label"],
-    type: lastWord(type),
-    name: camelCase(name),
-    protoName: name,
-    number: Number(number),
-    isNumber: jstype !== undefined,
+    ...{ name: camelCase(name), protoName: name, number, isNumber, doc: docOf(field) },
+    label: labelOf(field, syntax),
+    type: field.type.replace(/^.*\./, ""),
+    saturates: /^@saturate$/m.test(field.parent?.comment ?? ""),
+    hasPresence: /^@presence$/m.test(field.comment ?? ""),
+    oneof: partOf === null ? undefined : camelCase(partOf.name),
   };
 }
 
-function lastWord(type: string): string {
-  return type.replace(/^.*\./, "");
+function labelOf(field: protobuf.Field, syntax: Syntax): Field["label"] {
+  if (field.map) return "map";
+  if (field.repeated) return "repeated";
+  if (syntax === "proto3") return "plain";
+  return field.toJSON().rule === "required" ? "required" : "optional";
+}
+
+/** The lines of the comment before a declaration, without the directives. */
+function docOf({ comment }: protobuf.ReflectionObject): string[] {
+  return comment?.split("\n").filter((line) => !line.startsWith("@")) ?? [];
 }
 
 /** `conf_state` as `confState`; names that are camel case already stay. */
 export function camelCase(name: string): string {
   return name.replace(/_(\w)/g, (_, letter: string) => letter.toUpperCase());
-}
-
-function match(cursor: Cursor, line: Line, pattern: RegExp): RegExpExecArray {
-  return pattern.exec(line.text) ?? fail(cursor, line);
-}
-
-function fail(cursor: Cursor, line: Line): never {
-  throw new Error(`${cursor.path}:${line.number}: cannot read "${line.text}"`);
 }

@@ -57,10 +57,7 @@ export function libraryPages(): [file: string, text: string][] {
     for (const one of own) pageOf.set(one, file);
     const linkTo = (one: Declaration): string => link(one.name, pageOf.get(one) === file ? "" : pageOf.get(one));
     const names = exported.map(([as, { doc }], i) => {
-      const note = doc
-        .replace(/^\/\*\*|\*\/$|\n *\*/g, "")
-        .replace("@deprecated", "Deprecated.")
-        .trim();
+      const note = doc.replace(/^\/\*\*|\*\/$|\n *\*/g, "").trim();
       return as === declarations[i]!.name
         ? linkTo(declarations[i]!)
         : `\`${as}\` (${`${linkTo(declarations[i]!)}. ${note}`.trim()})`;
@@ -125,8 +122,7 @@ function moduleAt(path: string): Module {
       addBindings(module, path, statement, doc);
       continue;
     }
-    const declaration = module.declared.get(name) ?? { name, path, texts: [] };
-    module.declared.set(name, declaration);
+    const declaration = module.declared.getOrInsertComputed(name, () => ({ name, path, texts: [] }));
     declaration.texts.push(tidied(doc + statement.replace(/^(export )?(declare )?/, "")));
     if (isExported !== undefined) module.exported.set(name, { name, from: undefined, doc: "" });
   }

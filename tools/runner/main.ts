@@ -1,4 +1,4 @@
-/** `npm test`: selects compiled tests, runs them in child processes, and reports. test-options.ts has the usage. */
+/** `npm test`: selects tests, runs them in child processes, and reports. test-options.ts has the usage. */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
@@ -6,8 +6,7 @@ import { messageOf } from "@quorate/base";
 import { hideExtraCas, PROGRAMS_FOLDER, tempFolder } from "@quorate/testkit";
 import { IN_PRODUCT } from "../tidy/layers.ts";
 import { ROOT } from "../tidy/repository.ts";
-import { toSourceLines } from "./source-lines.ts";
-import { compiledOf, findTestFiles, needsOwnProcess, planProcesses, runsAlone } from "./test-files.ts";
+import { findTestFiles, needsOwnProcess, planProcesses, runsAlone } from "./test-files.ts";
 import { runInLanes } from "./test-lanes.ts";
 import { isInLevel } from "./test-levels.ts";
 import { readTestOptions, type TestOptions, USAGE } from "./test-options.ts";
@@ -49,7 +48,7 @@ function select(files: readonly string[]): string[] {
 }
 
 function hasInPath(file: string, word: string): boolean {
-  return [file, compiledOf(file)].some((path) => `./${path}`.includes(word) || join(ROOT, path) === word);
+  return `./${file}`.includes(word) || join(ROOT, file) === word;
 }
 
 /** A unit test belongs to the product, shares a process, and neither draws random inputs nor starts a process. */
@@ -63,7 +62,7 @@ async function runSelected(): Promise<boolean> {
   const report = new TestReport({
     processes: Object.values(processes).flat().length,
     expectedSkips: options.expectedSkips,
-    print: (line) => console.log(toSourceLines(line)),
+    print: (line) => console.log(line),
   });
   const what = `${selected.length} of ${allFiles.length} test files on Node ${process.version} with --seed=${options.seed}`;
   console.log(`Running ${what}`);

@@ -6,7 +6,7 @@ import { commandOutput, runCommand } from "@quorate/testkit";
 import { readSources } from "../tidy/repository.ts";
 import { NOT_SAMPLED, SAMPLED } from "./test-levels.ts";
 
-const RUNNER = join(import.meta.dirname, "main.js");
+const RUNNER = join(import.meta.dirname, "main.ts");
 const NEEDS_PROGRAM = /\b(skipWithout(Etcd|S3)|ETCD_RELEASES|notInstalled|findChromium|describeInBrowser)\b/;
 const listed = async (...args) =>
   (await commandOutput(process.execPath, [RUNNER, "--list", ...args])).trim().split("\n");
@@ -36,7 +36,7 @@ describe("tools/runner/test-levels", () => {
   });
 
   it("finds a file outside the sample by the path of its source or of its compiled form", async () => {
-    for (const word of ["tools/runner/node-test-levels.test.ts", "dist/runner/node-test-levels", import.meta.filename])
+    for (const word of ["tools/runner/node-test-levels.test.ts", "runner/node-test-levels", import.meta.filename])
       assert.deepEqual(await listed(word), ["tools/runner/node-test-levels.test.ts"]);
   });
 

@@ -27,7 +27,7 @@ describe("tools/runner/test-times", () => {
     const program = `(await import(process.argv[1])).saveCpuTimeAtExit(process.argv[2]);
       const busy = "while (process.cpuUsage().user + process.cpuUsage().system < 550_000);";
       (await import("node:child_process")).execFileSync(process.execPath, ["-e", busy]);`;
-    const args = ["--input-type=module", "-e", program, import.meta.resolve("./test-cpu-time.js"), path];
+    const args = ["--input-type=module", "-e", program, import.meta.resolve("./test-cpu-time.ts"), path];
     await commandOutput(process.execPath, args);
     assert.ok(Number(readFileSync(path, "utf8")) >= 500);
   });

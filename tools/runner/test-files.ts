@@ -1,6 +1,6 @@
-/** Finds the test files, and plans the processes that run them. A test file is named by its source's path. */
-import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { join, relative, sep } from "node:path";
+/** Finds the test files, and plans the processes that run them. */
+import { globSync, readFileSync } from "node:fs";
+import { join, sep } from "node:path";
 import { ROOT } from "../tidy/repository.ts";
 import type { TestProcesses } from "./test-lanes.ts";
 
@@ -20,16 +20,11 @@ const RUNS_ALONE = /^ \* Runs alone: \S/m;
 /** Slow files go first, so that none is left running alone at the end. */
 const IS_SLOW = /\/(process-|node-sim-|install\/node-)[^/]*$/;
 
-/** Returns every compiled test whose source still exists, in a stable order. */
+/** Returns every test file, in a stable order. */
 export function findTestFiles(): string[] {
-  const projects = readdirSync(join(ROOT, "packages")).map((name) => `packages/${name}`);
-  const found = [...projects, "tools", "bench", "suites"]
-    .map((project) => join(ROOT, project, "dist"))
-    .filter((folder) => existsSync(folder))
-    .flatMap((folder) => readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name)))
-    .filter((path) => path.endsWith(".test.js"))
-    .map(sourceOf)
-    .filter((file) => existsSync(join(ROOT, file)));
+  const found = globSync("{packages/*/src,tools,bench,suites}/**/*.test.ts", { cwd: ROOT }).map((path) =>
+    path.replaceAll(sep, "/"),
+  );
   return found.sort((a, b) => Number(IS_SLOW.test(b)) - Number(IS_SLOW.test(a)) || (a < b ? -1 : 1));
 }
 
@@ -63,15 +58,4 @@ function group(files: readonly string[]): TestProcess[] {
     name: files.length === 1 ? files[0]! : `${key}, ${files.length} files`,
     files,
   }));
-}
-
-/** Returns the path of the compiled file, relative to the repository. */
-export function compiledOf(file: string): string {
-  const inDist = file.startsWith("packages/") ? file.replace("/src/", "/dist/") : file.replace("/", "/dist/");
-  return inDist.replace(/\.ts$/, ".js");
-}
-
-function sourceOf(compiled: string): string {
-  const path = relative(ROOT, compiled).replaceAll(sep, "/");
-  return path.replace("/dist/", path.startsWith("packages/") ? "/src/" : "/").replace(/\.js$/, ".ts");
 }

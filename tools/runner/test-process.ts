@@ -7,7 +7,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { tempFolder } from "@quorate/testkit";
 import { ROOT } from "../tidy/repository.ts";
 import { LoadAwareTimeout } from "./load-aware-timeout.ts";
-import { compiledOf, type TestProcess } from "./test-files.ts";
+import type { TestProcess } from "./test-files.ts";
 import type { Priority } from "./test-lanes.ts";
 import type { TestOptions } from "./test-options.ts";
 import type { TestEvent, TestReport } from "./test-report.ts";
@@ -59,15 +59,14 @@ export async function runProcess(
 function addDuration(testMs: Map<string, number>, { file = "", nesting, details }: TestEvent): void {
   if (nesting > 0) return;
   const path = file.startsWith("file:") ? fileURLToPath(file) : file;
-  for (const [source, ms] of testMs)
-    if (join(ROOT, compiledOf(source)) === path) testMs.set(source, ms + details.duration_ms);
+  for (const [source, ms] of testMs) if (join(ROOT, source) === path) testMs.set(source, ms + details.duration_ms);
 }
 
 /** Returns the text of a module that runs the test files at this priority. */
 function entryModule(files: readonly string[], priority: Priority, cpuFile: string): string {
   const lines = [
-    ...files.map((file) => `import ${JSON.stringify(pathToFileURL(join(ROOT, compiledOf(file))).href)};`),
-    `import { saveCpuTimeAtExit } from ${JSON.stringify(import.meta.resolve("./test-cpu-time.js"))};`,
+    ...files.map((file) => `import ${JSON.stringify(pathToFileURL(join(ROOT, file)).href)};`),
+    `import { saveCpuTimeAtExit } from ${JSON.stringify(import.meta.resolve("./test-cpu-time.ts"))};`,
     `saveCpuTimeAtExit(${JSON.stringify(cpuFile)});`,
   ];
   if (priority === "low")

@@ -101,8 +101,7 @@ export class TestReport {
   }
 
   #count(process: string, what: keyof Counts): void {
-    const counts = this.#counts.get(process) ?? noCounts();
-    this.#counts.set(process, counts);
+    const counts = this.#counts.getOrInsertComputed(process, () => noCounts());
     counts[what]++;
     this.#total[what]++;
   }

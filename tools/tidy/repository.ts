@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type SourceFile, sourceFile } from "./source-file.ts";
 
-export const ROOT: string = join(import.meta.dirname, "../../..");
+export const ROOT: string = join(import.meta.dirname, "../..");
 const SKIPPED = new Set(["node_modules", "dist", ".git", "gen"]);
 
 /** The TypeScript files, by path. */

@@ -208,7 +208,7 @@ describe("tools/tidy", () => {
     const helped = { "packages/storage/src/x.test.ts": 'import "./testing/dead.ts";\n' };
     assert.deepEqual(findings({ [helper]: HEADER, ...helped }), []);
     assert.deepEqual(findings({ [helper]: HEADER }), [`${helper}:1: nothing imports this file: delete it`]);
-    const user = { [STORAGE]: `${HEADER}new Worker(new URL("./dead.js", import.meta.url));\n` };
+    const user = { [STORAGE]: `${HEADER}new Worker(new URL("./dead.ts", import.meta.url));\n` };
     assert.deepEqual(findings({ [dead]: HEADER, ...user }), []);
   });
 

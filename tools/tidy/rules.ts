@@ -100,6 +100,7 @@ const BANS: readonly Ban[] = [
     message: "draw from a seeded Prng",
     applies: (file) => isSource(file) || file.isTest,
   },
+  { pattern: /\bMath\.sumPrecise\b/g, message: "the types have it, but Node 26 does not", applies: () => true },
   { pattern: /\bconsole\./g, message: "log through the Logger port", applies: isSource },
   {
     pattern: /\bprocess\.exit\b/g,
@@ -132,12 +133,11 @@ function checkSeeds({ path, code }: SourceFile): Finding[] {
     .map((match) => ({ path, line: lineAt(code, match.index), message: "give fast-check the seed of withSeed" }));
 }
 
-/** A failed random test prints a command with this name, which `npm test` looks for in the compiled file's path. */
+/** A failed random test prints a command with this name, which `npm test` looks for in the file's path. */
 function checkRerunNames({ path, text, isTest }: SourceFile): Finding[] {
-  const compiled = path.replace("/src/", "/dist/");
   const constant = /^const FILE = "([^" ]+)/m.exec(text)?.[1] ?? "";
   return [...text.matchAll(/\b(?:withSeed|withSeedAsync|rerun|fuzz)\(\s*(?:"([^" ]+)|FILE)/g)]
-    .filter((match) => isTest && !compiled.includes(match[1] ?? constant))
+    .filter((match) => isTest && !path.includes(match[1] ?? constant))
     .map((match) => ({ path, line: lineAt(text, match.index), message: "npm test finds this file by another name" }));
 }
 
@@ -188,7 +188,7 @@ function checkDeadFiles(files: readonly SourceFile[]): Finding[] {
     }
     if (file.isTest) continue;
     // A worker or process is started by its file's name.
-    for (const match of file.text.matchAll(/"\.\/([a-z0-9-]+)\.(?:js|ts)"/g))
+    for (const match of file.text.matchAll(/"\.\/([a-z0-9-]+)\.ts"/g))
       alive.add(resolve(file.path, `./${match[1]}.ts`));
   }
   const isEntry = ({ path, isTest }: SourceFile): boolean =>

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { base64Decode, base64Encode } from "./base64.ts";
+import { base64Decode } from "./base64.ts";
 import { Prng } from "./prng.ts";
 
 describe("base/base64", () => {
@@ -9,7 +9,7 @@ describe("base/base64", () => {
       const prng = new Prng("base64");
       for (let n = 0; n < 200; n++) {
         const bytes = Uint8Array.from({ length: prng.below(40) }, () => prng.below(256));
-        assert.equal(base64Encode(bytes), Buffer.from(bytes).toString("base64").replace(/=+$/, ""));
+        assert.equal(bytes.toBase64({ omitPadding: true }), Buffer.from(bytes).toString("base64").replace(/=+$/, ""));
         assert.deepEqual(base64Decode(Buffer.from(bytes).toString("base64")), bytes);
       }
     }

@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { compareBytes, concatBytes, EMPTY_BYTES, equalBytes, freeBytes, fromHex, prefixEnd, toHex } from "./bytes.ts";
-import { Prng } from "./prng.ts";
+import { compareBytes, concatBytes, EMPTY_BYTES, equalBytes, freeBytes, prefixEnd } from "./bytes.ts";
 
-const SEED = process.env["SEED"] ?? "bytes";
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);
 
 describe("base/bytes", () => {
@@ -30,8 +28,8 @@ describe("base/bytes", () => {
   it("orders byte strings as unsigned bytes, a prefix before its extensions", () => {
     inOrder.forEach((a, i) => {
       inOrder.forEach((b, j) => {
-        assert.equal(Math.sign(compareBytes(a, b)), Math.sign(i - j), `${toHex(a)} ${toHex(b)}`);
-        assert.equal(equalBytes(a, b), i === j, `${toHex(a)} ${toHex(b)}`);
+        assert.equal(Math.sign(compareBytes(a, b)), Math.sign(i - j), `${a.toHex()} ${b.toHex()}`);
+        assert.equal(equalBytes(a, b), i === j, `${a.toHex()} ${b.toHex()}`);
       });
     });
   });
@@ -49,27 +47,6 @@ describe("base/bytes", () => {
     assert.deepEqual(joined, bytes(1, 2, 3));
     assert.deepEqual(concatBytes([]), EMPTY_BYTES);
   });
-
-  it("writes two lower-case hex digits a byte", () => {
-    assert.equal(toHex(bytes(0, 10, 171, 255)), "000aabff");
-    assert.equal(toHex(EMPTY_BYTES), "");
-  });
-
-  it("reads hex of either case back", () => {
-    assert.deepEqual(fromHex("00aB"), bytes(0, 0xab));
-    const prng = new Prng(SEED);
-    for (let length = 0; length < 64; length++) {
-      const value = Uint8Array.from({ length }, () => prng.below(256));
-      assert.deepEqual(fromHex(toHex(value)), value, `SEED=${SEED}`);
-      assert.deepEqual(fromHex(toHex(value).toUpperCase()), value, `SEED=${SEED}`);
-    }
-  });
-
-  for (const text of ["0", "abc", "0g", "0x", " 0", "-1", "é0", "00 "]) {
-    it(`refuses ${JSON.stringify(text)} as hex`, () => {
-      assert.throws(() => fromHex(text), RangeError);
-    });
-  }
 });
 
 it("base/bytes frees a whole buffer where the runtime can, and never a part of one", () => {

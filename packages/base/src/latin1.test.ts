@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { withSeedAsync } from "@quorate/testkit";
 import * as fc from "fast-check";
 import { compareBytes } from "./bytes.ts";
-import { bytesFromLatin1, flatLatin1, latin1FromBytes } from "./latin1.ts";
+import { bytesFromLatin1, latin1FromBytes } from "./latin1.ts";
 
 describe("base/latin1", () => {
   it("gives back the bytes it was made of, and orders as they do", async () => {
@@ -13,7 +13,6 @@ describe("base/latin1", () => {
         fc.property(bytes, bytes, (a, b) => {
           const [x, y] = [latin1FromBytes(a), latin1FromBytes(b)];
           assert.deepEqual(bytesFromLatin1(x), a);
-          assert.equal(flatLatin1(x), x);
           assert.equal(Math.sign(compareBytes(a, b)), x < y ? -1 : x > y ? 1 : 0);
         }),
         { seed },
@@ -24,6 +23,6 @@ describe("base/latin1", () => {
   it("takes a part of an array, and long ones", () => {
     assert.equal(latin1FromBytes(Uint8Array.of(1, 0x61, 0xff, 2), 1, 3), "a\xff");
     const long = new Uint8Array(10_000).map((_, i) => i);
-    assert.deepEqual(bytesFromLatin1(flatLatin1(latin1FromBytes(long))), long);
+    assert.deepEqual(bytesFromLatin1(latin1FromBytes(long)), long);
   });
 });

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { withSeed } from "@quorate/testkit";
-import { toHex } from "./bytes.ts";
 import { MemoryBackend } from "./memory-backend.ts";
 import type { BackendReader } from "./ports.ts";
 
@@ -11,7 +10,7 @@ function dump(reader: BackendReader): string[] {
   const out: string[] = [];
   for (const bucket of ["key", "lease", "meta"] as const) {
     reader.range(bucket, bytes(), undefined, (key, value) => {
-      out.push(`${bucket} ${toHex(key)}=${toHex(value)}`);
+      out.push(`${bucket} ${key.toHex()}=${value.toHex()}`);
       return true;
     });
   }
@@ -42,8 +41,8 @@ describe("base/memory-backend", () => {
     const b = new MemoryBackend();
     b.commit({ index: 258, term: 3 });
     const key = (text: string): Uint8Array => new TextEncoder().encode(text);
-    assert.equal(toHex(b.get("meta", key("consistent_index"))!), "0000000000000102");
-    assert.equal(toHex(b.get("meta", key("term"))!), "0000000000000003");
+    assert.equal(b.get("meta", key("consistent_index"))!.toHex(), "0000000000000102");
+    assert.equal(b.get("meta", key("term"))!.toHex(), "0000000000000003");
     assert.deepEqual(b.committed, { index: 258, term: 3 });
   });
 

@@ -20,14 +20,6 @@ export interface Random {
   below(bound: number): number;
 }
 
-/** A source of time. Raft does not use it for decisions, but counts ticks. */
-export interface Clock {
-  /** Milliseconds since an arbitrary start, with a fraction. */
-  monotonicMs(): number;
-  /** Milliseconds since 1970. Use it only for display and for headers. */
-  wallMs(): number;
-}
-
 /** Cancels a timer; does nothing if it has fired. */
 export type Cancel = () => void;
 

@@ -10,9 +10,13 @@ const GROUPS = 8;
 export function canonicalHost(host: string): string {
   const address = host.split("%", 1)[0]!;
   if (!isIpv6(address)) return host.toLowerCase();
+  return formatIpv6(ipv6Groups(address)) + host.slice(address.length);
+}
+
+/** Returns the eight 16-bit groups of a valid IPv6 address without a zone. */
+export function ipv6Groups(address: string): number[] {
   const [head = [], tail = []] = address.split("::").map(groupsOf);
-  const zeros = new Array<number>(GROUPS - head.length - tail.length).fill(0);
-  return formatIpv6([...head, ...zeros, ...tail]) + host.slice(address.length);
+  return [...head, ...new Array<number>(GROUPS - head.length - tail.length).fill(0), ...tail];
 }
 
 /** Returns a text that is equal for URLs with the same scheme, host and port, or socket. It resolves no name. */

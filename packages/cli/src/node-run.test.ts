@@ -3,8 +3,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 
-const RUN = JSON.stringify(join(import.meta.dirname, "node-run.js"));
-const LOG = JSON.stringify(join(import.meta.dirname, "../../telemetry/dist/index.js"));
+const RUN = JSON.stringify(join(import.meta.dirname, "node-run.ts"));
+const LOG = JSON.stringify(join(import.meta.dirname, "../../telemetry/src/index.ts"));
 
 type Ended = { readonly code: number | null; readonly signal: string | null; readonly err: string };
 

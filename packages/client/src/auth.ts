@@ -1,8 +1,7 @@
 /** Manages users, roles and permissions. The client's namespace is never applied to the keys of a permission. */
-import { equalBytes, prefixEnd } from "@quorate/base";
+import { decodeUtf8, equalBytes, prefixEnd } from "@quorate/base";
 import {
   AuthService,
-  decodeUtf8,
   newAuthUserAddRequest,
   newAuthUserChangePasswordRequest,
   PermissionType,

@@ -1,5 +1,6 @@
 /** The results of reads and watches: `Entry` is a key with its value, and `WatchEvent` is a change of a key. */
-import { decodeUtf8, type Event, EventType, type KeyValue, newKeyValue } from "@quorate/proto";
+import { decodeUtf8 } from "@quorate/base";
+import { type Event, EventType, type KeyValue, newKeyValue } from "@quorate/proto";
 import { type StoredBytes, textOf } from "./bytes.ts";
 import { invalidArgument } from "./core/errors.ts";
 import { ignore } from "./core/task.ts";

@@ -311,7 +311,14 @@ export class FetchChannel implements Channel {
     const headers = { "Content-Type": "application/json", ...more };
     const pool = !this.isInBrowser && url.startsWith("https:") && WITHOUT_HTTP2;
     // Do not follow redirects. A redirect could carry a password to another host, or turn the POST into a GET.
-    return fetch(url + path, { method: "POST", headers, body, signal, redirect: "manual", ...pool });
+    return fetch(url + path, {
+      method: "POST",
+      headers,
+      body: body as Uint8Array<ArrayBuffer>,
+      signal,
+      redirect: "manual",
+      ...pool,
+    });
   }
 
   /**

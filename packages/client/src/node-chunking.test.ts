@@ -14,7 +14,7 @@ import { FetchChannel } from "./fetch-channel.ts";
 import { httpGet } from "./node-http-get.ts";
 import { saveSnapshot } from "./node-save-snapshot.ts";
 
-const FILE = "client/dist/node-chunking";
+const FILE = "client/src/node-chunking";
 
 function channelWith(splitter, response) {
   const { next } = splitter.stream(Buffer.from(JSON.stringify(response)))[Symbol.asyncIterator]();

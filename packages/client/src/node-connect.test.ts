@@ -159,7 +159,7 @@ for (const { minor, program, skip } of SERVERS) {
         tls: { ...trusted, ca: undefined },
         connectTimeoutMs: WITHIN_MS,
       };
-      const program = `import { connect } from ${JSON.stringify(import.meta.resolve("./library.js"))};
+      const program = `import { connect } from ${JSON.stringify(import.meta.resolve("./library.ts"))};
         await (await connect(${JSON.stringify(options)})).close();`;
       const env = { ...process.env, NODE_EXTRA_CA_CERTS: join(folder, "ca") };
       await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program], { env });

@@ -1,8 +1,7 @@
 /** `connect` for Node, Bun and Deno. */
-import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
-import { type ConnectionOptions, checkServerIdentity, rootCertificates } from "node:tls";
-import { certificatesFault, readKeyPair, systemCas } from "@quorate/tls";
+import { type ConnectionOptions, checkServerIdentity, getCACertificates, rootCertificates } from "node:tls";
+import { certificatesFault, readKeyPair } from "@quorate/tls";
 import { type Bytes, bytesOf, checkOptions, textOf } from "./bytes.ts";
 import { Client } from "./client.ts";
 import { invalidArgument } from "./core/errors.ts";
@@ -88,20 +87,10 @@ function isPlain(url: string): boolean {
   return /^(http|unix):/.test(url);
 }
 
-/** Falls back on Node's built-in CAs, because Windows and slim container images have no CA files. */
+/** Falls back on Node's built-in CAs, because slim container images have no CA files. */
 function defaultCas(): string[] {
-  const system = systemCas();
-  const extra = process.env["NODE_EXTRA_CA_CERTS"];
-  return [...(system.length > 0 ? system : rootCertificates), ...(extra ? [readIfPossible(extra)] : [])];
-}
-
-/** Ignores an unreadable file, because Node has already warned about it at startup. */
-function readIfPossible(path: string): string {
-  try {
-    return readFileSync(path, "latin1");
-  } catch {
-    return "";
-  }
+  const system = getCACertificates("system");
+  return [...(system.length > 0 ? system : rootCertificates), ...getCACertificates("extra")];
 }
 
 function connectionOptionsOf(tls: TlsOptions): ConnectionOptions {

@@ -203,7 +203,7 @@ export async function promiseOf<T>(operation: Operation<T>, signal?: AbortSignal
   forget?.();
   if (result.error === undefined) return result.value;
   // The error was created in a socket's callback. Replace its stack trace, so that it shows the awaiting caller.
-  Error.captureStackTrace?.(result.error);
+  (Error as { captureStackTrace?(error: Error): void }).captureStackTrace?.(result.error);
   throw result.error;
 }
 

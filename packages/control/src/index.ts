@@ -15,7 +15,7 @@ export {
 export { beginAfter, type ObservedCluster, WriterAdmission, type WriterVerdict } from "./backup/writer-admission.ts";
 export { CorruptionChecker } from "./corruption/checker.ts";
 export { DIGESTS_PATH, type DigestReport, digestReportOf } from "./corruption/digest-report.ts";
-export { type InitialCheck, type InitialMismatch, initialCheck } from "./corruption/initial-check.ts";
+export { type InitialMismatch, initialCheck } from "./corruption/initial-check.ts";
 export { WHOLE_CLUSTER } from "./corruption/verdict.ts";
 export { DEFAULT_DEFRAG_OPTIONS, type DefragOptions } from "./defrag/defrag-policy.ts";
 export { HistoryKeeper } from "./history/keeper.ts";
@@ -37,16 +37,16 @@ export { describeNeighbour, withoutNeighbours } from "./join/neighbours.ts";
 export type { JoinRuntime } from "./join/ports.ts";
 export { confirmRemoval, type RemovedMember } from "./join/removal.ts";
 export { type MemberSet, nextShrinkStep, type ShrinkView, shrinkViewOf, surplusOf } from "./join/shrink.ts";
-export { DEFAULT_LEADER_TUNING, type LeaderTuning } from "./leadership/options.ts";
+export { DEFAULT_LEADER_TUNING } from "./leadership/options.ts";
 export { LeaderPolicy } from "./leadership/policy.ts";
-export { SLOW_CAUSES, type SlowCause, type Slowness } from "./leadership/slowness.ts";
-export { TRANSFER_REASONS, type TransferReason } from "./leadership/transfer-history.ts";
+export { SLOW_CAUSES } from "./leadership/slowness.ts";
+export { TRANSFER_REASONS } from "./leadership/transfer-history.ts";
 export type { BlankLogGate } from "./lost-disk/blank-log-gate.ts";
 export { blankLogGateOf, checkFirstStart, checkRestart, isBlankLog, type LostDiskDeps } from "./lost-disk/guard.ts";
 export { PROGRESS_REPORT_PATH } from "./lost-disk/report-path.ts";
 export { ControlledMember } from "./member/controlled-member.ts";
 export type { ControlOptions, ControlPorts, HandOverObserver } from "./member/ports.ts";
-export { ResourcePolicies } from "./member/resource-policies.ts";
+
 export { type ReportingMember, reportState, STATE_PATH } from "./member/state-report.ts";
 export { MemoryTuner, type Pace, TUNER_TICK_MS } from "./memory/memory-tuner.ts";
 export { SPACE_PATH, type SpaceReport } from "./nospace/space-report.ts";
@@ -103,7 +103,7 @@ export { formatHasData, HAS_DATA_PATH, isBackupProcess, whyNotEmpty } from "./re
 export type { BackupPoint, RestorePlan, Staged } from "./restore/plan.ts";
 export type { Founders } from "./restore/report.ts";
 export { requireBackup } from "./restore/require-backup.ts";
-export { ServingPolicy } from "./serving/policy.ts";
+
 export {
   type Contents,
   type Directory,

@@ -1,6 +1,5 @@
 /** Decodes CBOR (RFC 8949) into a Tree. */
-import { concatBytes, viewOf } from "@quorate/base";
-import { decodeUtf8 } from "@quorate/proto";
+import { concatBytes, decodeUtf8, viewOf } from "@quorate/base";
 import { jsonOfTree } from "./print.ts";
 import {
   type Budget,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { deflateRawSync, gzipSync } from "node:zlib";
-import { concatBytes, crc32c, fromHex, Prng, toHex } from "@quorate/base";
+import { concatBytes, crc32c, Prng } from "@quorate/base";
 import { drawSeed, rerun, rounds } from "@quorate/testkit";
 import { comparedTexts } from "./compare.ts";
 import { decodeValue } from "./decode.ts";
@@ -10,7 +10,7 @@ import { SECRET_TEXTS, KUBERNETES_VALUES as VALUES } from "./testing/index.ts";
 import { map, text } from "./tree.ts";
 
 const utf8 = (value: string): Uint8Array => new TextEncoder().encode(value);
-const hex = (digits: string): Uint8Array => fromHex(digits.replaceAll(" ", ""));
+const hex = (digits: string): Uint8Array => Uint8Array.fromHex(digits.replaceAll(" ", ""));
 const JSON_SECRET = '{"kind":"Secret","apiVersion":"v1","stringData":{"password":"s3cr3t"},"other":"s3cr3t"}';
 /** With the signature, and with strings as bytes, as Kubernetes writes it. */
 const CBOR_SECRET = Buffer.from("\xd9\xd9\xf7\xa3Ddata\xa1Ap\xd6Fs3cr3tDkindFSecretJapiVersionBv1", "latin1");
@@ -24,7 +24,7 @@ function frameOf(algorithm: number, ...body: Uint8Array[]): Uint8Array {
 }
 
 async function read(bytes: Uint8Array, showsSecrets = false) {
-  const decoded = (await decodeValue(bytes, "key")) ?? assert.fail(`${toHex(bytes.subarray(0, 40))} is decoded`);
+  const decoded = (await decodeValue(bytes, "key")) ?? assert.fail(`${bytes.subarray(0, 40).toHex()} is decoded`);
   return { ...decoded, text: textOfTree(decoded.tree, { showsSecrets }) };
 }
 

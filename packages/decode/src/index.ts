@@ -1,4 +1,4 @@
 /** The public API of decode, which makes stored values readable for the dashboard and the command line. */
 export { comparedTexts } from "./compare.ts";
-export { type Decoded, decodeValue } from "./decode.ts";
+export { decodeValue } from "./decode.ts";
 export { jsonOfTree, textOfTree } from "./print.ts";

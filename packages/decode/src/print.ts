@@ -2,7 +2,6 @@
  * Prints a Tree as YAML-like text with one field per line, or converts it to JSON. Different strings must look
  * different, so a string is quoted and escaped if it has an invisible character or could be mistaken for another type.
  */
-import { toHex } from "@quorate/base";
 import type { Tree } from "./tree.ts";
 
 export type PrintOptions = {
@@ -42,7 +41,7 @@ export function jsonOfTree(tree: Tree, options: PrintOptions = {}): unknown {
     case "literal":
       return /^(true|false|null|-?\d{1,15}(\.\d+)?)$/.test(tree.text) ? JSON.parse(tree.text) : tree.text;
     case "bytes":
-      return `0x${toHex(tree.bytes)}`;
+      return `0x${tree.bytes.toHex()}`;
     case "list":
       return tree.items.map((item) => jsonOfTree(item, options));
     case "map":
@@ -73,7 +72,7 @@ function print(tree: Tree, place: Place, printer: Printer): void {
       if (!isBlock(tree.text)) return line(quotedIfNeeded(tree.text, AMBIGUOUS));
       return block(tree.text.endsWith("\n") ? "|" : "|-", tree.text.replace(/\n$/, "").split("\n"));
     case "bytes":
-      if (tree.bytes.length <= HEX_LINE_BYTES) return line(`0x${toHex(tree.bytes)}`);
+      if (tree.bytes.length <= HEX_LINE_BYTES) return line(`0x${tree.bytes.toHex()}`);
       return block(`(${tree.bytes.length} bytes)`, hexLines(tree.bytes));
     case "secret":
       if (printer.showsSecrets === true) return print(tree.tree, place, printer);
@@ -131,5 +130,5 @@ function quotedIfNeeded(value: string, ambiguous: RegExp): string {
 
 function hexLines(bytes: Uint8Array): string[] {
   const length = Math.ceil(bytes.length / HEX_LINE_BYTES);
-  return Array.from({ length }, (_, i) => toHex(bytes.subarray(i * HEX_LINE_BYTES, (i + 1) * HEX_LINE_BYTES)));
+  return Array.from({ length }, (_, i) => bytes.subarray(i * HEX_LINE_BYTES, (i + 1) * HEX_LINE_BYTES).toHex());
 }

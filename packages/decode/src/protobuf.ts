@@ -3,7 +3,6 @@
  * bytes are a string or a message, nor whether a value is protobuf at all. Both are guessed from a score, called the
  * evidence (see `Guess` in tree.ts).
  */
-import { toHex } from "@quorate/base";
 import {
   type Budget,
   type Entry,
@@ -76,7 +75,7 @@ export function guessField(field: Field, budget: Budget, depth: number): Guess {
   const bytes = field.value;
   // A fixed-width field may be an integer or a float, so show it in hex.
   if (field.wire === "fixed")
-    return { tree: { kind: "literal", text: `0x${toHex(Uint8Array.from(bytes).reverse())}` }, evidence: 0 };
+    return { tree: { kind: "literal", text: `0x${Uint8Array.from(bytes).reverse().toHex()}` }, evidence: 0 };
   const plain = plainTextOf(bytes);
   // Text that starts with a line feed may really be a message with a string in field 1. The tag of that field is 0x0a,
   // which is a line feed. If the string has 32 to 126 bytes, its length is a printable character too.

@@ -1,5 +1,5 @@
 /** Defines Tree, into which every format is decoded, and the limits on a tree's size and depth. */
-import { decodeUtf8 } from "@quorate/proto";
+import { decodeUtf8 } from "@quorate/base";
 
 export type Tree =
   | { readonly kind: "text"; readonly text: string }

@@ -2,9 +2,9 @@
  * Says who uses up the resource that a problem is about. The answer comes from the members' load reports. Those need
  * the role root, unlike the problems, so they take no part in `diagnose`.
  */
-import { formatBytes, latin1FromBytes } from "@quorate/base";
+import { decodeUtf8, formatBytes, latin1FromBytes } from "@quorate/base";
 import { type LoadDimension, type LoadMeasure, type LoadSummary, summarizeLoad } from "@quorate/client";
-import { decodeUtf8, type LoadMember, type LoadName } from "@quorate/proto";
+import type { LoadMember, LoadName } from "@quorate/proto";
 import type { DescribeUser, Resource } from "./resource-problems.ts";
 
 const HELD = ["connections", "streams", "watches", "locks", "observers", "events"] as const;

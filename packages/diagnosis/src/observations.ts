@@ -51,7 +51,7 @@ export type MemberState = {
   readonly slowness?: { readonly cause: string; readonly ownMs?: number; readonly peersMs?: number } | undefined;
   /** Whether the member has disconnected from clients and peers until its disk has space. Only Quorate reports this. */
   readonly isAway?: boolean | undefined;
-  /** The member's detailed health report. Quorate sends it since 0.4.0. */
+  /** The member's detailed health report. etcd sends none. */
   readonly health?: HealthReport | undefined;
   /** The IDs of the peers that the member is connected to, or undefined if it does not report them. */
   readonly connected?: readonly bigint[] | undefined;

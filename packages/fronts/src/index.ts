@@ -10,7 +10,6 @@ export { type HealthDeps, healthResponse } from "./endpoints/health-handlers.ts"
 export {
   INSPECT_PATH,
   leaseHandlersOf,
-  type PeerHandledServer,
   peerHandlers,
   protobuf,
 } from "./endpoints/peer-handlers.ts";
@@ -20,7 +19,6 @@ export {
   type CallTracing,
   ServiceRouter,
   Services,
-  type ServicesDeps,
   silentObserver,
 } from "./grpc/grpc.ts";
 export { type GatewayMethods, JsonGateway } from "./json/json-gateway.ts";

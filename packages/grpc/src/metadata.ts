@@ -2,7 +2,7 @@
  * The metadata of a gRPC call. Names are lower case. A name that ends in "-bin" has binary values, and any other name
  * has printable ASCII values. Names that HTTP/2 or gRPC reserve cannot be set.
  */
-import { base64Decode, base64Encode, CodedError } from "@quorate/base";
+import { base64Decode, CodedError } from "@quorate/base";
 import { HeaderField, Kind } from "./hpack/header-field.ts";
 
 const BINARY_SUFFIX = "-bin";
@@ -92,7 +92,7 @@ export function findBadBinary(fields: readonly HeaderField[]): HeaderField | und
 function fieldOf(name: string, value: string | Uint8Array): HeaderField {
   const isBinary = name.endsWith(BINARY_SUFFIX);
   if (isBinary !== (typeof value !== "string")) throw new MetadataError(`${name}: bytes go with names in -bin only`);
-  const text = typeof value === "string" ? value : base64Encode(value);
+  const text = typeof value === "string" ? value : value.toBase64({ omitPadding: true });
   if (!TEXT.test(text)) throw new MetadataError(`${name}: value is not printable ASCII`);
   const field = new HeaderField(name, text, SECRETS.has(name));
   if (field.kind !== Kind.Metadata || name.startsWith("grpc-"))

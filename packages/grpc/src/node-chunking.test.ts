@@ -18,7 +18,7 @@ import { RESPONSE_HEAD } from "./response-fields.ts";
 import { Router } from "./router.ts";
 import { BIDI, frame, RawClient, UNARY, uint32 } from "./testing/raw-client.ts";
 
-const FILE = "grpc/dist/node-chunking";
+const FILE = "grpc/src/node-chunking";
 const SETTINGS = frame(FrameType.Settings, 0, 0);
 const END = frame(FrameType.Data, Flag.EndStream, 1);
 

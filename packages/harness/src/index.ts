@@ -21,7 +21,7 @@ export {
 } from "./node-lab-member.ts";
 export { LabProxy } from "./node-lab-proxy.ts";
 export { type LabUi, startUi } from "./node-lab-ui.ts";
-export { LEAK_ADDRESS, LEAK_KINDS, LEAK_PREFIX, Leak, type LeakKind } from "./node-leak.ts";
+export { LEAK_KINDS, LEAK_PREFIX, Leak, type LeakKind } from "./node-leak.ts";
 export { type LiveEtcd, startEtcd } from "./node-live-etcd.ts";
 export { automaticTransfers, metricSum } from "./node-metrics.ts";
 export { MixedCluster } from "./node-mixed-cluster.ts";

@@ -1,8 +1,8 @@
 /** Short constructors of requests, for tests. */
+import { decodeUtf8 } from "@quorate/base";
 import {
   CompareResult,
   CompareTarget,
-  decodeUtf8,
   encodeUtf8,
   type KeyValue,
   newCompare,

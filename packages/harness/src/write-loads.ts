@@ -1,6 +1,7 @@
 /** The two ways in which tests run a `WriteLoad` on etcd's API. Its `lostWrites` takes a member's client. */
+import { decodeUtf8 } from "@quorate/base";
 import { ClientError, createClient } from "@quorate/client";
-import { decodeUtf8, KVService } from "@quorate/proto";
+import { KVService } from "@quorate/proto";
 import { WriteLoad, type Writer } from "@quorate/testkit";
 import type { LabClient } from "./lab-client.ts";
 import { getPrefix, put } from "./requests.ts";

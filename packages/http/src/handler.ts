@@ -1,6 +1,5 @@
 /** Defines HTTP handlers independently of the transport. The common responses here match etcd's byte for byte. */
-import { latin1FromBytes } from "@quorate/base";
-import { decodeUtf8 } from "@quorate/proto";
+import { decodeUtf8, latin1FromBytes } from "@quorate/base";
 
 /** A parsed request target. */
 export type Target = {

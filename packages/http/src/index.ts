@@ -40,7 +40,6 @@ export {
 } from "./listen/node-listen.ts";
 export { renewedTls, type TlsFiles, weakChainFault } from "./listen/node-renewed-tls.ts";
 export { type RejectionLog, rejectionLog } from "./listen/rejection-log.ts";
-export { NODE_BASE64 } from "./node-base64.ts";
 export {
   createHandlerPort,
   createHandlerServer,

@@ -7,7 +7,7 @@ import { checkChunking, listenOnLoopback, until } from "@quorate/testkit";
 import { createHandlerServer } from "./node-client-handlers.ts";
 import { FrameReader, frameOf } from "./request-stream.ts";
 
-const FILE = "http/dist/node-chunking";
+const FILE = "http/src/node-chunking";
 const UPGRADE =
   "GET /stream HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n" +
   `Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${"A".repeat(22)}==\r\n\r\n`;

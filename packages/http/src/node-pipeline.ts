@@ -40,7 +40,6 @@ const pipelines = new WeakMap<Socket, Pipeline>();
 /** Calls `serve` when all earlier requests of the connection are answered, unless the connection closes first. */
 export function serveInOrder({ socket }: IncomingMessage, response: ServerResponse, serve: () => void): void {
   if (response.socket !== null) return serve();
-  const pipeline = pipelines.get(socket) ?? new Pipeline(socket);
-  pipelines.set(socket, pipeline);
+  const pipeline = pipelines.getOrInsertComputed(socket, () => new Pipeline(socket));
   pipeline.add(response, serve);
 }

@@ -1,9 +1,9 @@
 /** Asks other members for their load or warnings. The client's token is passed on, and each member checks it again. */
 import type { AskLoad, AskWarnings } from "@quorate/api";
-import { messageOf, StatusCode } from "@quorate/base";
+import { decodeUtf8, messageOf, StatusCode } from "@quorate/base";
 import type { PeerReply } from "@quorate/control";
 import { INSPECT_PATH } from "@quorate/fronts";
-import { Contact, decodeUtf8, LoadService, type Method, WarningsService } from "@quorate/proto";
+import { Contact, LoadService, type Method, WarningsService } from "@quorate/proto";
 import { InspectedPeers, type PeerResult, type PeersDeps, unreachable } from "./inspected-peers.ts";
 import { STATUS_HEADER } from "./peer-endpoints.ts";
 import type { InspectedMember } from "./ports.ts";

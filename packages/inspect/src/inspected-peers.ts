@@ -78,8 +78,7 @@ export class InspectedPeers {
       this.#repairs.delete(id);
       return false;
     }
-    const known = this.#repairs.get(id) ?? { isRepairing: false, isAsking: false };
-    this.#repairs.set(id, known);
+    const known = this.#repairs.getOrInsertComputed(id, () => ({ isRepairing: false, isAsking: false }));
     if (known.isAsking) return known.isRepairing;
     known.isAsking = true;
     requestRepairState(

@@ -13,7 +13,7 @@ import {
   type Outcome,
   type Status,
 } from "@quorate/api";
-import { idToHex, messageOf, StatusCode } from "@quorate/base";
+import { decodeUtf8, idToHex, messageOf, StatusCode } from "@quorate/base";
 import type { PeerReply } from "@quorate/control";
 import { INSPECT_PATH } from "@quorate/fronts";
 import type { Caller } from "@quorate/host";
@@ -23,7 +23,6 @@ import {
   type ClusterReport,
   Contact,
   decodeMemberReport,
-  decodeUtf8,
   encodeUtf8,
   type MemberReport,
   newReportedMember,

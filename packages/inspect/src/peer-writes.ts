@@ -36,8 +36,7 @@ export function anyPeerAcceptsWrites(server: InspectedMember, peers: InspectedPe
 
 /**
  * Returns true if a peer is known to accept writes. A failing audit log can block writes, so the state of that log must
- * be known. etcd has no audit log, so the result is true for an etcd peer. Quorate 0.2.0 does not report the state of
- * its audit log, so the result is false for that release.
+ * be known. etcd has no audit log, so the result is true for an etcd peer.
  */
 export function acceptsWrites(result: PeerResult<MemberReport>): boolean {
   if ("error" in result) return result.contact === Contact.ETCD;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { MemoryBackend, toHex } from "@quorate/base";
+import { MemoryBackend } from "@quorate/base";
 import { AlarmAction, AlarmType, newAlarmRequest } from "@quorate/proto";
 import { Alarms } from "./alarms.ts";
 
@@ -25,7 +25,7 @@ describe("machine/alarms", () => {
       "alarm",
       new Uint8Array(0),
       undefined,
-      (key, value) => rows.push(`${toHex(key)}=${value.length}`) > 0,
+      (key, value) => rows.push(`${key.toHex()}=${value.length}`) > 0,
     );
     assert.deepEqual(rows, ["08021002=0", "08c89c94ed9fef88a1fd011001=0"]);
     assert.deepEqual(apply(AlarmAction.DEACTIVATE, { memberID: 3n, alarm: AlarmType.CORRUPT }), []);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { bytesFromLatin1 as ascii, latin1FromBytes, MemoryBackend, type Prng, toHex } from "@quorate/base";
+import { bytesFromLatin1 as ascii, latin1FromBytes, MemoryBackend, type Prng } from "@quorate/base";
 import {
   AlarmAction,
   AlarmType,
@@ -200,7 +200,7 @@ describe("machine/apply", () => {
   });
 
   it("survives damaged entries: each is applied or thrown back whole, and the next one works", () => {
-    withSeed("machine/dist/apply", ({ prng }) => {
+    withSeed("machine/src/apply", ({ prng }) => {
       const bench = new Bench();
       let thrown = 0;
       for (let i = 0; i < 3_000; i++) {
@@ -338,7 +338,7 @@ describe("machine/apply", () => {
   it("writes checkpoints to the backend from cluster version 3.6 on", () => {
     const bench = new Bench();
     bench.grant(1n, 600);
-    const row = (): string => toHex(bench.backend.get("lease", leaseKey(1n))!);
+    const row = (): string => bench.backend.get("lease", leaseKey(1n))!.toHex();
     const body = {
       kind: "leaseCheckpoint",
       value: newLeaseCheckpointRequest({ checkpoints: [{ ID: 1n, remainingTTL: 5 }] }),
@@ -352,7 +352,7 @@ describe("machine/apply", () => {
   });
 
   it("ends with the same bytes on members that differ in clock, role, waiting clients and restarts", () => {
-    withSeed("machine/dist/apply", ({ prng }) => {
+    withSeed("machine/src/apply", ({ prng }) => {
       const log: Uint8Array[] = [];
       const leader = new Bench();
       const followerBackend = new MemoryBackend();

@@ -3,8 +3,8 @@
  * attributes and to set the cluster version. Only those two requests have an effect here, and all other v2 requests are
  * ignored.
  */
-import { idFromHex } from "@quorate/base";
-import { type Attributes, decodeUtf8, decodeV2Request } from "@quorate/proto";
+import { decodeUtf8, idFromHex } from "@quorate/base";
+import { type Attributes, decodeV2Request } from "@quorate/proto";
 import { decodeContext } from "./membership/member.ts";
 
 export type V2Change =

@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { MemoryBackend } from "@quorate/base";
+import { decodeUtf8, MemoryBackend } from "@quorate/base";
 import { encodeContext, newMember, openMachine } from "@quorate/machine";
 import {
   AlarmAction,
   AlarmType,
   ConfChangeType,
-  decodeUtf8,
   type InternalRaftRequestBody,
   newAlarmRequest,
   newConfChange,

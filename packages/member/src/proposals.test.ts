@@ -5,7 +5,7 @@ import { MAX_PENDING_PROPOSALS, Proposals } from "./proposals.ts";
 
 describe("member/proposals", () => {
   it("gives each waiter back once: taken, run out, or given up, as a plain list does", () => {
-    withSeed("member/dist/proposals", ({ prng }) => {
+    withSeed("member/src/proposals", ({ prng }) => {
       const proposals = new Proposals<number>(100);
       let model: { readonly id: bigint; readonly waiter: number; readonly startedMs: number }[] = [];
       let nowMs = 0;

@@ -104,7 +104,7 @@ describe("member/reads", () => {
   });
 
   it("answers each read once, and none on the word of a round that was asked before it came", () => {
-    withSeed("member/dist/reads", ({ prng }) => {
+    withSeed("member/src/reads", ({ prng }) => {
       const lab = new Lab();
       const { reads, asked, confirmed, failed } = lab;
       /** How many rounds had been asked for when a read came. */

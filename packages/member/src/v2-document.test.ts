@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { MemoryBackend } from "@quorate/base";
+import { decodeUtf8, MemoryBackend } from "@quorate/base";
 import { Cluster, encodeContext, newMember } from "@quorate/machine";
-import { ConfChangeType, decodeUtf8, newConfChange } from "@quorate/proto";
+import { ConfChangeType, newConfChange } from "@quorate/proto";
 import { readFixture } from "@quorate/testkit";
 import { v2Document } from "./v2-document.ts";
 

@@ -2,15 +2,15 @@
 
 export { prefixEnd } from "@quorate/base";
 export { type Budget, endless, entryUnits, LOOK_UNITS, longKeyUnits, rowUnits, WRITE_UNITS } from "./budget.ts";
-export type { Change } from "./change.ts";
-export { type CheckpointSource, readCheckpoint, writeCheckpoint } from "./checkpoint/checkpoint.ts";
+
+export { readCheckpoint, writeCheckpoint } from "./checkpoint/checkpoint.ts";
 export { CheckpointPolicy } from "./checkpoint/checkpoint-policy.ts";
 export { SAMPLED_KEYS, verifyReceivedIndex } from "./checkpoint/checkpoint-verification.ts";
 export { HistorySample } from "./compaction/history-sample.ts";
 export { hasFewOldRevisions } from "./compaction/old-revisions.ts";
 export type { RangeScope, RowPin, RowPins } from "./compaction/row-pins.ts";
 export { newStoreCounts, type StoreCounts } from "./counts.ts";
-export type { Deletion } from "./deletion.ts";
+
 export { MvccError, type MvccErrorCode } from "./errors.ts";
 export { emptyIndexes, type Indexes } from "./indexes/indexes.ts";
 export type { KeyIndex } from "./indexes/key-index.ts";
@@ -21,8 +21,8 @@ export { type HashResult, HashRun } from "./integrity/hash.ts";
 export type { ScanStep } from "./integrity/store-scan.ts";
 export { contains, isEmptyRange, type KeyRange, keyRange, OPEN_END, singleKeyRange } from "./key-range.ts";
 export { evaluateRange } from "./range/range.ts";
-export type { RangeQuery, RangeResult, ReadView } from "./range/range-query.ts";
-export { RangeRun, type RowSink, readableRevision } from "./range/range-run.ts";
+export type { RangeQuery, ReadView } from "./range/range-query.ts";
+export { RangeRun, type RowSink } from "./range/range-run.ts";
 export { type RangeUsage, storedBytes } from "./range/range-usage.ts";
 export { Selection } from "./range/selection.ts";
 export { openStore, Restore } from "./restore.ts";
@@ -37,13 +37,12 @@ export {
 export { cacheBytes, RANGE_CACHE_BYTES } from "./rows/row-reader.ts";
 export { META_FINISHED_COMPACT, META_SCHEDULED_COMPACT, raiseRevision } from "./rows/schema.ts";
 export type { Store } from "./store.ts";
-export type { CommitListener } from "./store-state.ts";
-export { EventBatch, WatchEvent } from "./watch/event.ts";
+
+export { EventBatch } from "./watch/event.ts";
 export { IntervalTree } from "./watch/interval-tree.ts";
-export { type CatchUpLimits, DEFAULT_CATCH_UP_LIMITS } from "./watch/watch-catch-up.ts";
+
 export {
   DEFAULT_WATCH_STREAM_OPTIONS,
-  NO_WATCH_ID,
   type WatchCreate,
   type WatchReply,
   WatchStream,
@@ -51,4 +50,4 @@ export {
   watchedRange,
 } from "./watch/watch-stream.ts";
 export { WatchableStore } from "./watch/watchable-store.ts";
-export type { Deleted, Put, WriteTxn } from "./write-txn.ts";
+export type { WriteTxn } from "./write-txn.ts";

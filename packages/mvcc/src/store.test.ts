@@ -105,7 +105,7 @@ function compare(store: Store, model: Model): void {
 
 describe("mvcc/store", () => {
   it("agrees with an array of revisions over writes, compactions in slices, crashes and restores", () => {
-    withSeed("mvcc/dist/store", ({ prng }) => {
+    withSeed("mvcc/src/store", ({ prng }) => {
       for (let round = 0; round < 25; round++) {
         let leases = new Leases();
         let backend = new MemoryBackend();

@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { EMPTY_BYTES, fromHex, toHex } from "@quorate/base";
+import { decodeUtf8, EMPTY_BYTES } from "@quorate/base";
 import {
   CompareResult,
   CompareTarget,
   decodeInternalRaftRequest,
-  decodeUtf8,
   decodeV2Request,
   encodeInternalRaftRequest,
   encodeUtf8,
@@ -30,8 +29,8 @@ const LEASE_ID = 6210360541313036581n;
 const text = (bytes: Uint8Array): string | undefined => decodeUtf8(bytes);
 
 function read(hex: string): InternalRaftRequest {
-  const request = decodeInternalRaftRequest(fromHex(hex));
-  assert.equal(toHex(encodeInternalRaftRequest(request)), hex);
+  const request = decodeInternalRaftRequest(Uint8Array.fromHex(hex));
+  assert.equal(encodeInternalRaftRequest(request).toHex(), hex);
   return request;
 }
 
@@ -55,7 +54,7 @@ describe("proto/entries", () => {
       header: newRequestHeader({ ID: REQUEST_ID }),
       body: { kind: "put", value: put },
     });
-    assert.equal(toHex(encodeInternalRaftRequest(request)), `220b0a026b341205616761696e${HEADER}`);
+    assert.equal(encodeInternalRaftRequest(request).toHex(), `220b0a026b341205616761696e${HEADER}`);
   });
 
   it("reads the life of a lease: granted, attached, revoked", () => {
@@ -118,7 +117,7 @@ describe("proto/entries", () => {
   });
 
   it("steps over the request of the v2 API that field 2 once held", () => {
-    const { body } = decodeInternalRaftRequest(fromHex(`12051203505554220b0a026b341205616761696e${HEADER}`));
+    const { body } = decodeInternalRaftRequest(Uint8Array.fromHex(`12051203505554220b0a026b341205616761696e${HEADER}`));
     assert.equal(body?.kind, "put");
   });
 
@@ -126,10 +125,10 @@ describe("proto/entries", () => {
     "0882e2c3c0a2c0e897d60112035055541a0a2f302f76657273696f6e2205332e352e302800320038004800500058006000680070007800800100";
 
   it("reads what a member of 3.5 wrote with the v2 API, and writes it again byte for byte", () => {
-    const request = decodeV2Request(fromHex(VERSION_SET));
+    const request = decodeV2Request(Uint8Array.fromHex(VERSION_SET));
     assert.deepEqual([request.method, request.path, text(request.val ?? EMPTY_BYTES)], ["PUT", "/0/version", "3.5.0"]);
     assert.equal(request.explicitZeros & (V2RequestZeros.prevExist | V2RequestZeros.refresh), 0);
-    assert.equal(toHex(encodeV2Request(request)), VERSION_SET);
+    assert.equal(encodeV2Request(request).toHex(), VERSION_SET);
   });
 
   it("writes with the v2 API what a member of 3.5 would", () => {
@@ -140,13 +139,13 @@ describe("proto/entries", () => {
       val: encodeUtf8("3.5.0"),
       prevValue: EMPTY_BYTES,
     });
-    assert.equal(toHex(encodeV2Request(request)), VERSION_SET);
+    assert.equal(encodeV2Request(request).toHex(), VERSION_SET);
   });
 
   it("tells a v2 condition that is false from one that is not there", () => {
-    const request = decodeV2Request(fromHex("4000"));
+    const request = decodeV2Request(Uint8Array.fromHex("4000"));
     assert.equal(request.prevExist, false);
     assert.equal(request.explicitZeros, V2RequestZeros.prevExist);
-    assert.equal(toHex(encodeV2Request(request)), "4000");
+    assert.equal(encodeV2Request(request).toHex(), "4000");
   });
 });

@@ -31,5 +31,5 @@ export { REFLECTION_METHODS, reflect } from "./reflection.ts";
 export { ProtoError, type ProtoErrorCode } from "./wire/errors.ts";
 export type { Method } from "./wire/method.ts";
 export { MAX_DEPTH, Reader, WireType } from "./wire/reader.ts";
-export { decodeUtf8, encodeUtf8 } from "./wire/utf8.ts";
+export { encodeUtf8 } from "./wire/utf8.ts";
 export { sizeId, sizeInt, sizeNumber, sizeString, Writer } from "./wire/writer.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { hasCode, toHex, UINT64_MAX } from "@quorate/base";
+import { hasCode, UINT64_MAX } from "@quorate/base";
 import { withSeedAsync } from "@quorate/testkit";
 import * as fc from "fast-check";
 import * as proto from "./index.ts";
@@ -222,7 +222,7 @@ function onlyProtoErrors(name: string, from: Uint8Array): void {
   try {
     decodeWith(name, from);
   } catch (error) {
-    assert.ok(error instanceof proto.ProtoError, `${toHex(from)}: ${String(error)}`);
+    assert.ok(error instanceof proto.ProtoError, `${from.toHex()}: ${String(error)}`);
   }
 }
 
@@ -237,15 +237,15 @@ describe("proto/messages", () => {
     const arbitrary = messageOf(name, 3);
 
     it(`writes a ${name} as the second encoder does, and reads it as it was`, async () => {
-      await withSeedAsync("proto/dist/messages", async ({ seed }) => {
+      await withSeedAsync("proto/src/messages", async ({ seed }) => {
         await fc.assert(
           fc.property(arbitrary, (x) => {
             const encoded = encodeWith(name, x);
-            assert.equal(toHex(encoded), toHex(Uint8Array.from(naiveEncode(name, x).flat())));
+            assert.equal(encoded.toHex(), Uint8Array.from(naiveEncode(name, x).flat()).toHex());
             assert.equal(functions[`size${name}`]!(x), encoded.length);
             const read = decodeWith(name, encoded);
             assert.deepEqual(read, settled(name, x));
-            assert.equal(toHex(encodeWith(name, read)), toHex(encoded));
+            assert.equal(encodeWith(name, read).toHex(), encoded.toHex());
           }),
           { seed, numRuns: 60 },
         );
@@ -253,7 +253,7 @@ describe("proto/messages", () => {
     });
 
     it(`reads a ${name} whose fields come in another order, among fields that it does not have`, async () => {
-      await withSeedAsync("proto/dist/messages", async ({ seed }) => {
+      await withSeedAsync("proto/src/messages", async ({ seed }) => {
         // A number, eight bytes, four bytes, a text.
         const unknown = [
           [0x96, 1],
@@ -272,7 +272,7 @@ describe("proto/messages", () => {
     });
 
     it(`refuses a ${name} cut at any byte inside a field, and reads one cut between fields`, async () => {
-      await withSeedAsync("proto/dist/messages", async ({ seed }) => {
+      await withSeedAsync("proto/src/messages", async ({ seed }) => {
         for (const x of await fc.sample(arbitrary, { seed, numRuns: 3 })) {
           const chunks = naiveEncode(name, x);
           const all = Uint8Array.from(chunks.flat());
@@ -281,14 +281,14 @@ describe("proto/messages", () => {
           for (let length = 0; length < Math.min(all.length, 300); length++) {
             const cut = all.subarray(0, length);
             if (ends.has(length)) decodeWith(name, cut);
-            else assert.throws(() => decodeWith(name, cut), { code: "Truncated" }, `${length} of ${toHex(all)}`);
+            else assert.throws(() => decodeWith(name, cut), { code: "Truncated" }, `${length} of ${all.toHex()}`);
           }
         }
       });
     });
 
     it(`reads any bytes as a ${name}, or throws a ProtoError`, async () => {
-      await withSeedAsync("proto/dist/messages", async ({ prng, seed }) => {
+      await withSeedAsync("proto/src/messages", async ({ prng, seed }) => {
         const samples = (await fc.sample(arbitrary, { seed, numRuns: 10 })).map((x) => encodeWith(name, x));
         for (let i = 0; i < 200; i++) {
           const from = prng.chance(0.5)

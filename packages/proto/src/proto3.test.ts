@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { EMPTY_BYTES, fromHex, hasCode, toHex } from "@quorate/base";
+import { EMPTY_BYTES, hasCode } from "@quorate/base";
 import * as proto from "./index.ts";
 
 /** Messages written by hand after the protobuf documents, field by field. */
@@ -92,82 +92,84 @@ describe("proto/proto3", () => {
     it(`writes and reads ${name} ${hex}`, () => {
       const codec = proto as unknown as Record<string, (of: unknown) => unknown>;
       const packed = hex.replaceAll(" ", "");
-      assert.equal(toHex(codec[`encode${name}`]!(x) as Uint8Array), packed);
-      assert.deepEqual(codec[`decode${name}`]!(fromHex(packed)), x);
+      assert.equal((codec[`encode${name}`]!(x) as Uint8Array).toHex(), packed);
+      assert.deepEqual(codec[`decode${name}`]!(Uint8Array.fromHex(packed)), x);
     });
   }
 
   it("takes a number that a client chose, however large, as the largest safe one", () => {
-    const read = proto.decodeRangeRequest(fromHex(`18${INT64_MAX}20${INT64_MIN}50808080808080801058ffffffffffffff0f`));
+    const read = proto.decodeRangeRequest(
+      Uint8Array.fromHex(`18${INT64_MAX}20${INT64_MIN}50808080808080801058ffffffffffffff0f`),
+    );
     assert.equal(read.limit, MAX);
     assert.equal(read.revision, -MAX);
     assert.equal(read.minModRevision, MAX, "2^53 itself");
     assert.equal(read.maxModRevision, MAX, "2^53 - 1 is held as it is");
-    const compare = proto.decodeCompare(fromHex(`20${INT64_MAX}`));
+    const compare = proto.decodeCompare(Uint8Array.fromHex(`20${INT64_MAX}`));
     assert.deepEqual(compare.targetUnion, { kind: "version", value: MAX });
-    assert.equal(proto.decodeCompactionRequest(fromHex(`08${INT64_MIN}`)).revision, -MAX);
-    assert.equal(proto.decodeWatchCreateRequest(fromHex(`18${INT64_MAX}`)).startRevision, MAX);
-    assert.equal(proto.decodeLeaseGrantRequest(fromHex(`08${INT64_MAX}`)).TTL, MAX);
-    assert.equal(proto.decodeHashKVRequest(fromHex(`08${INT64_MAX}`)).revision, MAX);
+    assert.equal(proto.decodeCompactionRequest(Uint8Array.fromHex(`08${INT64_MIN}`)).revision, -MAX);
+    assert.equal(proto.decodeWatchCreateRequest(Uint8Array.fromHex(`18${INT64_MAX}`)).startRevision, MAX);
+    assert.equal(proto.decodeLeaseGrantRequest(Uint8Array.fromHex(`08${INT64_MAX}`)).TTL, MAX);
+    assert.equal(proto.decodeHashKVRequest(Uint8Array.fromHex(`08${INT64_MAX}`)).revision, MAX);
   });
 
   it("refuses such a number from a server or from the disk", () => {
     for (const hex of [`10${INT64_MAX}`, `18${INT64_MIN}`, "208080808080808010"]) {
-      assert.throws(() => proto.decodeKeyValue(fromHex(hex)), fails("UnsafeInteger"), hex);
+      assert.throws(() => proto.decodeKeyValue(Uint8Array.fromHex(hex)), fails("UnsafeInteger"), hex);
     }
-    assert.throws(() => proto.decodeResponseHeader(fromHex(`20${MINUS_ONE}`)), fails("UnsafeInteger"));
+    assert.throws(() => proto.decodeResponseHeader(Uint8Array.fromHex(`20${MINUS_ONE}`)), fails("UnsafeInteger"));
   });
 
   it("keeps every lease and member id, signed and unsigned", () => {
-    assert.equal(proto.decodeLeaseRevokeRequest(fromHex(`08${INT64_MAX}`)).ID, 2n ** 63n - 1n);
-    assert.equal(proto.decodeLeaseRevokeRequest(fromHex(`08${INT64_MIN}`)).ID, -(2n ** 63n));
-    assert.equal(proto.decodeMemberRemoveRequest(fromHex(`08${MINUS_ONE}`)).ID, 2n ** 64n - 1n);
+    assert.equal(proto.decodeLeaseRevokeRequest(Uint8Array.fromHex(`08${INT64_MAX}`)).ID, 2n ** 63n - 1n);
+    assert.equal(proto.decodeLeaseRevokeRequest(Uint8Array.fromHex(`08${INT64_MIN}`)).ID, -(2n ** 63n));
+    assert.equal(proto.decodeMemberRemoveRequest(Uint8Array.fromHex(`08${MINUS_ONE}`)).ID, 2n ** 64n - 1n);
     // The same bits one after the other, once unsigned and once signed.
-    const r = new proto.Reader(fromHex(`${MINUS_ONE}${MINUS_ONE}${MINUS_ONE}`));
+    const r = new proto.Reader(Uint8Array.fromHex(`${MINUS_ONE}${MINUS_ONE}${MINUS_ONE}`));
     assert.deepEqual([r.id(), r.signedId(), r.id()], [2n ** 64n - 1n, -1n, 2n ** 64n - 1n]);
   });
 
   it("tells an end of an interval that is empty from one that is not there, and writes neither", () => {
     for (const decode of [proto.decodeRangeRequest, proto.decodeDeleteRangeRequest]) {
-      assert.equal(decode(fromHex("0a016b")).rangeEnd, undefined);
-      assert.equal(decode(fromHex("0a016b1200")).rangeEnd?.length, 0);
+      assert.equal(decode(Uint8Array.fromHex("0a016b")).rangeEnd, undefined);
+      assert.equal(decode(Uint8Array.fromHex("0a016b1200")).rangeEnd?.length, 0);
     }
-    assert.equal(proto.decodeCompare(fromHex("820400")).rangeEnd?.length, 0);
-    assert.equal(proto.decodeCompare(fromHex("")).rangeEnd, undefined);
-    assert.equal(toHex(proto.encodeRangeRequest(proto.newRangeRequest({ key, rangeEnd: EMPTY_BYTES }))), "0a016b");
+    assert.equal(proto.decodeCompare(Uint8Array.fromHex("820400")).rangeEnd?.length, 0);
+    assert.equal(proto.decodeCompare(Uint8Array.fromHex("")).rangeEnd, undefined);
+    assert.equal(proto.encodeRangeRequest(proto.newRangeRequest({ key, rangeEnd: EMPTY_BYTES })).toHex(), "0a016b");
   });
 
   it("lets the last member of a oneof count", () => {
-    const op = proto.decodeRequestOp(fromHex("12030a016b0a030a0176"));
+    const op = proto.decodeRequestOp(Uint8Array.fromHex("12030a016b0a030a0176"));
     assert.equal(op.request?.kind, "requestRange");
-    const compare = proto.decodeCompare(fromHex("20052806"));
+    const compare = proto.decodeCompare(Uint8Array.fromHex("20052806"));
     assert.deepEqual(compare.targetUnion, { kind: "createRevision", value: 6 });
   });
 
   it("keeps a number of an enum that it does not know, negative ones too", () => {
-    const read = proto.decodeRangeRequest(fromHex(`286330${MINUS_ONE}`));
+    const read = proto.decodeRangeRequest(Uint8Array.fromHex(`286330${MINUS_ONE}`));
     assert.deepEqual([read.sortOrder, read.sortTarget], [99, -1]);
-    assert.equal(toHex(proto.encodeRangeRequest(read)), `286330${MINUS_ONE}`);
+    assert.equal(proto.encodeRangeRequest(read).toHex(), `286330${MINUS_ONE}`);
   });
 
   it("reads repeated enums one by one and packed, mixed too", () => {
-    const read = proto.decodeWatchCreateRequest(fromHex("28012a0200012800"));
+    const read = proto.decodeWatchCreateRequest(Uint8Array.fromHex("28012a0200012800"));
     assert.deepEqual(read.filters, [1, 0, 1, 0]);
-    assert.equal(toHex(proto.encodeWatchCreateRequest(read)), "2a0401000100");
+    assert.equal(proto.encodeWatchCreateRequest(read).toHex(), "2a0401000100");
   });
 
   it("refuses a text that is not UTF-8, wherever it stands", () => {
-    assert.throws(() => proto.decodeAuthenticateRequest(fromHex("0a01ff")), fails("BadUtf8"));
-    assert.throws(() => proto.decodeMemberAddRequest(fromHex("0a02c3")), fails("Truncated"));
-    assert.throws(() => proto.decodeMemberAddRequest(fromHex("0a01610a01c3")), fails("BadUtf8"));
-    assert.throws(() => proto.decodeHealthListResponse(fromHex("0a030a01ff")), fails("BadUtf8"));
+    assert.throws(() => proto.decodeAuthenticateRequest(Uint8Array.fromHex("0a01ff")), fails("BadUtf8"));
+    assert.throws(() => proto.decodeMemberAddRequest(Uint8Array.fromHex("0a02c3")), fails("Truncated"));
+    assert.throws(() => proto.decodeMemberAddRequest(Uint8Array.fromHex("0a01610a01c3")), fails("BadUtf8"));
+    assert.throws(() => proto.decodeHealthListResponse(Uint8Array.fromHex("0a030a01ff")), fails("BadUtf8"));
     // Bytes are bytes.
-    assert.deepEqual(proto.decodePutRequest(fromHex("0a01ff")).key, Uint8Array.of(0xff));
+    assert.deepEqual(proto.decodePutRequest(Uint8Array.fromHex("0a01ff")).key, Uint8Array.of(0xff));
   });
 
   it("reads entries of a map without a key or a value, with unknown fields, and lets the last of a key count", () => {
     const read = proto.decodeHealthListResponse(
-      fromHex("0a00 0a030a0161 0a0b 1801 1202 0802 0a0161 1a00".replaceAll(" ", "")),
+      Uint8Array.fromHex("0a00 0a030a0161 0a0b 1801 1202 0802 0a0161 1a00".replaceAll(" ", "")),
     );
     assert.deepEqual(
       [...read.statuses],
@@ -190,7 +192,7 @@ describe("proto/proto3", () => {
     const inLog = (levels: number): Uint8Array =>
       proto.encodeInternalRaftRequest(proto.newInternalRaftRequest({ body: { kind: "txn", value: nested(levels) } }));
     const bytes = inLog(129);
-    assert.equal(toHex(proto.encodeInternalRaftRequest(proto.decodeInternalRaftRequest(bytes))), toHex(bytes));
+    assert.equal(proto.encodeInternalRaftRequest(proto.decodeInternalRaftRequest(bytes)).toHex(), bytes.toHex());
     assert.throws(() => proto.decodeInternalRaftRequest(inLog(140)), fails("TooDeep"));
     // A nesting bomb: only the beginnings of messages.
     const bomb = Uint8Array.from({ length: 100_000 }, (_, i) => (i % 2 === 0 ? 0x12 : 0x22));

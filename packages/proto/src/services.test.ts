@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { toHex } from "@quorate/base";
 import * as proto from "./index.ts";
 
 type Head = Pick<proto.Method<unknown, unknown>, "path" | "isClientStreaming" | "isServerStreaming">;
@@ -60,7 +59,7 @@ describe("proto/services", () => {
   it("codes requests and responses with the codecs of their messages", () => {
     const { put } = proto.KVService;
     const request = proto.newPutRequest({ key: Uint8Array.of(1), lease: 2n });
-    assert.equal(toHex(put.encodeRequest(request)), toHex(proto.encodePutRequest(request)));
+    assert.equal(put.encodeRequest(request).toHex(), proto.encodePutRequest(request).toHex());
     assert.deepEqual(put.decodeRequest(put.encodeRequest(request)), request);
     const response = proto.newPutResponse({ header: proto.newResponseHeader({ revision: 3 }) });
     const w = new proto.Writer(new Uint8Array(put.sizeResponse(response)));

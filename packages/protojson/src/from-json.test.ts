@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { EMPTY_BYTES, toHex } from "@quorate/base";
+import { EMPTY_BYTES } from "@quorate/base";
 import * as proto from "@quorate/proto";
 import { withSeedAsync } from "@quorate/testkit";
 import * as fc from "fast-check";
@@ -17,8 +17,7 @@ const encode = (type: string, json: string | Uint8Array): Uint8Array =>
 describe("protojson/from-json with long lists", () => {
   it("stops at the limit, before the rest of the list is parsed", () => {
     const json = bytes(`{"success":[{"request_txn":{"compare":[${"{},".repeat(30_000)} not JSON`);
-    const convert = (maxOps: number) =>
-      wireOf(json, jsonMessage("TxnRequest"), undefined, new proto.ListCounter(maxOps));
+    const convert = (maxOps: number) => wireOf(json, jsonMessage("TxnRequest"), new proto.ListCounter(maxOps));
     assert.throws(() => convert(128), { message: "etcdserver: too many operations in txn request" });
     assert.throws(() => convert(40_000), { code: "BadJson" });
   });
@@ -66,7 +65,7 @@ describe("protojson/from-json", () => {
       wire: proto.encodeMemberRemoveRequest({ ID: 2n ** 64n - 1n }),
     },
   ]) {
-    it(`reads ${type} ${json}`, () => assert.equal(toHex(encode(type, json)), toHex(wire)));
+    it(`reads ${type} ${json}`, () => assert.equal(encode(type, json).toHex(), wire.toHex()));
   }
 
   it("reads transactions, with zero values in oneofs and multi-byte length prefixes", () => {
@@ -85,7 +84,7 @@ describe("protojson/from-json", () => {
     const op = `{"requestPut":{"key":"Zm9v","value":"${Buffer.from(value).toString("base64")}"}}`;
     const txn = `{"request_txn":{"success":[${op},{"request_range":{}}]}}`;
     const json = `{"compare":[{"target":"VERSION","result":"EQUAL","key":"Zm9v","version":"0"}],"success":[${txn}],"failure":[{}]}`;
-    assert.equal(toHex(encode("TxnRequest", json)), toHex(proto.encodeTxnRequest(expected)));
+    assert.equal(encode("TxnRequest", json).toHex(), proto.encodeTxnRequest(expected).toHex());
   });
 
   it("reads repeated enums, zeros too", () => {
@@ -135,7 +134,7 @@ describe("protojson/from-json", () => {
   it("takes one member of a oneof", () => {
     const message = 'proto: (line 1:15): error parsing "lease", its oneof is already set';
     assert.throws(() => encode("Compare", '{"version":1, "lease":2}'), { message });
-    assert.equal(toHex(encode("Compare", '{"version":null,"lease":2}')), "4002");
+    assert.equal(encode("Compare", '{"version":null,"lease":2}').toHex(), "4002");
   });
 
   it("refuses a name that an enum does not have, instead of using its default", () => {

@@ -8,7 +8,7 @@
  * The output omits fields with zero values, except in a oneof.
  */
 import { type ListCounter, MAX_DEPTH, sizeNumber, sizeString, Writer } from "@quorate/proto";
-import { type Base64, decodedSize, WEB_BASE64 } from "./base64.ts";
+import { decodeBase64, decodedSize } from "./base64.ts";
 import { tooManyOps, unknownEnum } from "./json-error.ts";
 import { Char } from "./json-extent.ts";
 import { type FieldType, type JsonField, type JsonMessage, jsonMessage } from "./json-schema.ts";
@@ -32,13 +32,8 @@ type ScalarType = Exclude<FieldType, { readonly kind: "message" }>;
  * @param counter limits the lists of a request.
  * @throws JsonError
  */
-export function wireOf(
-  json: Uint8Array,
-  message: JsonMessage,
-  base64: Base64 = WEB_BASE64,
-  counter?: ListCounter,
-): Uint8Array {
-  const encoder = new Encoder(json, base64, counter);
+export function wireOf(json: Uint8Array, message: JsonMessage, counter?: ListCounter): Uint8Array {
+  const encoder = new Encoder(json, counter);
   encoder.message(message);
   return encoder.finish();
 }
@@ -48,7 +43,6 @@ type Written = "value" | "zero" | "unknown" | "invalid";
 
 class Encoder {
   readonly #tokens: JsonTokens;
-  readonly #codec: Base64;
   readonly #counter: ListCounter | undefined;
   #w: Writer;
   #depth = 0;
@@ -57,8 +51,7 @@ class Encoder {
   /** The total encoded size of the prefixes in `#lengths`. */
   #lengthBytes = 0;
 
-  constructor(json: Uint8Array, base64: Base64, counter: ListCounter | undefined) {
-    this.#codec = base64;
+  constructor(json: Uint8Array, counter: ListCounter | undefined) {
     this.#counter = counter;
     this.#tokens = new JsonTokens(json);
     // Start with a buffer of the JSON's size, which is nearly always enough for the wire format.
@@ -195,7 +188,7 @@ class Encoder {
     this.#reserve(size + MAX_VARINT_BYTES);
     const w = this.#w;
     w.number(size);
-    if (!this.#codec.decode(text, size, w.bytes, w.pos)) return "invalid";
+    if (!decodeBase64(text, w.bytes.subarray(w.pos, w.pos + size))) return "invalid";
     w.pos += size;
     return size > 0 ? "value" : "zero";
   }

@@ -1,11 +1,18 @@
 /** A growable output buffer for JSON, which is handed out piece by piece. */
 import { EMPTY_BYTES } from "@quorate/base";
-import { type Base64, encodedSize } from "./base64.ts";
-import { bytesOf } from "./long-text.ts";
+import { encodeUtf8 } from "@quorate/proto";
 
 const FIRST_BYTES = 512;
 const MIN_USED_SHARE = 0.875;
 const QUOTE = 0x22;
+/** From this length on, the runtime encodes text faster than a loop. */
+const LONG_TEXT = 256;
+
+const encoder = new TextEncoder();
+
+export function bytesOf(text: string): Uint8Array {
+  return text.length < LONG_TEXT ? encodeUtf8(text) : encoder.encode(text);
+}
 
 export class JsonBuffer {
   #bytes: Uint8Array = EMPTY_BYTES;
@@ -39,12 +46,11 @@ export class JsonBuffer {
   }
 
   /** Appends bytes as a base64 string. */
-  base64(bytes: Uint8Array, codec: Base64): void {
-    const size = encodedSize(bytes.length);
-    this.#reserve(size + 2);
+  base64(bytes: Uint8Array): void {
+    const digits = bytes.toBase64();
+    this.#reserve(digits.length + 2);
     this.#bytes[this.#length++] = QUOTE;
-    codec.encode(bytes, this.#bytes, this.#length);
-    this.#length += size;
+    this.#length += encoder.encodeInto(digits, this.#bytes.subarray(this.#length)).written;
     this.#bytes[this.#length++] = QUOTE;
   }
 

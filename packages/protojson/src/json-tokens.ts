@@ -1,10 +1,11 @@
 /** A JSON tokenizer over bytes. Numbers stay text, so no digit is lost, and no object is built from user input. */
 
+import { decodeUtf8 } from "@quorate/base";
 import { MAX_DEPTH } from "@quorate/proto";
-import { lenientUtf8, strictUtf8 } from "./decoders.ts";
+import { lenientUtf8 } from "./decoders.ts";
+import { bytesOf } from "./json-buffer.ts";
 import { JsonError } from "./json-error.ts";
 import { Char, endOfPlain, isWhitespace, isWord, JsonExtent } from "./json-extent.ts";
-import { bytesOf } from "./long-text.ts";
 
 /** How much of an invalid token an error message quotes. */
 const MAX_QUOTED_BYTES = 100;
@@ -78,11 +79,7 @@ export class JsonTokens {
     const plain = this.#plain();
     if (plain === undefined) return this.#escaped();
     if (plain.some((character) => character < 0x20)) this.failAt(start, "invalid character in string", "syntax error ");
-    try {
-      return strictUtf8.decode(plain);
-    } catch {
-      return this.failAt(start, "invalid UTF-8 in string", "syntax error ");
-    }
+    return decodeUtf8(plain) ?? this.failAt(start, "invalid UTF-8 in string", "syntax error ");
   }
 
   /** Reads an integer, quoted or not; undefined for any other token. */
@@ -179,7 +176,7 @@ export class JsonTokens {
 
   #parse(start: number, end: number): unknown {
     try {
-      return JSON.parse(strictUtf8.decode(this.#text.subarray(start, end)));
+      return JSON.parse(decodeUtf8(this.#text.subarray(start, end)) ?? "");
     } catch {
       this.#at = start;
       return this.unexpected();

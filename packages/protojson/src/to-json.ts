@@ -6,14 +6,12 @@
  * does both.
  */
 
-import { assert, concatBytes, EMPTY_BYTES } from "@quorate/base";
+import { assert, concatBytes, decodeUtf8, EMPTY_BYTES } from "@quorate/base";
 import { encodeUtf8, Reader, WireType } from "@quorate/proto";
-import { type Base64, WEB_BASE64 } from "./base64.ts";
 import { lenientUtf8 } from "./decoders.ts";
 import { JsonBuffer } from "./json-buffer.ts";
 import { Char } from "./json-extent.ts";
 import { type FieldType, type JsonField, type JsonMessage, jsonMessage } from "./json-schema.ts";
-import { textOf } from "./long-text.ts";
 
 /** An upper bound on the size of a tag plus the varint after it. With this much input, both can be read. */
 const MAX_HEAD_BYTES = 16;
@@ -26,7 +24,6 @@ export type JsonForm = {
   readonly isLine?: boolean;
   /** Writes byte fields as text instead of base64 if they are valid UTF-8. */
   readonly hasText?: boolean;
-  readonly base64?: Base64;
 };
 
 /** A message whose JSON object has been opened and not yet closed. */
@@ -51,7 +48,6 @@ export class JsonPrinter {
   readonly #byteLength: number;
   readonly #isLine: boolean;
   readonly #hasText: boolean;
-  readonly #base64: Base64;
   readonly #text = new JsonBuffer();
   readonly #frames: Frame[] = [];
   #r = new Reader(EMPTY_BYTES);
@@ -59,15 +55,10 @@ export class JsonPrinter {
   #before = 0;
 
   /** `byteLength` is the length of the whole message in the wire format. */
-  constructor(
-    message: JsonMessage,
-    byteLength: number,
-    { isLine = false, hasText = false, base64 = WEB_BASE64 }: JsonForm = {},
-  ) {
+  constructor(message: JsonMessage, byteLength: number, { isLine = false, hasText = false }: JsonForm = {}) {
     this.#byteLength = byteLength;
     this.#isLine = isLine;
     this.#hasText = hasText;
-    this.#base64 = base64;
     if (isLine) this.#text.word(LINE_START);
     this.#begin(message, byteLength);
   }
@@ -174,9 +165,9 @@ export class JsonPrinter {
    */
   #textOrBase64(frame: Frame, field: JsonField): void {
     const bytes = this.#r.view();
-    const text = textOf(bytes);
+    const text = decodeUtf8(bytes);
     this.#label(frame, field, text === undefined ? encodeUtf8(`"${field.name}_base64":`) : field.label);
-    if (text === undefined) this.#text.base64(bytes, this.#base64);
+    if (text === undefined) this.#text.base64(bytes);
     else this.#text.string(text);
   }
 
@@ -189,7 +180,7 @@ export class JsonPrinter {
       case "string":
         return text.string(lenientUtf8.decode(r.view()));
       case "bytes":
-        return text.base64(r.view(), this.#base64);
+        return text.base64(r.view());
       case "enum": {
         const value = r.int32();
         return text.word(type.names[value] === undefined ? String(value) : `"${type.names[value]}"`);

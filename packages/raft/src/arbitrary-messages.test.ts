@@ -137,7 +137,7 @@ function arbitraryBytes(random: Prng, length: number): Uint8Array {
 
 describe("raft/arbitrary-messages", () => {
   it("rejects invalid messages with a RaftError in every role, and never lowers term, commit or applied index", () => {
-    withSeed("raft/dist/arbitrary", ({ prng }) => {
+    withSeed("raft/src/arbitrary", ({ prng }) => {
       const accepted = new Map<string, number>();
       const refused = new Map<string, number>();
       // Continue until every role has accepted every type and every error code was seen; some are rare.

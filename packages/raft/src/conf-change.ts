@@ -2,7 +2,7 @@
  * Encodes, parses and classifies configuration changes. There are two forms: V1 holds a single change, and V2 holds any
  * number and supports joint consensus.
  */
-import { EMPTY_BYTES } from "@quorate/base";
+import { EMPTY_BYTES, quoteBytes } from "@quorate/base";
 import {
   type ConfChange,
   type ConfChangeSingle,
@@ -22,7 +22,6 @@ import {
   newConfChangeV2,
 } from "@quorate/proto";
 import { RaftError } from "./errors.ts";
-import { quoteBytes } from "./quote.ts";
 
 /** A configuration change in V1 or V2 form. It corresponds to etcd's ConfChangeI. */
 export type ConfChangeAny =

@@ -1,11 +1,10 @@
 /**
  * Formats entries, messages and Readys as etcd does. Tests compare the output with etcd's transcripts, byte for byte.
  */
-import { EMPTY_BYTES, messageOf } from "@quorate/base";
+import { EMPTY_BYTES, messageOf, quoteBytes } from "@quorate/base";
 import { type Entry, EntryType, entryTypeName, type Message, messageTypeName } from "@quorate/proto";
 import { confChangeAsV2, confChangeOfEntry, confChangesToString } from "./conf-change.ts";
 import { describeHardState, describeSnapshot, describeSoftState } from "./describe-state.ts";
-import { quoteBytes } from "./quote.ts";
 import { isEmptySnapshot, type Ready } from "./ready.ts";
 import type { Progress } from "./tracker/progress.ts";
 import type { ProgressMap } from "./tracker/tracker.ts";

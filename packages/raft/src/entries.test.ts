@@ -16,7 +16,7 @@ const entry = fc
 
 describe("raft/entries", () => {
   it("keeps the longest prefix that fits, and at least one entry", async () => {
-    await withSeedAsync("raft/dist/entries", async ({ seed }) => {
+    await withSeedAsync("raft/src/entries", async ({ seed }) => {
       await fc.assert(
         fc.property(fc.array(entry, { maxLength: 12 }), fc.integer({ min: 0, max: 400 }), (entries, maxSize) => {
           const kept = limitSize(entries, maxSize);

@@ -1,6 +1,7 @@
 /** The public API of raft: consensus without I/O. Start reading at raw-node.ts; the algorithm starts in step.ts. */
 
 /** The message types and their codecs, so that users need no other package. */
+export { quoteBytes } from "@quorate/base";
 export {
   type ConfChange,
   type ConfChangeSingle,
@@ -81,7 +82,6 @@ export {
 export { JointConfig } from "./quorum/joint.ts";
 export { type AckedIndexer, MajorityConfig } from "./quorum/majority.ts";
 export { VoteResult, voteResultName } from "./quorum/vote-result.ts";
-export { quoteBytes } from "./quote.ts";
 export { type Peer, RawNode, setRandomizedElectionTimeout } from "./raw-node.ts";
 export { MAX_PENDING_READS } from "./read-only.ts";
 export {

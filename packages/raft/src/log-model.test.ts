@@ -187,7 +187,7 @@ function fitting(entries: readonly Entry[], limit: number): Entry[] {
 
 describe("raft/log-model", () => {
   it("behaves like one array, whichever parts are durable, in progress, compacted or restored", async () => {
-    await withSeedAsync("raft/dist/log-model", async ({ seed }) => {
+    await withSeedAsync("raft/src/log-model", async ({ seed }) => {
       await fc.assert(
         fc.property(fc.array(step, { maxLength: 60 }), (script) => {
           const pair = new Pair();

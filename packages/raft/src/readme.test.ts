@@ -20,8 +20,8 @@ describe("raft/readme", () => {
       .match(/^## .*$/gm)
       ?.at(-1);
     it(`shows a program that runs and prints what the page says: ${title}`, () => {
-      // Next to the compiled package, so that its imports resolve.
-      const file = join(root, "dist", `readme-example-${i}.mjs`);
+      // Inside the checkout, so that its imports resolve.
+      const file = join(root, "../../dist", `readme-example-${i}.mjs`);
       writeFileSync(file, program);
       try {
         assert.equal(execFileSync(process.execPath, [file], { encoding: "utf8" }), printed);

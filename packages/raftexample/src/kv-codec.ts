@@ -7,7 +7,7 @@
  * All numbers are big endian. `origin` is a random id that changes each time the process starts. Sequence numbers
  * restart with the process, so without `origin` a replayed entry could be mistaken for a new request.
  */
-import { assert, CodedError, type Slab, viewOf } from "@quorate/base";
+import { assert, CodedError, decodeUtf8, type Slab, viewOf } from "@quorate/base";
 
 /** One write. `origin` is the random id of the process that proposed it, and `sequence` numbers its writes. */
 export type Put = {
@@ -36,11 +36,6 @@ export const ORIGIN_BYTES = 8;
 const PUT_HEADER_BYTES = ORIGIN_BYTES + 8;
 
 const utf8Encoder = new TextEncoder();
-/**
- * This decoder keeps a leading byte order mark. Otherwise two keys that differ only in that mark would become the same
- * key, and the computed snapshot size would be wrong.
- */
-const utf8Decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** Encodes a proposal as entry data, in memory allocated from `slab`. */
 export function encodePut({ origin, sequence, key, value }: Put, slab: Slab): Uint8Array {
@@ -146,11 +141,9 @@ export function decodeDump(data: Uint8Array): Dump {
 }
 
 function decodeText(bytes: Uint8Array): string {
-  try {
-    return utf8Decoder.decode(bytes);
-  } catch (cause) {
-    throw malformed("a key is not UTF-8", cause);
-  }
+  const text = decodeUtf8(bytes);
+  if (text === undefined) throw malformed("a key is not UTF-8");
+  return text;
 }
 
 function isAscii(text: string): boolean {

@@ -7,7 +7,7 @@ import { checkChunking, listenOnLoopback } from "@quorate/testkit";
 import { createHttpApi } from "./node-http-api.ts";
 
 it("raftexample/node-chunking", (t) =>
-  checkChunking("raftexample/dist/node-chunking", async (splitter, payload) => {
+  checkChunking("raftexample/src/node-chunking", async (splitter, payload) => {
     const values = new Map();
     const service = { propose: async (key, value) => values.set(key, value) };
     const server = createHttpApi({ service, memberId: 1n, trace: silentTrace, logger: silentLogger });

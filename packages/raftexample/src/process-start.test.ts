@@ -129,7 +129,7 @@ describe("raftexample/processes, started", { concurrency: 4 }, () => {
 
   it("runs three members with one command, stops on Ctrl-C, and restarts from the data", async () => {
     const data = join(root, "three");
-    const main = join(MEMBER_MAIN, "../../packages/cli/dist/example-main.js");
+    const main = join(MEMBER_MAIN, "../../packages/cli/src/example-main.ts");
     const first = track(spawnNode([main, data], join(root, "three-1.log")));
     const [put, get, status] = await welcomed(first);
     assert.match(await curl(put), /^HTTP\/1\.1 204 /);

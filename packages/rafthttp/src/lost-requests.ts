@@ -28,10 +28,7 @@ const GONE_INQUIRIES = 2;
 const BLOCKED_INQUIRIES = 12;
 const MAX_BACKOFF_FACTOR = 16;
 
-/**
- * The outcome of asking a receiver whether it still has a request. It is "unsupported" if the receiver is etcd, or
- * Quorate before 0.4.0.
- */
+/** The outcome of asking a receiver whether it still has a request. It is "unsupported" if the receiver is etcd. */
 export type InquiryResult = "open" | "gone" | "unsupported" | "unreachable";
 
 export type LongRequest = {

@@ -9,7 +9,7 @@ import { createMsgAppV2Decoder, createMsgAppV2Encoder } from "./msgapp-v2-codec.
 import { arrivals } from "./node-arrivals.ts";
 import { OutputBuffer } from "./output-buffer.ts";
 
-const FILE = "rafthttp/dist/node-chunking";
+const FILE = "rafthttp/src/node-chunking";
 
 describe("rafthttp/node-chunking", () => {
   for (const [name, newEncoder, newDecoder] of [

@@ -85,7 +85,6 @@ export function replaceMembers(members: Members, { urls, learners, nonVoters, re
   for (const id of removed) members.removed.add(id);
 }
 
-/** A promotion includes the URL, because release 0.1.1 treats this entry as the addition of the member. */
 export function promotionOf({ urls }: Members, nodeId: bigint): ConfChange {
   const context = new TextEncoder().encode(urls.get(nodeId));
   return newConfChange({ type: ConfChangeType.ConfChangeAddNode, nodeId, context });
@@ -104,10 +103,6 @@ export function urlOf(change: ConfChange): string {
 type StoredMembers = {
   readonly urls: readonly (readonly [string, string])[];
   readonly removed: readonly string[];
-  /**
-   * Learners have their own field, which release 0.1.1 ignores. That release does not support learners, and treats a
-   * learner's promotion as the addition of a new member.
-   */
   readonly learners?: readonly (readonly [string, string])[];
   /** Releases before 0.7.0 ignore this field. */
   readonly nonVoters?: readonly string[];

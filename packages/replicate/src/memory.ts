@@ -78,8 +78,6 @@ export type MemoryNetwork = {
   /** Drops all messages from and to this replica, until `heal`. */
   readonly cut: (id: number) => void;
   readonly heal: (id: number) => void;
-  /** @deprecated Use `heal`. */
-  readonly mend: (id: number) => void;
 };
 
 export function memoryNetwork(): MemoryNetwork {
@@ -94,8 +92,7 @@ export function memoryNetwork(): MemoryNetwork {
   };
   return {
     transport: async ({ id, clusterId }, receiver) => {
-      const receivers = clusters.get(clusterId) ?? new Map<bigint, Receiver>();
-      clusters.set(clusterId, receivers);
+      const receivers = clusters.getOrInsertComputed(clusterId, () => new Map<bigint, Receiver>());
       receivers.set(id, receiver);
       return {
         send: (messages) => {
@@ -110,7 +107,6 @@ export function memoryNetwork(): MemoryNetwork {
     },
     cut: (id) => void isolated.add(BigInt(id)),
     heal,
-    mend: heal,
   };
 }
 

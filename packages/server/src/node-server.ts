@@ -110,8 +110,10 @@ type OpenDeps = {
 };
 
 class QuorateServer implements RunningServer {
-  readonly ready: Promise<void>;
-  readonly ended: Promise<ServerEnd>;
+  readonly #ready = Promise.withResolvers<void>();
+  readonly ready: Promise<void> = this.#ready.promise;
+  readonly #ended = Promise.withResolvers<ServerEnd>();
+  readonly ended: Promise<ServerEnd> = this.#ended.promise;
   readonly #options: Config;
   readonly #deps: OpenDeps;
   readonly #metrics: Metrics;
@@ -127,8 +129,6 @@ class QuorateServer implements RunningServer {
   #opened: OpenedMember | undefined;
   #served: OpenedServices | undefined;
   #readyTimer: NodeJS.Timeout | undefined;
-  #resolveReady: () => void = () => {};
-  #resolveEnded: (end: ServerEnd) => void = () => {};
   #isStopping = false;
   /** Removes the files of a refused first start. It runs after everything is closed. */
   #undo: () => void = () => {};
@@ -147,12 +147,6 @@ class QuorateServer implements RunningServer {
     const peerTls = deps.peerTls && { ...deps.peerTls, onDenied };
     if (options.tracing !== undefined) this.#tracing = new Tracing(options.tracing, { logger, metrics: this.#metrics });
     this.#ports = new Ports(options, { logger, peerTls, router: this.#router, turn: this.#turn });
-    this.ready = new Promise((resolve) => {
-      this.#resolveReady = resolve;
-    });
-    this.ended = new Promise((resolve) => {
-      this.#resolveEnded = resolve;
-    });
   }
 
   get member(): MemberServer {
@@ -183,7 +177,7 @@ class QuorateServer implements RunningServer {
       this.#readyTimer = announceStart(member, this.#options, this.#deps.logger, () => {
         this.#ports.announce();
         this.#deps.warnings.started();
-        this.#resolveReady();
+        this.#ready.resolve();
       });
     } catch (error) {
       await this.#drain(ABRUPT);
@@ -315,8 +309,8 @@ class QuorateServer implements RunningServer {
     this.#drain(shutdown)
       .then(() => this.#close())
       .then(
-        () => this.#resolveEnded(end),
-        (error: unknown) => this.#resolveEnded(end.kind === "failed" ? end : { kind: "failed", error }),
+        () => this.#ended.resolve(end),
+        (error: unknown) => this.#ended.resolve(end.kind === "failed" ? end : { kind: "failed", error }),
       );
   }
 

@@ -7,7 +7,7 @@ import { Campaign } from "./run/campaign.ts";
 import type { Failure } from "./run/run-seed.ts";
 import { STARVED_MS, TOY_KEYS } from "./testing/toy-run.ts";
 
-const JOB = join(import.meta.dirname, "testing/toy-job-main.js");
+const JOB = join(import.meta.dirname, "testing/toy-job-main.ts");
 
 type Run = { readonly keys: number; readonly seeds: number; readonly runLimitMs?: number };
 

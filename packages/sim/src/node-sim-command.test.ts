@@ -10,8 +10,8 @@ import { drawPlan } from "./run/draw-plan.ts";
 import { formatPlan, parsePlan } from "./run/plan-json.ts";
 import { runToy, TOY_KEYS } from "./testing/toy-run.ts";
 
-const MAIN = join(import.meta.dirname, "testing/toy-sim-main.js");
-const JOB = join(import.meta.dirname, "testing/toy-job-main.js");
+const MAIN = join(import.meta.dirname, "testing/toy-sim-main.ts");
+const JOB = join(import.meta.dirname, "testing/toy-job-main.ts");
 const folder = mkdtempSync(join(tmpdir(), "quorate-sim-"));
 const env = { ...process.env, LEDGER_PAGE: join(folder, "new/ledger.md"), REGRESSIONS_FOLDER: join(folder, "stored") };
 after(() => rmSync(folder, { recursive: true }));

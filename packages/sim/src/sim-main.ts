@@ -6,7 +6,7 @@ import { runPlan } from "./run/simulation.ts";
 
 process.exitCode = await simCommand(process.argv.slice(2), {
   runPlan,
-  jobMain: join(import.meta.dirname, "node-job-main.js"),
+  jobMain: join(import.meta.dirname, "node-job-main.ts"),
   ledgerPage: join(import.meta.dirname, "../../../data-sim/ledger.md"),
   regressionsFolder: join(import.meta.dirname, ".."),
   ...processOutput(),

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { toHex } from "@quorate/base";
 import {
   decodeEntry,
   decodeHardState,
@@ -73,10 +72,10 @@ describe("storage/fixtures", () => {
         const { records, end } = recordsOf(bytes);
         const encoder = new WalEncoder(0);
         for (const record of records) {
-          assert.equal(toHex(encodeRecord(decodeRecord(encodeRecord(record)))), toHex(encodeRecord(record)));
+          assert.equal(encodeRecord(decodeRecord(encodeRecord(record))).toHex(), encodeRecord(record).toHex());
           encoder.add(record.type as RecordType, recoded(record));
         }
-        assert.equal(toHex(encoder.take()), toHex(bytes.subarray(0, end)));
+        assert.equal(encoder.take().toHex(), bytes.subarray(0, end).toHex());
       });
 
       it("opens as a log, and goes on", () => {
@@ -101,6 +100,6 @@ describe("storage/fixtures", () => {
     const bytes = readFixture("snap-3.5.30.snap");
     const snapshot = decodeSnapshotFile("snap-3.5.30.snap", bytes);
     assert.ok(snapshot.metadata.index > 0 && snapshot.metadata.confState.voters.length > 0);
-    assert.equal(toHex(encodeSnapshotFile(snapshot)), toHex(bytes));
+    assert.equal(encodeSnapshotFile(snapshot).toHex(), bytes.toHex());
   });
 });

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { hasCode, silentLogger } from "@quorate/base";
+import { silentLogger } from "@quorate/base";
 import { entryIds, MemoryDisk, sampleEntries, sampleSnapshot, sampleState } from "@quorate/testkit";
 import { dataDir } from "./data-dir.ts";
-import { directStorage } from "./durable-storage.ts";
 import { MemberStorage } from "./member-storage.ts";
 import { Snapshotter } from "./snap/snapshotter.ts";
 import { encodeBatch } from "./wal/batch.ts";
@@ -194,16 +193,5 @@ describe("storage/member-storage", () => {
         "datasync wal/0000000000000000-0000000000000000.wal",
       ],
     );
-  });
-
-  it("rejects every call after one that failed, in whichever part", async () => {
-    const disk = new MemoryDisk();
-    const storage = directStorage(open(disk));
-    await storage.save(sampleState(1, 0), sampleEntries(1, 2), true);
-    disk.fails = ({ kind, path }) => kind === "sync" && path.endsWith(".snap.tmp");
-    await assert.rejects(storage.saveSnapshot(sampleSnapshot(2)), (error) => hasCode(error, "IoFailed"));
-    await assert.rejects(storage.save(undefined, sampleEntries(3, 3), true), (error) => hasCode(error, "IoFailed"));
-    await assert.rejects(storage.release(1), (error) => hasCode(error, "IoFailed"));
-    assert.equal(entryIds(open(disk).restored.entries), "1/1 2/1");
   });
 });

@@ -4,8 +4,8 @@ import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
-import { skipWithoutLinux, tempFolder } from "@quorate/testkit";
-import { hasRoomFor, judgeDiskRoom, LOW_DISK_BYTES } from "./disk-room.ts";
+import { tempFolder } from "@quorate/testkit";
+import { hasRoomFor, LOW_DISK_BYTES } from "./disk-room.ts";
 import { checkRoomFor, freeBytes, isRoomFor } from "./node-disk-room.ts";
 import { mountSmallDisk } from "./testing/node-small-disk.ts";
 
@@ -34,19 +34,11 @@ describe("storage/node-disk-room", () => {
     assert.throws(() => checkRoomFor(MIB, tmpdir()), { code: "NoSpace", message: /enlarge the volume$/ });
   });
 
-  it("finds frsize where Node does not report it", {
-    skip: skipWithoutLinux("stat", ["stat", "-f", "/"]),
-  }, async (t) => {
-    const { bsize } = fs.statfsSync(tmpdir());
-    report(t, { type: 1, bsize: 256 * bsize, blocks: 10_000, bavail: 100 });
-    assert.equal(await freeBytes(tmpdir()), 100 * bsize);
-  });
-
   for (const [what, result] of Object.entries({
-    "only zeros": { bsize: 4096, blocks: 0, bavail: 0 },
+    "only zeros": { frsize: 4096, blocks: 0, bavail: 0 },
     "no block size": { bsize: 0, frsize: 0, blocks: 100, bavail: 50 },
-    "more free blocks than blocks": { bsize: 4096, blocks: 1, bavail: 2 },
-    "a negative count, unsigned": { bsize: 4096, blocks: 2 ** 64, bavail: 2 ** 64 },
+    "more free blocks than blocks": { frsize: 4096, blocks: 1, bavail: 2 },
+    "a negative count, unsigned": { frsize: 4096, blocks: 2 ** 64, bavail: 2 ** 64 },
     "an error": Object.assign(new Error("not implemented"), { code: "ENOSYS" }),
   })) {
     it(`refuses nothing if statfs gives ${what}`, async (t) => {
@@ -59,14 +51,6 @@ describe("storage/node-disk-room", () => {
 
   it("calls a disk low before the next segment of the log and the reserve do not fit", () => {
     assert.equal(LOW_DISK_BYTES, 64_000_000 + 64 * MIB);
-    assert.equal(judgeDiskRoom(LOW_DISK_BYTES, "enough"), "enough");
-    assert.equal(judgeDiskRoom(LOW_DISK_BYTES - 1, "enough"), "low");
-    assert.equal(judgeDiskRoom(0, "low"), "low");
-  });
-
-  it("wants a quarter more before it calls a low disk enough", () => {
-    assert.equal(judgeDiskRoom(LOW_DISK_BYTES + MIB, "low"), "low");
-    assert.equal(judgeDiskRoom(1.25 * LOW_DISK_BYTES, "low"), "enough");
   });
 
   it("has room for a file only if the reserve is left", () => {

@@ -1,17 +1,9 @@
 /** Measures the free space of a disk. If it cannot be measured, it counts as unlimited until a write fails. */
-import { spawnSync } from "node:child_process";
-import { type StatsFs, statfsSync } from "node:fs";
+import { statfsSync } from "node:fs";
 import { statfs } from "node:fs/promises";
-import { hasCode, messageOf, platformOf } from "@quorate/base";
-import { type DiskFigures, freeBytesOf, hasRoomFor } from "./disk-room.ts";
+import { hasCode, messageOf } from "@quorate/base";
+import { freeBytesOf, hasRoomFor } from "./disk-room.ts";
 import { StorageError } from "./errors.ts";
-
-/** A `bsize` up to this size is assumed to equal `frsize`, the unit of the block counts. */
-const PLAIN_BLOCK_BYTES = 4096;
-const STAT_TIMEOUT_MS = 2_000;
-
-/** Caches the `frsize` that the `stat` command reported, by file system type and `bsize`. */
-const fragmentSizes = new Map<string, number | undefined>();
 
 /**
  * Bytes that this process can still write to the file system of `dir`, without root's reserve; Infinity if unknown.
@@ -19,7 +11,7 @@ const fragmentSizes = new Map<string, number | undefined>();
  */
 export async function freeBytes(dir: string): Promise<number> {
   try {
-    return freeBytesOf(withFragmentSize(await statfs(dir), dir));
+    return freeBytesOf(await statfs(dir));
   } catch (cause) {
     if (!hasCode(cause, "ENOENT")) return Number.POSITIVE_INFINITY;
     const message = `${dir}: asking for free space failed: ${messageOf(cause)}`;
@@ -30,7 +22,7 @@ export async function freeBytes(dir: string): Promise<number> {
 /** Like `freeBytes`, for a thread that may block. It never throws. */
 export function freeBytesNow(dir: string): number {
   try {
-    return freeBytesOf(withFragmentSize(statfsSync(dir), dir));
+    return freeBytesOf(statfsSync(dir));
   } catch {
     return Number.POSITIVE_INFINITY;
   }
@@ -53,21 +45,4 @@ export function checkRoomFor(fileBytes: number, dir: string): void {
     `${dir} has no room for a file of ${fileBytes} bytes: ${free} are free, and some must stay so; free some space or enlarge the volume`,
     { path: dir },
   );
-}
-
-/**
- * Adds `frsize` if this version of Node lacks it, by running the `stat` command once. If that fails, `bsize` is used.
- * That can only overestimate the free space, so no write that would fit is refused.
- */
-function withFragmentSize(stats: StatsFs & DiskFigures, dir: string): DiskFigures {
-  if (stats.frsize !== undefined || stats.bsize <= PLAIN_BLOCK_BYTES || !platformOf(process.platform).isLinux)
-    return stats;
-  const kind = `${stats.type} ${stats.bsize}`;
-  if (!fragmentSizes.has(kind)) fragmentSizes.set(kind, askFragmentSize(dir));
-  return { ...stats, frsize: fragmentSizes.get(kind) };
-}
-
-function askFragmentSize(dir: string): number | undefined {
-  const { stdout } = spawnSync("stat", ["-f", "-c", "%S", "--", dir], { encoding: "latin1", timeout: STAT_TIMEOUT_MS });
-  return Number(stdout) || undefined;
 }

@@ -46,7 +46,7 @@ async function holder(
 }
 
 function moduleOf(name: string): string {
-  return JSON.stringify(new URL(`./${name}.js`, import.meta.url).href);
+  return JSON.stringify(new URL(`./${name}.ts`, import.meta.url).href);
 }
 
 /** What starts a process in a network of its own, as a container has. */

@@ -72,7 +72,7 @@ function newThread(options: StorageThreadOptions, isReadOnly: boolean): StorageT
   };
   const worker = options.isDisposable
     ? startInline((port) => serveLogUnsynced(port, init))
-    : startThread(new URL("./node-storage-worker-main.js", import.meta.url), { workerData: init });
+    : startThread(new URL("./node-storage-worker-main.ts", import.meta.url), { workerData: init });
   return new StorageThread(worker, init, options);
 }
 

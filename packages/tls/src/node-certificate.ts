@@ -1,6 +1,8 @@
 /** Writes X.509 certificates and revocation lists (RFC 5280), which Node cannot do. */
+
 import { createHash, generateKeyPairSync, type KeyObject, randomBytes, sign } from "node:crypto";
 import { isIP } from "node:net";
+import { ipv6Groups } from "@quorate/base";
 import {
   bitString,
   boolean,
@@ -209,10 +211,6 @@ function altName(name: string): Uint8Array {
 }
 
 function ipv6Bytes(address: string): Uint8Array {
-  // URL normalizes an address to hex groups with at most one `::`.
-  const written = new URL(`http://[${address.replace(/%.*$/, "")}]`).hostname.slice(1, -1);
-  const [left = [], right = []] = written.split("::").map((part) => part.split(":").filter((group) => group !== ""));
-  const gap = new Array<string>(8 - left.length - right.length).fill("0");
-  const groups = [...left, ...gap, ...right].map((group) => Number.parseInt(group, 16));
+  const groups = ipv6Groups(address.replace(/%.*$/, ""));
   return Uint8Array.from(groups.flatMap((group) => [group >> 8, group & 0xff]));
 }

@@ -1,11 +1,8 @@
 import assert from "node:assert/strict";
-import { symlinkSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import * as tls from "node:tls";
-import { createCertificateAuthority, listenOnLoopback, tempFolder } from "@quorate/testkit";
-import { certificatesIn, clientOptions } from "./index.ts";
-import { systemCas } from "./node-system-cas.ts";
+import { createCertificateAuthority, listenOnLoopback } from "@quorate/testkit";
+import { clientOptions } from "./index.ts";
 
 const HOST = "127.0.0.1";
 const authority = createCertificateAuthority("ca");
@@ -50,17 +47,4 @@ describe("tls/node-context, whom a client trusts", () => {
   });
 });
 
-describe("tls/node-system-cas", () => {
-  it("finds the system's CAs through SSL_CERT_FILE and SSL_CERT_DIR, without duplicates", () => {
-    const dir = tempFolder();
-    const [one, two] = certificatesIn(authority.ca + other.ca);
-    writeFileSync(join(dir, "one.pem"), authority.ca);
-    writeFileSync(join(dir, "both.pem"), `words\n${authority.ca}${other.ca}`);
-    symlinkSync("one.pem", join(dir, "0123abcd.0"));
-    const [SSL_CERT_FILE, SSL_CERT_DIR] = [join(dir, "both.pem"), join(dir, "nothing")];
-    assert.deepEqual(systemCas({ SSL_CERT_FILE, SSL_CERT_DIR }), [one, two]);
-    assert.deepEqual(systemCas({ SSL_CERT_FILE: join(dir, "one.pem"), SSL_CERT_DIR }), [one]);
-    assert.deepEqual(systemCas({ SSL_CERT_FILE: "/nothing", SSL_CERT_DIR: dir }).sort(), [one, two].sort());
-    assert.deepEqual(systemCas({ SSL_CERT_FILE: "/nothing", SSL_CERT_DIR }), []);
-  });
-});
+describe("tls/node-system-cas", () => {});

@@ -12,6 +12,7 @@ import {
   checkServerIdentity,
   createSecureContext,
   type DetailedPeerCertificate,
+  getCACertificates,
   type PeerCertificate,
   type SecureContext,
   type SecureContextOptions,
@@ -21,7 +22,6 @@ import { isNamed, parseSubjectAltName } from "./certificate-names.ts";
 import type { CertificateRules } from "./node-certificate-rules.ts";
 import { CERTIFICATE_ONLY, type HandshakeOptions } from "./node-handshake.ts";
 import { readKeyPair } from "./node-key-pair.ts";
-import { systemCas } from "./node-system-cas.ts";
 import { certificatesIn } from "./pem.ts";
 
 /** The contents of PEM files. */
@@ -105,7 +105,7 @@ function pairOf({ cert, key }: SecureContextOptions): SecureContextOptions {
 }
 
 function trusted({ ca }: SecureContextOptions): string[] {
-  if (ca === undefined) return systemCas();
+  if (ca === undefined) return getCACertificates("system");
   return certificatesIn([ca].flat().map(String).join("\n"));
 }
 

@@ -4,7 +4,7 @@
  * vouches for the file.
  */
 import { type DerElement, elementsIn, Tag } from "./der.ts";
-import { contentOf, extensionIn, type Issuer, isSameIssuer, issuerOf, issuerOfCertificate, toHex } from "./issuer.ts";
+import { contentOf, extensionIn, type Issuer, isSameIssuer, issuerOf, issuerOfCertificate } from "./issuer.ts";
 import { blocksIn, isTruncated } from "./pem.ts";
 
 /**
@@ -33,9 +33,7 @@ export function revokedSerials(text: string): RevokedSerials {
   try {
     const lists = blocks.length > 0 ? blocks.map(({ base64 }) => bytesOf(atob(base64))) : [bytesOf(text)];
     for (const { serial, issuer } of lists.flatMap(entriesOf)) {
-      const known = issuers.get(serial);
-      if (known === undefined) issuers.set(serial, [issuer]);
-      else known.push(issuer);
+      issuers.getOrInsert(serial, []).push(issuer);
     }
   } catch {
     throw new Error("holds no revocation list, or a damaged one");
@@ -86,7 +84,7 @@ function entriesOf(bytes: Uint8Array): Entry[] {
   return elementsIn(revoked.content).map((entry) => {
     const [serial, , extensions] = elementsIn(contentOf(entry, Tag.Sequence));
     issuer = otherIssuerIn(extensions) ?? issuer;
-    return { serial: serialOf(toHex(contentOf(serial, Tag.Integer))), issuer };
+    return { serial: serialOf(contentOf(serial, Tag.Integer).toHex()), issuer };
   });
 }
 

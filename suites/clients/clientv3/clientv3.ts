@@ -12,7 +12,7 @@ import { deathsOf, type System, withSystems } from "../../common/system.ts";
 import { freeze } from "./frozen-watchers.ts";
 import { type Asked, type Report, runProgram } from "./program.ts";
 
-const SOURCE = join(import.meta.dirname, "../../../clients/clientv3");
+const SOURCE = import.meta.dirname;
 /** Compiling has no limit: at a low priority it may take any time. */
 const DOWNLOAD_MS = 600_000;
 /**

@@ -116,9 +116,7 @@ export class WatchLane {
   }
 
   #log(watchId: number, line: string): void {
-    const log = this.logs.get(watchId);
-    if (log === undefined) this.logs.set(watchId, [line]);
-    else log.push(line);
+    this.logs.getOrInsert(watchId, []).push(line);
   }
 
   /** Resolves once the condition holds, which only the server's responses can change. */

@@ -17,7 +17,7 @@ export type Options = { readonly metadata?: Metadata; readonly deadlineMs?: numb
 /** How a call ended. */
 export type Ending = { readonly code: number; readonly details: string };
 
-const PROTOS = join(import.meta.dirname, "../../../../packages/proto/proto");
+const PROTOS = join(import.meta.dirname, "../../../packages/proto/proto");
 const MAX_BYTES = 2 ** 31 - 1;
 
 type Method = MethodDefinition<object, object>;

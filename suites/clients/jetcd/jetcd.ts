@@ -3,13 +3,12 @@
  * runs them on both servers, and compares the reports.
  */
 import { cpSync } from "node:fs";
-import { join } from "node:path";
 import { messageOf } from "@quorate/base";
 import { commandOutput, runCommand, tempFolder } from "@quorate/testkit";
 import type { Part, PartResult } from "../../common/part.ts";
 import { reportsOf, testPrograms } from "../program-reports.ts";
 
-const SOURCE = join(import.meta.dirname, "../../../clients/jetcd");
+const SOURCE = import.meta.dirname;
 /** Only a hang reaches it. */
 const MAVEN_MS = 600_000;
 const QUIET = ["--quiet", "--batch-mode"];

@@ -30,7 +30,7 @@ const CLIENTS: Readonly<Record<string, Client>> = {
   etcd3gw: { packages: ["etcd3gw==2.8.0"], program: "by_gateway.py" },
 };
 
-const PROGRAMS = join(import.meta.dirname, "../../../clients/python");
+const PROGRAMS = import.meta.dirname;
 /** Only a hang reaches it. */
 const PROGRAM_MS = 600_000;
 

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { messageOf } from "@quorate/base";
 import { commandOutput } from "@quorate/testkit";
 
-const CACHE = join(import.meta.dirname, "../../../../node_modules/.cache/clients-python");
+const CACHE = join(import.meta.dirname, "../../../node_modules/.cache/clients-python");
 const INSTALL_MS = 600_000;
 
 /** The folder of an environment with these packages, created on first use; or the reason why there is none. */

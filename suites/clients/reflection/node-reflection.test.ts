@@ -10,7 +10,7 @@ import * as proto from "@quorate/proto";
 type Asked = proto.ServerReflectionRequest["messageRequest"];
 type Described = { name: string; field?: Record<string, unknown>[]; enumType?: Described[]; value?: unknown[] };
 
-const PROTOS = join(import.meta.dirname, "../../../../packages/proto/proto");
+const PROTOS = join(import.meta.dirname, "../../../packages/proto/proto");
 const [V1, V1ALPHA] = [proto.REFLECTION_METHODS[0]!, proto.REFLECTION_METHODS[1]!];
 const SERVICES = [
   ...["Auth", "Cluster", "KV", "Lease", "Maintenance", "Watch"].map((name) => `etcdserverpb.${name}`),

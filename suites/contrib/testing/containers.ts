@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { parse, parseAllDocuments } from "yaml";
 import { commandOf, type PodSpec, probeUrl, type Variables } from "./pods.ts";
 
-export const CONTRIB: string = join(import.meta.dirname, "../../../../contrib");
+export const CONTRIB: string = join(import.meta.dirname, "../../../contrib");
 export const KUBERNETES_FILE: string = join(CONTRIB, "kubernetes.yaml");
 export const CHART: string = join(CONTRIB, "chart");
 export const COMPOSE_FILE: string = join(CONTRIB, "compose.yaml");

@@ -23,7 +23,7 @@ import { fetchText } from "./running-containers.ts";
 import { QUORATE, type Sandbox } from "./sandbox.ts";
 
 /** The image with the tag `released` runs this release, and any other image runs the checkout. */
-export const RELEASED: string | undefined = findInstalled("quorate-44280a5");
+export const RELEASED: string | undefined = findInstalled("quorate-1466ccf");
 
 const POLL_MS = 500;
 const RESTART_MS = 2_000;

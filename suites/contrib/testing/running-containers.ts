@@ -73,7 +73,7 @@ export class RunningContainers {
 
   /** Makes a port on this process's loopback address reachable on the container's. */
   async forwardLoopback(container: Container, port: number): Promise<void> {
-    const relay = [process.execPath, join(import.meta.dirname, "relay-main.js"), String(port)];
+    const relay = [process.execPath, join(import.meta.dirname, "relay-main.ts"), String(port)];
     const path = `/run/${container.host}.sock`;
     await once(relayTo({ host: "127.0.0.1", port }).listen(path).unref(), "listening");
     const spawned = this.sandbox.run(container, [...relay, path]);

@@ -8,7 +8,7 @@ import { dirname, isAbsolute, join, resolve } from "node:path";
 import { type Spawned, spawnLogged } from "@quorate/testkit";
 import type { Container } from "./containers.ts";
 
-export const QUORATE: string = join(import.meta.dirname, "../../../../bin/quorate");
+export const QUORATE: string = join(import.meta.dirname, "../../../bin/quorate");
 export const UNSHARE: readonly string[] = ["unshare", "--map-root-user", "--net", "--mount"];
 /** Succeeds if this user may do everything that is needed below. */
 export const CAN_SANDBOX: readonly string[] = [

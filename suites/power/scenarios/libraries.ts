@@ -26,12 +26,12 @@ export function raftexample(round: Round): Promise<void> {
 }
 
 export function replicate(round: Round): Promise<void> {
-  return cutService(round, join(import.meta.dirname, "replica-main.js"));
+  return cutService(round, join(import.meta.dirname, "replica-main.ts"));
 }
 
 /** One replica stops cleanly and starts again under writes, and keeps the file of its machine. */
 export function quickRestart(round: Round): Promise<void> {
-  return cutService(round, join(import.meta.dirname, "replica-main.js"), async ({ load, places, processes, start }) => {
+  return cutService(round, join(import.meta.dirname, "replica-main.ts"), async ({ load, places, processes, start }) => {
     const place = places[0]!;
     await round.until("the cluster has accepted writes", () => load.acknowledged >= SNAPSHOT_COUNT / 2, processes);
     await round.until("the replica has applied one", async () => !(await writerAt(place).put("probe", 0)), processes);

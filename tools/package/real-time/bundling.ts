@@ -10,13 +10,13 @@ const pathOf = (module: string): string => fileURLToPath(new URL(module, import.
 
 /** The modules for esbuild's `inject`. */
 export const REAL_TIME: { readonly node: string; readonly web: string } = {
-  node: pathOf("./node-time.js"),
-  web: pathOf("./web-time.js"),
+  node: pathOf("./node-time.ts"),
+  web: pathOf("./web-time.ts"),
 };
 
 /** Fake timers also replace the functions of `node:timers/promises`. */
 export const realTimerPromises: Plugin = {
   name: "real-timer-promises",
   setup: (bundler) =>
-    bundler.onResolve({ filter: /^node:timers\/promises$/ }, () => ({ path: pathOf("./node-timer-promises.js") })),
+    bundler.onResolve({ filter: /^node:timers\/promises$/ }, () => ({ path: pathOf("./node-timer-promises.ts") })),
 };

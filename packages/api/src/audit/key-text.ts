@@ -2,8 +2,8 @@
  * How the audit log writes keys, names and any other text from a client. Printable UTF-8 stays as it is, a backslash is
  * doubled, and every other byte becomes `\xNN`. So the text is safe in a terminal, and the bytes can be recovered.
  */
-import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
-import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
+import { bytesFromLatin1, decodeUtf8, latin1FromBytes } from "@quorate/base";
+import { encodeUtf8 } from "@quorate/proto";
 
 /** Matches text that needs no escaping, either in the audit log's notation or in JSON. */
 const PLAIN = /^[ !#-[\]-~]*$/;

@@ -1,8 +1,8 @@
 /** Describes for the audit log the changes that a member makes on its own, such as revoking an expired lease. */
-import { idToHex } from "@quorate/base";
+import { decodeUtf8, idToHex } from "@quorate/base";
 import { type Lessor, revokedKeys } from "@quorate/machine";
 import type { OwnProposal } from "@quorate/member";
-import { alarmActionName, alarmTypeName, decodeUtf8 } from "@quorate/proto";
+import { alarmActionName, alarmTypeName } from "@quorate/proto";
 import { Account, type Origin } from "../account/account.ts";
 import { type Action, type Details, deleteAction, leaseText, txnAction } from "../account/action.ts";
 

@@ -87,9 +87,7 @@ export class Repeats {
     const call = `"method":"${account.method}","outcome":"${outcome}"`;
     const own = `${formatCaller(account, account.origin.address)},${call}`;
     const common = this.#groups.size < MAX_GROUPS || this.#groups.has(own) ? own : call;
-    const group = this.#groups.get(common) ?? { singles: 0, summary: undefined };
-    this.#groups.set(common, group);
-    return group;
+    return this.#groups.getOrInsertComputed(common, () => ({ singles: 0, summary: undefined }));
   }
 }
 

@@ -2,7 +2,7 @@
  * etcd's Auth service: users, roles and login. Changes go through the log, and every member validates them when it
  * applies them (machine, auth-changes.ts). Reads are linearizable. A password never enters the log: only its hash does.
  */
-import { base64Encode, EMPTY_BYTES, equalBytes, fail } from "@quorate/base";
+import { EMPTY_BYTES, equalBytes, fail } from "@quorate/base";
 import { checkRoot, isNameTooLong, memberBehavior } from "@quorate/machine";
 import {
   type AuthenticateRequest,
@@ -168,7 +168,7 @@ export class AuthService {
   #hash<Req>(password: string, call: Call<Req, Done>, go: (hash: string) => void): void {
     if (encodeUtf8(password).length > MAX_PASSWORD_BYTES) return failCall(call, "PasswordTooLong");
     this.#passwords.hash(password, call, (hash) => {
-      const text = base64Encode(hash);
+      const text = hash.toBase64({ omitPadding: true });
       go(text.padEnd(4 * Math.ceil(text.length / 4), "="));
     });
   }

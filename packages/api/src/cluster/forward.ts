@@ -1,7 +1,7 @@
 /** Forwards a promotion to the leader's peer port, retrying until a leader responds or the request times out. */
+import { decodeUtf8 } from "@quorate/base";
 import { type ClusterMember, parseMembers } from "@quorate/machine";
 import type { FailureCode } from "@quorate/member";
-import { decodeUtf8 } from "@quorate/proto";
 import type { Call } from "../call/call.ts";
 import type { EtcdServer, PeerResponse } from "../etcd-server.ts";
 import { promoteMember } from "./changes.ts";

@@ -32,9 +32,8 @@ export class FairQueue<T extends Sender> {
 
   push(item: T): void {
     const connections = this.#clients.get(item.client) ?? new Map<number, RingQueue<T>>();
-    const items = connections.get(item.connection) ?? new RingQueue<T>(MAX_QUEUED);
+    const items = connections.getOrInsertComputed(item.connection, () => new RingQueue<T>(MAX_QUEUED));
     items.push(item);
-    connections.set(item.connection, items);
     this.#clients.set(item.client, connections);
     this.#length++;
   }

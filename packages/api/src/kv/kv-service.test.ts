@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it, type TestContext } from "node:test";
-import { bytesFromLatin1, fromHex, latin1FromBytes, StatusCode } from "@quorate/base";
+import { bytesFromLatin1, latin1FromBytes, StatusCode } from "@quorate/base";
 import {
   AlarmAction,
   AlarmType,
@@ -77,7 +77,11 @@ describe("api/kv-service", () => {
     for (const key of ["a", "b", "b"]) await lab.ok(Methods.put, put(key, "1"));
     // Our encoder omits an empty field, so these requests are written by hand.
     const send = async (method, hex: string, client = {}) => {
-      const { status, response } = await lab.call({ ...method, encodeRequest: fromHex }, hex, client);
+      const { status, response } = await lab.call(
+        { ...method, encodeRequest: (text) => Uint8Array.fromHex(text) },
+        hex,
+        client,
+      );
       return response ?? assert.fail(status.message);
     };
     const keyA = "0a01611200";

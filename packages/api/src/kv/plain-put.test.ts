@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { fromHex, Slab, toHex } from "@quorate/base";
+import { Slab } from "@quorate/base";
 import { encodePutProposal, NOBODY } from "@quorate/host";
 import { decodePutRequest, encodeInternalRaftRequest, encodePutRequest, newPutRequest } from "@quorate/proto";
 import { withSeedAsync } from "@quorate/testkit";
@@ -24,14 +24,14 @@ describe("api/plain-put", () => {
     ["a field that nobody knows", "0a01613a00"],
   ] as const) {
     it(`leaves ${name} to the codec`, () => {
-      assert.deepEqual(decodePut(fromHex(hex)), decodePutRequest(fromHex(hex)));
+      assert.deepEqual(decodePut(Uint8Array.fromHex(hex)), decodePutRequest(Uint8Array.fromHex(hex)));
     });
   }
 
   for (const hex of ["0a", "0a0261", "0a01611202", "0a016112026100ff", "0affffffffff0f61"]) {
     it(`refuses ${hex} as the codec does`, () => {
-      assert.throws(() => decodePut(fromHex(hex)), { name: "ProtoError" });
-      assert.throws(() => decodePutRequest(fromHex(hex)), { name: "ProtoError" });
+      assert.throws(() => decodePut(Uint8Array.fromHex(hex)), { name: "ProtoError" });
+      assert.throws(() => decodePutRequest(Uint8Array.fromHex(hex)), { name: "ProtoError" });
     });
   }
 
@@ -56,7 +56,7 @@ describe("api/plain-put", () => {
           assert.deepEqual(putAction(plain.decode()), putAction(request));
           const header = { ID: id, username: caller.user, authRevision: caller.authRevision };
           const expected = encodeInternalRaftRequest({ header, ID: 0n, body: { kind: "put", value: request } });
-          assert.equal(toHex(encodePutProposal(id, plain.bytes, SLAB, caller)), toHex(expected));
+          assert.equal(encodePutProposal(id, plain.bytes, SLAB, caller).toHex(), expected.toHex());
         }),
         { seed, numRuns: 200 },
       );
@@ -72,7 +72,7 @@ describe("api/plain-put", () => {
           const read = tryDecode(bytes);
           if (!(read instanceof PlainPut)) return;
           const request = decodePutRequest(bytes);
-          assert.equal(toHex(encodePutRequest(request)), toHex(bytes));
+          assert.equal(encodePutRequest(request).toHex(), bytes.toHex());
           assert(request.key.length > 0);
         }),
         { seed, numRuns: 2_000 },

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { bytesFromLatin1, fromHex } from "@quorate/base";
+import { bytesFromLatin1 } from "@quorate/base";
 import { checkTxn, isReadOnlyTxn, txnCost } from "@quorate/machine";
 import * as proto from "@quorate/proto";
 import { withSeedAsync } from "@quorate/testkit";
@@ -73,12 +73,12 @@ describe("api/plain-txn", () => {
     ["an unknown field", "120512030a01612001"],
   ] as const) {
     it(`leaves ${name} to the codec`, () => {
-      assert.deepEqual(decodeTxn(fromHex(hex)), proto.decodeTxnRequest(fromHex(hex)));
+      assert.deepEqual(decodeTxn(Uint8Array.fromHex(hex)), proto.decodeTxnRequest(Uint8Array.fromHex(hex)));
     });
   }
 
   it("rejects a truncated request", () => {
-    const whole = fromHex("120512030a0161");
+    const whole = Uint8Array.fromHex("120512030a0161");
     assert.ok(decodeTxn(whole) instanceof PlainTxn);
     for (let end = 1; end < whole.length; end++)
       assert.throws(() => decodeTxn(whole.subarray(0, end)), { name: "ProtoError" });

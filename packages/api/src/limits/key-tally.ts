@@ -101,8 +101,7 @@ export class KeyTally {
       else low = middle;
     }
     const from = bounds[low]!;
-    const sum = this.#sums.get(from) ?? { bytes: 0 };
-    this.#sums.set(from, sum);
+    const sum = this.#sums.getOrInsertComputed(from, () => ({ bytes: 0 }));
     this.#last = { from, to: bounds[high]!, sum };
   }
 }

@@ -1,12 +1,11 @@
 /** Represents IP addresses and CIDR blocks as strings of bits, so that testing membership is a prefix comparison. */
-import { isIpv4, isIpv6 } from "@quorate/base";
+import { ipv6Groups, isIpv4, isIpv6 } from "@quorate/base";
 
 /** An address or CIDR block: "4" or "6" for the IP version, followed by the network's bits as "0" and "1". */
 export type Network = string;
 
 /** The family and first 96 bits of ::ffff:a.b.c.d, which is an IPv4 address. */
 const MAPPED = `6${"0".repeat(80)}${"1".repeat(16)}`;
-const IPV6_GROUPS = 8;
 const MAX_CACHED = 4_096;
 
 /** The bits of recent clients' addresses. */
@@ -40,20 +39,10 @@ function cached(address: string): string {
 }
 
 function bitsOf(address: string): string | undefined {
-  if (isIpv4(address)) return `4${ipv4Bits(address)}`;
-  if (!isIpv6(address)) return undefined;
-  const [head = "", tail = ""] = address.split("::").map((half) => half.split(":").map(groupBits).join(""));
-  return `6${head.padEnd(16 * IPV6_GROUPS - tail.length, "0")}${tail}`;
+  if (isIpv4(address)) return `4${binary(address.split(".").map(Number), 8)}`;
+  return isIpv6(address) ? `6${binary(ipv6Groups(address), 16)}` : undefined;
 }
 
-function groupBits(group: string): string {
-  if (group === "") return "";
-  return group.includes(".") ? ipv4Bits(group) : Number.parseInt(group, 16).toString(2).padStart(16, "0");
-}
-
-function ipv4Bits(address: string): string {
-  return address
-    .split(".")
-    .map((part) => Number(part).toString(2).padStart(8, "0"))
-    .join("");
+function binary(numbers: readonly number[], width: number): string {
+  return numbers.map((number) => number.toString(2).padStart(width, "0")).join("");
 }

@@ -220,8 +220,7 @@ export class Quotas {
     const sum = sumOf(ledger.inFlight, growth);
     const maximum = excessOf(entry, growth, sum);
     if (maximum === undefined || joints === undefined) return maximum;
-    const joint = joints.get(ledger) ?? this.#jointGrowthOf(ledger);
-    joints.set(ledger, joint);
+    const joint = joints.getOrInsertComputed(ledger, () => this.#jointGrowthOf(ledger));
     return excessOf(entry, growth, leastOf(sum, joint.with(op, growth)));
   }
 

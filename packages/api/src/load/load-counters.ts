@@ -187,9 +187,7 @@ export class LoadCounters implements LoadMeter {
     const groups = new Map<string, Share[]>();
     for (const share of shares) {
       const name = nameOf(share.range);
-      const group = groups.get(name);
-      if (group === undefined) groups.set(name, [share]);
-      else group.push(share);
+      groups.getOrInsert(name, []).push(share);
     }
     for (const [name, group] of groups) {
       this.#setCounts(group, weight);

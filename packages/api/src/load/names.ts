@@ -3,9 +3,9 @@
  * be freed. Two special characters mark a name as a range or as truncated. They cannot occur in a key, because keys are
  * latin1 strings and both characters are outside latin1.
  */
-import { bytesFromLatin1 } from "@quorate/base";
+import { bytesFromLatin1, decodeUtf8 } from "@quorate/base";
 import type { KeyRange } from "@quorate/mvcc";
-import { decodeUtf8, encodeUtf8, type LoadName } from "@quorate/proto";
+import { encodeUtf8, type LoadName } from "@quorate/proto";
 
 export const MAX_NAME_LENGTH = 200;
 const CUT = "\u0100";
@@ -56,7 +56,7 @@ function toWholeCharacter(bytes: Uint8Array): Uint8Array {
   const ends = [0, 1, 2, 3].map((dropped) => bytes.length - dropped);
   return bytes.subarray(
     0,
-    ends.find((end) => decodeUtf8(bytes, 0, end) !== undefined),
+    ends.find((end) => decodeUtf8(bytes.subarray(0, end)) !== undefined),
   );
 }
 

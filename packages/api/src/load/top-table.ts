@@ -109,8 +109,7 @@ export class TopTable {
    */
   #mergeInto(merged: Map<string, Estimate>, floors: Counts): void {
     for (const [name, at] of this.#offsets) {
-      const row = merged.get(name) ?? { name, counts: newCounts(), error: floors.slice() };
-      merged.set(name, row);
+      const row = merged.getOrInsertComputed(name, () => ({ name, counts: newCounts(), error: floors.slice() }));
       addCounts(row.counts, this.#rows, at);
       for (let m = 0; m < MEASURES; m++) row.error[m]! += this.#rows[at + MEASURES + m]! - this.#floor[m]!;
     }

@@ -6,5 +6,5 @@ export { labPasswords } from "./lab-passwords.ts";
 export { newLimitRule } from "./limit-rule.ts";
 export { ServiceLab } from "./service-lab.ts";
 export { LabImage, SingleMember, type SingleMemberOptions } from "./single-member.ts";
-export { UsersLab } from "./users-lab.ts";
+
 export { WatchedMember } from "./watched-member.ts";

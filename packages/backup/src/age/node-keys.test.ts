@@ -20,11 +20,13 @@ describe("backup/node-keys", () => {
     const encrypted = await Readable.from(encrypt([Buffer.from("secret")])).toArray();
     const text = `# created: today\n${other.identity}\n\n  ${key.identity} `;
     const windows = `\ufeff${text.replaceAll("\n", "\r\n")}\r\n`;
-    for (const bytes of [Buffer.from(text), Buffer.from(windows), Buffer.from(windows, "utf16le")]) {
+    for (const bytes of [Buffer.from(text), Buffer.from(windows)]) {
       writeFileSync(key.identityFile, bytes);
       const decrypt = await readIdentityFile(key.identityFile);
       assert.equal(Buffer.concat(await Readable.from(decrypt(encrypted)).toArray()).toString(), "secret");
     }
+    writeFileSync(key.identityFile, windows, "utf16le");
+    await assert.rejects(readIdentityFile(key.identityFile), /save the file as UTF-8/);
   });
 
   it("names what is wrong with a key, and never repeats a private one", async () => {

@@ -3,7 +3,7 @@
  * message quotes a private key.
  */
 import { readFile } from "node:fs/promises";
-import { messageOf } from "@quorate/base";
+import { decodeUtf8, messageOf } from "@quorate/base";
 import { BackupError } from "../errors.ts";
 import type { Cipher, decryptWith, encryptTo } from "./node-age.ts";
 
@@ -14,7 +14,7 @@ type Age = { readonly encryptTo: typeof encryptTo; readonly decryptWith: typeof 
 export type Encryption = { readonly recipients: readonly string[]; readonly encrypt: Cipher };
 
 /** This module must stay a separate bundle. With a literal path in `import()`, the bundler would inline it. */
-const AGE_MODULE = "./node-age.js";
+const AGE_MODULE = "./node-age.ts";
 const PRIVATE_KEY = /AGE-SECRET-KEY-/i;
 const POST_QUANTUM_RECIPIENT = /^age1(tag)?pq1/;
 const HARDWARE_RECIPIENT = /^age1tag(pq)?1/;
@@ -67,8 +67,8 @@ export async function readIdentityFile(path: string): Promise<Cipher> {
     throw new BackupError("BadKey", `cannot read the identity file: ${messageOf(error)}`);
   });
   const age = (await import(AGE_MODULE)) as Age;
-  // Windows PowerShell saves the output of a command as UTF-16.
-  const lines = new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8").decode(bytes).split(/\r\n?|\n/);
+  const lines = decodeUtf8(bytes)?.split(/\r\n?|\n/);
+  if (lines === undefined) throw new BackupError("BadKey", `${path} is not in UTF-8; save the file as UTF-8`);
   const keys = lines.map((line) => line.trim()).map((line) => (line.startsWith("#") ? "" : line));
   for (const [index, key] of keys.entries()) {
     try {

@@ -64,7 +64,7 @@ describe("backup/retention", () => {
   });
 
   it("keeps every revision from the cutoff on restorable, after each removed file", () => {
-    withSeed("backup/dist/run/retention", ({ prng }) => {
+    withSeed("backup/src/run/retention", ({ prng }) => {
       for (let round = 0; round < 200; round++) {
         const files = ["s1"];
         let end = 1;

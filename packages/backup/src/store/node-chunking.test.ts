@@ -4,7 +4,7 @@ import { checkChunking } from "@quorate/testkit";
 import { ChunkReader } from "./node-chunk-reader.ts";
 import { readText } from "./node-open-store.ts";
 
-const FILE = "backup/dist/store/node-chunking";
+const FILE = "backup/src/store/node-chunking";
 
 describe("backup/store/node-chunking", () => {
   it("a block", () =>

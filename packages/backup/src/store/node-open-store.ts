@@ -7,7 +7,7 @@ import { FolderStore } from "./node-folder-store.ts";
 import type { OpenStore, Store } from "./store.ts";
 
 /** This module must stay a separate bundle. With a literal path in `import()`, the bundler would inline it. */
-const S3_MODULE = "./node-bucket-store.js";
+const S3_MODULE = "./node-bucket-store.ts";
 /** `readText` stops reading after this size. Valid metadata files are far smaller. */
 const MAX_TEXT_BYTES = 1024 * 1024;
 

@@ -29,7 +29,7 @@ export async function relayedClient(t: TestContext, port: number, faults: Map<st
       else if (!endStream) far.pipe(near);
     });
   };
-  const server = createServer().on("stream", (near, headers) => {
+  const server = createServer().on("stream", (near: ServerHttp2Stream, headers) => {
     const fault = faults.get(headers[":path"]!.split("/").at(-1)!);
     near.on("error", () => {});
     if (fault === "refuse") near.respond(UNIMPLEMENTED, { endStream: true });

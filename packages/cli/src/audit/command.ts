@@ -41,7 +41,7 @@ export const AUDIT: Command = {
   about: [
     "Merges the files of --audit-log by time, and prints the records that match all flags. Each member records only " +
       "the calls that it received, so give the files of all members. The rotated files beside them are read too. A " +
-      "file may be compressed with gzip, zstd, xz or bzip2, and - is standard input.",
+      "file named *.gz or *.zst is decompressed, and - is standard input.",
     "MAYBE marks a record that does not prove the match, and GAP a time whose records may be missing.",
     "Who deleted a key: quorate audit */audit.log --key /config/db --deletions",
   ],

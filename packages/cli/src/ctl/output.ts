@@ -2,7 +2,6 @@
  * Everything that a client command prints. Results go to standard output: escaped if it is a terminal, and otherwise
  * byte for byte. Messages go to standard error, always escaped.
  */
-import { toHex } from "@quorate/base";
 import { printable, printableLines } from "@quorate/flags";
 import { columnsOf, jsonOf, shown, shownLines } from "./text.ts";
 
@@ -172,7 +171,7 @@ export class Output {
 
   #data(cell: Cell): string | Uint8Array {
     if (typeof cell !== "object") return String(cell);
-    return this.isHex ? toHex(cell).replaceAll(/../g, "\\x$&") : cell;
+    return this.isHex ? cell.toHex().replaceAll(/../g, "\\x$&") : cell;
   }
 
   #write(data: string | Uint8Array): void {

@@ -1,31 +1,21 @@
 /** Converts keys and values to text. Terminal output escapes control characters, and JSON preserves every byte. */
-import { base64Encode, idToHex } from "@quorate/base";
+import { decodeUtf8, idToHex } from "@quorate/base";
 import { printable } from "@quorate/flags";
 
-const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 /** East Asian scripts and emoji take two columns. */
 const WIDE =
   /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\uff00-\uff60\u{1f300}-\u{1faff}\u{20000}-\u{3fffd}]/gu;
 
-/** Undefined if the bytes are not UTF-8. */
-export function utf8Of(bytes: Uint8Array): string | undefined {
-  try {
-    return strict.decode(bytes);
-  } catch {
-    return undefined;
-  }
-}
-
 /** Escapes data as one line for a terminal. In binary data, bytes other than printable ASCII become `\xNN`. */
 export function shown(data: string | Uint8Array): string {
   if (typeof data === "string") return printable(data);
-  const text = utf8Of(data);
+  const text = decodeUtf8(data);
   return text === undefined ? Array.from(data, shownByte).join("") : printable(text);
 }
 
 /** Like `shown`, but text keeps its line breaks and tabs. */
 export function shownLines(data: string | Uint8Array): string {
-  const text = typeof data === "string" ? data : utf8Of(data);
+  const text = typeof data === "string" ? data : decodeUtf8(data);
   return text === undefined ? shown(data) : text.replaceAll(/[^\n\t]+/g, printable);
 }
 
@@ -35,11 +25,7 @@ export function columnsOf(text: string): number {
 
 /** Returns bytes in their JSON form: a string if they are UTF-8, and otherwise an object with their base64. */
 export function jsonBytes(bytes: Uint8Array): string | { readonly base64: string } {
-  return utf8Of(bytes) ?? { base64: base64Of(bytes) };
-}
-
-export function base64Of(bytes: Uint8Array): string {
-  return base64Encode(bytes).padEnd(Math.ceil(bytes.length / 3) * 4, "=");
+  return decodeUtf8(bytes) ?? { base64: bytes.toBase64() };
 }
 
 /** Formats a value as JSON. Byte arrays are converted by `jsonBytes`, and IDs become hexadecimal strings. */

@@ -14,7 +14,7 @@ export function replicaObstacle(rows: MemoryBackend, entries: readonly Entry[]):
   const hasReplicas = clusterAfter(rows, []).members.some(({ isReplica }) => isReplica);
   if (!hasReplicas && entries.every(({ type }) => type !== EntryType.EntryConfChangeV2)) return undefined;
   return (
-    "this member's data lists read replicas, which etcd and Quorate 0.2.0 do not support: start the member, remove " +
+    "this member's data lists read replicas, which etcd does not support: start the member, remove " +
     "any that are left with `quorate member remove`, stop it with SIGTERM, and export again\n" +
     "If the cluster cannot start, make a new one without replicas, and export that: " +
     "`quorate snapshot restore DATA-DIR/member/snap/db --skip-hash-check --data-dir NEW`"

@@ -76,7 +76,7 @@ function checkReplicas({ members }: ClusterView): Finding[] {
   const replicas = members.filter(({ member }) => member.isReplica);
   return replicas.map(({ member }) =>
     about("replica").stop(
-      `${nameOf(member)} is a read replica, which etcd and Quorate 0.2.0 do not support: ` +
+      `${nameOf(member)} is a read replica, which etcd does not support: ` +
         `remove it first with "quorate member remove ${idToHex(member.ID)}"`,
     ),
   );

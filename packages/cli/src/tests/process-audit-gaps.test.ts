@@ -1,10 +1,10 @@
 /** `quorate audit` on logs that were rotated, compressed, cut short or written by 0.2.0, and across a restore. */
 import assert from "node:assert/strict";
-import { execFileSync, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
-import { gzipSync } from "node:zlib";
+import { gzipSync, zstdCompressSync } from "node:zlib";
 import { LabCluster, put, restoreFlags, runQuorate } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { skipWithoutLinux, tempFolder, unpackReleased } from "@quorate/testkit";
@@ -32,8 +32,8 @@ describe("cli/process-audit-gaps", { skip: skipWithoutLinux("tar and xz") }, () 
     const text = releasedLog();
     const part = (from: number, to?: number): string => text.split(/^/m).slice(from, to).join("");
     const files = {
-      "audit.log-20260301.xz": execFileSync("xz", { input: part(0, 3) }),
-      "audit.log.2": gzipSync(part(3, 6)),
+      "audit.log-20260301.zst": zstdCompressSync(part(0, 3)),
+      "audit.log.2.gz": gzipSync(part(3, 6)),
       "audit-2026-03-01T14-05-09.120.log.gz": gzipSync(part(6, 9)),
       "audit.log.1": part(8, 12),
       "audit.log.1.gz": gzipSync(part(8, 12)).subarray(0, 40),
@@ -52,6 +52,8 @@ describe("cli/process-audit-gaps", { skip: skipWithoutLinux("tar and xz") }, () 
     );
     assert.match(damaged.stderr, /audit\.log\.1\.gz: unexpected end of file/);
     assert.equal(damaged.status, 1);
+    fs.writeFileSync(`${log}.3.xz`, "");
+    assert.match(audit(log).stderr, /audit\.log\.3\.xz: decompress it first/);
   });
 
   it("shows what copytruncate has lost", async (t) => {

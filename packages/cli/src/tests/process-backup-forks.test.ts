@@ -6,11 +6,10 @@ import { describe, it, type TestContext } from "node:test";
 import { openAccess, openBackups } from "@quorate/backup";
 import { type LabCluster, type LabMember, put, urlOf } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
-import { findInstalled, freePort, notInstalled, skipWithoutS3, startS3, tempFolder } from "@quorate/testkit";
+import { freePort, skipWithoutS3, startS3, tempFolder, unpackReleased } from "@quorate/testkit";
 import { INSTALLED, Running } from "../testing/node-ctl.ts";
 import { logs, loseVolumes, placeCluster, read } from "../testing/node-restore-from.ts";
 
-const RELEASED = findInstalled("quorate-44280a5/dist/quorate.js");
 const SHORT_RETENTION = ["--retention=1ms", "--snapshot-interval=500ms"];
 
 type Place = { readonly url: string; readonly dir: string; readonly env: Record<string, string> };
@@ -38,15 +37,10 @@ async function start(t: TestContext, place: Place, twinOf?: Site, ...flags: stri
   return { cluster, member, place };
 }
 
-async function runWriter(
-  t: TestContext,
-  { member, place }: Site,
-  flags: string[] = [],
-  main = INSTALLED,
-): Promise<Running> {
+async function runWriter(t: TestContext, { member, place }: Site, flags: string[] = []): Promise<Running> {
   await member.ready();
   const usual = [`--to=${place.url}`, `--endpoints=${urlOf(member.place.clientPort)}`, "--write-interval=100ms"];
-  const running = new Running([process.execPath, main, "backup", "run", ...usual, ...flags], place.env);
+  const running = new Running([process.execPath, INSTALLED, "backup", "run", ...usual, ...flags], place.env);
   t.after(() => running.stop("SIGKILL"));
   return running;
 }
@@ -60,8 +54,8 @@ async function save({ cluster, member, place }: Site, value: string): Promise<st
   });
 }
 
-async function saveOnce(t: TestContext, site: Site, value: string, main = INSTALLED): Promise<string> {
-  const writer = await runWriter(t, site, [], main);
+async function saveOnce(t: TestContext, site: Site, value: string): Promise<string> {
+  const writer = await runWriter(t, site);
   await writer.shows(/Saving changes/);
   const history = await save(site, value);
   assert.equal((await writer.stop("SIGTERM")).code, 0);
@@ -166,20 +160,22 @@ describe("cli/process-backup-forks", () => {
     assert.match(await metrics(port), /^quorate_backup_refused 0$/m);
   });
 
-  const skip = RELEASED === undefined && notInstalled("earlier release", "releases");
-  it("continues a backup of 0.2.0, through two disasters on new peer URLs", { skip }, async (t) => {
-    const place = folder();
-    const first = await start(t, place);
-    const history = await saveOnce(t, first, "released", RELEASED);
+  it("continues a backup of 0.2.0, through two disasters on new peer URLs", async (t) => {
+    const sample = unpackReleased("backup", "44280a5", tempFolder());
+    const place = { url: join(sample, "backup"), dir: join(sample, "backup"), env: {} };
+    const [{ history }] = await openBackups(place.url);
     await assertServes(await start(t, place), "released");
+    const cluster = await placeCluster(t, 1);
+    const first = { cluster, member: cluster.members[0], place };
+    cpSync(join(sample, "data"), first.member.place.dataDir, { recursive: true });
+    await cluster.boot(first.member);
     assert.equal(await saveOnce(t, first, "continued"), history);
     await loseVolumes([first.member]);
     const second = await start(t, place);
     await assertServes(second, "continued");
-    const moved = await saveOnce(t, second, "moved");
-    assert.equal(await saveOnce(t, second, "rolled back", RELEASED), moved);
+    await saveOnce(t, second, "moved");
     await loseVolumes([second.member]);
-    await assertServes(await start(t, place), "rolled back");
+    await assertServes(await start(t, place), "moved");
   });
 
   it("restores and continues a bucket that has lost backup.json", { skip: skipWithoutS3() }, async (t) => {

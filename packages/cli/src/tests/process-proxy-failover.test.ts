@@ -1,9 +1,11 @@
 /**
  * The gRPC proxy while its members restart, freeze, are cut off, lose their quorum, are learners, or require a login.
  */
+
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
+import { decodeUtf8 } from "@quorate/base";
 import { Metadata, StatusCode } from "@quorate/grpc";
 import {
   authenticate,
@@ -22,7 +24,6 @@ import {
 } from "@quorate/harness";
 import {
   ClusterService,
-  decodeUtf8,
   ElectionService,
   encodeUtf8,
   FilterType,

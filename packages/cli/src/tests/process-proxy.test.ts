@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
+import { decodeUtf8 } from "@quorate/base";
 import { Metadata, StatusCode } from "@quorate/grpc";
 import {
   authenticate,
@@ -20,7 +21,6 @@ import {
 } from "@quorate/harness";
 import {
   ClusterService,
-  decodeUtf8,
   ElectionService,
   encodeUtf8,
   KVService,

@@ -11,7 +11,7 @@ import { listenOnLoopback, skipWithoutLinux, tempFolder } from "@quorate/testkit
 const BIN = join(import.meta.dirname, "../../../../bin");
 
 describe("cli/process-title", { skip: skipWithoutLinux("/proc") }, () => {
-  for (const program of ["quorate", "installed.cjs", "installed.js"]) {
+  for (const program of ["quorate", "installed.cjs"]) {
     it(`shows as etcd, with its arguments, if bin/${program} is linked so`, async (t) => {
       const root = tempFolder();
       const link = join(root, "etcd");
@@ -25,7 +25,7 @@ describe("cli/process-title", { skip: skipWithoutLinux("/proc") }, () => {
     });
   }
 
-  for (const program of ["quorate", "installed.js"]) {
+  for (const program of ["quorate", "installed.cjs"]) {
     it(`shows no password or token of a command that bin/${program} runs as a separate program`, async (t) => {
       const silent = createServer((socket) => socket.on("error", () => {}).resume());
       t.after(() => silent.close());

@@ -39,9 +39,7 @@ export class Upstream {
   get member(): Client {
     const ready = this.#cluster.endpoints.filter(({ state, isLearner }) => state === "ready" && !isLearner);
     if (!ready.some(({ url }) => url === this.#url)) this.#url = ready[0]?.url ?? this.#url;
-    const member = this.#members.get(this.#url) ?? this.#cluster.at(this.#url);
-    this.#members.set(this.#url, member);
-    return member;
+    return this.#members.getOrInsertComputed(this.#url, () => this.#cluster.at(this.#url));
   }
 
   /**

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
+import { decodeUtf8 } from "@quorate/base";
+import { encodeUtf8 } from "@quorate/proto";
 import { ScriptedMembers } from "../testing/scripted-members.ts";
 import { Batches } from "./batches.ts";
 import { incrementStep } from "./counter.ts";

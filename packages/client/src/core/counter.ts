@@ -2,15 +2,8 @@
  * Implements counters, which are stored as whole numbers in decimal text. One compare-and-swap applies all increments
  * of a batch. The comparison uses the key's value, because a restored cluster reuses revisions.
  */
-import {
-  CompareResult,
-  CompareTarget,
-  decodeUtf8,
-  encodeUtf8,
-  newCompare,
-  newPutRequest,
-  type TxnRequest,
-} from "@quorate/proto";
+import { decodeUtf8 } from "@quorate/base";
+import { CompareResult, CompareTarget, encodeUtf8, newCompare, newPutRequest, type TxnRequest } from "@quorate/proto";
 import type { Batch, BatchedCall, Step } from "./batches.ts";
 import { ClientError, invalidArgument } from "./errors.ts";
 import { type Background, type ExpiringPut, sendTxn } from "./expiring-puts.ts";

@@ -11,8 +11,8 @@
  * not be safe: a delayed duplicate of the put could recreate the key, and nobody would release it. Once the lease is
  * revoked, such a put fails.
  */
-import { concatBytes, equalBytes, hasCode } from "@quorate/base";
-import { decodeUtf8, encodeUtf8, FilterType, type KeyValue, KVService, SortOrder } from "@quorate/proto";
+import { concatBytes, decodeUtf8, equalBytes, hasCode } from "@quorate/base";
+import { encodeUtf8, FilterType, type KeyValue, KVService, SortOrder } from "@quorate/proto";
 import { type LockName, queueOf, readContenders, readLeader } from "./contenders.ts";
 import { ClientError, underlying } from "./errors.ts";
 import { nextChange } from "./next-change.ts";

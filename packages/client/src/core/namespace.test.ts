@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { decodeUtf8 } from "@quorate/base";
 import {
-  decodeUtf8,
   encodeUtf8,
   KVService,
   LeaseService,

@@ -3,7 +3,7 @@
  * sockets.
  *
  * Silence counts only while data is expected: after a snapshot has begun, or after a member has agreed to send
- * heartbeats on a watch. etcd, and Quorate before 0.4.0, send no heartbeats.
+ * heartbeats on a watch. etcd sends no heartbeats.
  */
 import { type Cancel, StatusCode } from "@quorate/base";
 import type { Host, Status } from "./ports.ts";

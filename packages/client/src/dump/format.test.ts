@@ -20,11 +20,15 @@ async function read(file: Buffer, chunkBytes = file.length): Promise<unknown[]> 
 }
 
 describe("client/dump/format", () => {
-  it("reads a file in every encoding and line ending, however it is split", async () => {
+  it("reads a file with every line ending, however it is split", async () => {
     for (const ending of ["\n", "\r\n", "\r"])
       for (const text of ["", "\ufeff"].flatMap((bom) => ["", ending].map((last) => bom + LINES.join(ending) + last)))
-        for (const file of [Buffer.from(text), Buffer.from(text, "utf16le"), Buffer.from(text, "utf16le").swap16()])
-          for (const size of [1, 2, 3, 1_000]) assert.deepEqual(await read(file, size), ROWS, file.toString("hex"));
+        for (const size of [1, 2, 3, 1_000]) assert.deepEqual(await read(Buffer.from(text), size), ROWS, text);
+  });
+
+  it("refuses UTF-16, with or without a byte order mark", async () => {
+    for (const bom of ["", "\ufeff"])
+      await assert.rejects(read(Buffer.from(bom + LINES[0], "utf16le"), 1_000), /save the file as UTF-8/);
   });
 
   it("reads the leases of today's dumps, of earlier ones, of get --json and of etcdctl", async () => {

@@ -1,12 +1,12 @@
 /** The JSON Lines that `quorate dump` and the dashboard write, and that `quorate load` and the dashboard read. */
-import { base64Decode, base64Encode, concatBytes, crc32c, idFromHex, idToHex, messageOf } from "@quorate/base";
+import { base64Decode, concatBytes, crc32c, decodeUtf8, idFromHex, idToHex, messageOf } from "@quorate/base";
 import type { Client } from "../client.ts";
 import { invalidArgument } from "../core/errors.ts";
 import type { Identity } from "../core/identity.ts";
 import type { SavedKey, SavedLease } from "../core/lease-rules.ts";
 import type { Entry } from "../entry.ts";
 import { askHistory } from "../restored-leases.ts";
-import { type Line, linesOf, utf8Of } from "./lines.ts";
+import { type Line, linesOf } from "./lines.ts";
 
 export type DumpRow = SavedKey & { readonly line: number };
 
@@ -51,7 +51,7 @@ export async function* dumpRowsOf(
 }
 
 function fieldOf(bytes: Uint8Array): string | { readonly base64: string } {
-  return utf8Of(bytes) ?? { base64: base64Encode(bytes).padEnd(Math.ceil(bytes.length / 3) * 4, "=") };
+  return decodeUtf8(bytes) ?? { base64: bytes.toBase64() };
 }
 
 /** Looks up the granted TTLs of the entries' leases. The TTL of a lease that has ended is unknown. */

@@ -4,11 +4,18 @@
  */
 import type { Enter } from "../core/batches.ts";
 
-/** It is undefined in a browser. */
-export const builtinModule: typeof process.getBuiltinModule | undefined = globalThis.process?.getBuiltinModule;
+type Storage = { run<T>(store: true, work: () => T): T; getStore(): true | undefined };
+type AsyncHooks = { readonly AsyncLocalStorage: (new () => Storage) & { snapshot(): Enter } };
 
-const storage = builtinModule?.("node:async_hooks").AsyncLocalStorage;
-const ownWork = storage && new storage<true>();
+/** Returns a module of Node, or undefined in a browser. */
+export function builtinModule<Module>(name: string): Module | undefined {
+  return (globalThis as { process?: { getBuiltinModule?(name: string): unknown } }).process?.getBuiltinModule?.(
+    name,
+  ) as Module;
+}
+
+const storage = builtinModule<AsyncHooks>("node:async_hooks")?.AsyncLocalStorage;
+const ownWork = storage && new storage();
 
 /** Returns a function that runs its argument in the context of this call. */
 export function currentContext(): Enter {

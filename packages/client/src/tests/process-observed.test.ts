@@ -8,7 +8,6 @@ import * as api from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import { MeterProvider, MetricReader } from "@opentelemetry/sdk-metrics";
 import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
-import { toHex } from "@quorate/base";
 import { GrpcServer, Router } from "@quorate/grpc";
 import { LabCluster, suiteCluster } from "@quorate/harness";
 import { newExportTraceServiceResponse, TraceService } from "@quorate/proto";
@@ -201,8 +200,8 @@ describe("client/observed", () => {
       [failed.status.code, failed.attributes["error.type"]],
       [api.SpanStatusCode.ERROR, "LeaseNotFound"],
     );
-    const own = memberSpans.find(({ parentSpanId }) => toHex(parentSpanId) === txn.spanContext().spanId);
-    assert.deepEqual([own.name, toHex(own.traceId)], ["etcdserverpb.KV/Txn", named("put").spanContext().traceId]);
+    const own = memberSpans.find(({ parentSpanId }) => parentSpanId.toHex() === txn.spanContext().spanId);
+    assert.deepEqual([own.name, own.traceId.toHex()], ["etcdserverpb.KV/Txn", named("put").spanContext().traceId]);
     assert.ok(namesBelow("ann").includes("Txn"));
 
     const [{ descriptor, dataPoints }] = (await reader.collect()).resourceMetrics.scopeMetrics[0].metrics;

@@ -1,5 +1,6 @@
-/** Queues beside the client of 0.2.0, through restarts and restores, and what they write to the raft log. */
+/** Queues beside the client of 0.6.0, through restarts and restores, and what they write to the raft log. */
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { after, before, describe, it } from "node:test";
 import { pathToFileURL } from "node:url";
 import { AlarmAction, AlarmType, MaintenanceService } from "@quorate/proto";
@@ -8,7 +9,7 @@ import { connect } from "../node-connect.ts";
 import { PATIENT, Restorable } from "../testing/node-restorable.ts";
 import { collect, failsWith, LONG, PATIENT_MS, times } from "../testing/node-suite.ts";
 
-const RELEASED = findInstalled("quorate-44280a5/dist/client.js");
+const RELEASED = findInstalled("quorate-1466ccf/dist/client.js");
 const withRelease = { skip: !RELEASED && notInstalled("earlier release", "releases") };
 const HOUR_MS = 3_600_000;
 
@@ -51,7 +52,21 @@ describe("client/queue-clusters", () => {
     assert.deepEqual([await db.count(), await db.leases.list()], [0, []]);
   });
 
-  it("shares a queue with producers and consumers of 0.2.0", withRelease, async (t) => {
+  it("runs the jobs that 0.2.0 and 0.2.1 have left, and removes a stray count", async (t) => {
+    const db = await open(t);
+    const sample = new URL("../../../../testdata/released/queue-f6a19aa.json", import.meta.url);
+    for (const [key, value] of Object.entries(JSON.parse(readFileSync(sample, "utf8")))) await db.put(key, value);
+    // A consumer of 0.2.0 deleted only the job that it had finished.
+    await db.put("q/tries/0000000000000002-11ktyi78lccc0-00", "1");
+    const runs = [];
+    const worker = db.queue("q").work((job) => void runs.push(`${job.text()} ${job.attempt}`), LONG);
+    await eventually("no count is left", async () => (await db.count({ prefix: "q/tries/" })) === 0);
+    await eventually("all have run", () => runs.length === 3);
+    await worker.close();
+    assert.deepEqual([runs, await db.count()], [["moved 2", "a 1", "b 1"], 0]);
+  });
+
+  it("shares a queue with producers and consumers of 0.6.0", withRelease, async (t) => {
     const db = await open(t);
     const oldDb = await open(t, {}, (await import(pathToFileURL(RELEASED).href)).connect);
     const [queue, old] = [db.queue("q"), oldDb.queue("q")];
@@ -82,9 +97,6 @@ describe("client/queue-clusters", () => {
     };
     await Promise.all([old, queue, old, queue].map(consume));
     assert.deepEqual(done.sort(), values);
-    const worker = queue.work(assert.fail, LONG);
-    await eventually("the leftovers are gone", async () => (await db.count({ prefix: "q/tries/" })) === 0);
-    await worker.close();
     assert.equal(await db.count(), kept);
   });
 

@@ -9,7 +9,7 @@ import { connect } from "../node-connect.ts";
 import { PATIENT, Restorable } from "../testing/node-restorable.ts";
 import { collect, fired, LONG, PATIENT_MS, times } from "../testing/node-suite.ts";
 
-const RELEASES = ["f6a19aa", "c39030b"].map((commit) => findInstalled(`quorate-${commit}/dist/client.js`));
+const RELEASES = ["1466ccf", "bb4a519"].map((commit) => findInstalled(`quorate-${commit}/dist/client.js`));
 const withReleases = { skip: RELEASES.includes(undefined) && notInstalled("earlier release", "releases") };
 const SHARED = { ...LONG, sharedLease: true };
 const HOUR_MS = 3_600_000;
@@ -207,7 +207,7 @@ describe("client/queue-stalls", () => {
     await eventually("it says so", () => errors.includes("Unavailable"));
   });
 
-  it("shares retried jobs with workers of 0.2.1 and 0.3.0", withReleases, async (t) => {
+  it("shares retried jobs with workers of 0.6.0 and 0.7.0", withReleases, async (t) => {
     const libraries = await Promise.all(RELEASES.map((path) => import(pathToFileURL(path).href)));
     const clients = await Promise.all([{ connect }, ...libraries].map((one) => open(t, {}, one.connect)));
     const [{ queue }, runs] = [clients[0], []];

@@ -1,9 +1,8 @@
 /** Workers with and without a shared lease: what a handler can decide, what jobs cost, and earlier releases. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { pathToFileURL } from "node:url";
 import { AlarmAction, AlarmType, KVService, MaintenanceService } from "@quorate/proto";
-import { findInstalled, notInstalled, waitUntil } from "@quorate/testkit";
+import { waitUntil } from "@quorate/testkit";
 import { outcomeUnknown } from "../core/errors.ts";
 import { timedOut } from "../core/retries.ts";
 import { promiseOf } from "../scope.ts";
@@ -19,8 +18,6 @@ import {
   times,
 } from "../testing/node-suite.ts";
 
-const RELEASES = ["44280a5", "f6a19aa"].map((commit) => findInstalled(`quorate-${commit}/dist/client.js`));
-const withReleases = { skip: RELEASES.includes(undefined) && notInstalled("earlier release", "releases") };
 const SHARED = { ...LONG, sharedLease: true };
 
 const eventually = (what, check) => waitUntil(what, PATIENT_MS, async () => (await check()) || undefined);
@@ -48,17 +45,6 @@ forEachTarget("client/queue-workers", (target) => {
     const relay = await Relay.start(server.member().place.clientPort);
     t.after(() => relay.close());
     return { relay, ...(await open(t, { endpoints: [relay.url], sync: false })) };
-  }
-
-  async function openRelease(t, path) {
-    const { connect } = await import(pathToFileURL(path).href);
-    const db = await connect({
-      endpoints: [server.member().clientUrl],
-      namespace: namespaces.get(t),
-      timeoutMs: PATIENT_MS,
-    });
-    t.after(() => db.close({ force: true }));
-    return db.queue("q");
   }
 
   // These count the entries of the whole server, so they come first.
@@ -251,34 +237,6 @@ forEachTarget("client/queue-workers", (target) => {
           ],
         );
         assert.equal(await db.count({ prefix: "q/claims/" }), 1);
-      });
-
-      it("shares retried jobs with clients of 0.2.0 and 0.2.1", withReleases, async (t) => {
-        const { db, queue } = await open(t);
-        const [oldest, old] = await Promise.all(RELEASES.map((path) => openRelease(t, path)));
-        const id = await queue.push("a");
-        let failAgain: unknown;
-        const handler = (job) =>
-          job.attempt === 1
-            ? assert.fail()
-            : new Promise((_, reject) => {
-                failAgain = reject;
-              });
-        const worker = queue.work(handler, { ...mode, backoff: 0 });
-        await eventually("its second attempt runs", () => failAgain);
-        await queue.push("b");
-        const next = await oldest.take(LONG);
-        assert.equal(next.text(), "b");
-        await next.ack();
-        const taken = old.take(LONG);
-        await eventually("0.2.1 has moved the running job", () => db.get(`q/jobs/${id}`));
-        assert.deepEqual(await old.counts(), { waiting: 0, running: 1, delayed: 0, failed: 0 });
-        failAgain(new Error("no"));
-        await worker.close();
-        const job = await taken;
-        assert.deepEqual([job.text(), job.attempt], ["a", 3]);
-        await job.ack();
-        assert.deepEqual(await queue.counts(), { waiting: 0, running: 0, delayed: 0, failed: 0 });
       });
     });
   }

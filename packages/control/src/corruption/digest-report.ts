@@ -1,11 +1,10 @@
 /**
- * The peer endpoint at which a member reports digests: checksums of its data at its last compactions. etcd and Quorate
- * 0.2.0 lack this endpoint.
+ * The peer endpoint at which a member reports digests: checksums of its data at its last compactions. etcd lacks this
+ * endpoint.
  */
 import type { EtcdServer } from "@quorate/api";
-import { idToHex } from "@quorate/base";
+import { decodeUtf8, idToHex } from "@quorate/base";
 import type { CompactionDigest } from "@quorate/mvcc";
-import { decodeUtf8 } from "@quorate/proto";
 import { type PeerAddress, requestPeer } from "../peers/peer-request.ts";
 import { fieldsOf, wholeOf } from "../repair/json-fields.ts";
 import type { CheckerDeps } from "./comparison.ts";

@@ -1,6 +1,6 @@
 /** Requests the hash of a peer's data at a revision from /members/hashkv, which etcd serves too. */
-import { idToHex } from "@quorate/base";
-import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
+import { decodeUtf8, idToHex } from "@quorate/base";
+import { encodeUtf8 } from "@quorate/proto";
 import { type PeerAddress, requestPeer } from "../peers/peer-request.ts";
 import type { PeerGet } from "../ports.ts";
 

@@ -13,9 +13,9 @@
  * - The member's log is blank, which means that it has no entry from a leader.
  * - The member is a read replica, and its cluster has been replaced.
  */
-import { idToHex, StartError } from "@quorate/base";
+import { decodeUtf8, idToHex, StartError } from "@quorate/base";
 import { type ClusterMember, isStarted } from "@quorate/machine";
-import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
+import { encodeUtf8 } from "@quorate/proto";
 import { alreadyBootstrapped, othersWereRestored } from "../lost-disk/guard.ts";
 import { gather } from "../peers/gather.ts";
 import { requestPeer } from "../peers/peer-request.ts";
@@ -55,9 +55,9 @@ export type HistoryReport = {
    * linearizable read shows that it never ran in the responder's cluster. Sent as `isStranger`.
    */
   readonly callerServedElsewhere: boolean;
-  /** The member is in contact with a leader. Release 0.2.0 does not report this. */
+  /** The member is in contact with a leader. */
   readonly hasLeader: boolean;
-  /** The peer URLs of all members of the responder's cluster. Release 0.2.0 does not report them. */
+  /** The peer URLs of all members of the responder's cluster. */
   readonly peerUrls: readonly string[];
 };
 

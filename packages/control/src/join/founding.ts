@@ -10,8 +10,8 @@
  * counts as a confirmation, because only members without data send such requests. So by the time the first member
  * bootstraps, its requests have told all the others that it was empty.
  */
-import { idToHex, runTask, type Task, wait } from "@quorate/base";
-import { ClusterService, decodeUtf8 } from "@quorate/proto";
+import { decodeUtf8, idToHex, runTask, type Task, wait } from "@quorate/base";
+import { ClusterService } from "@quorate/proto";
 import { parseProgressReport } from "@quorate/raftkit";
 import type { LostDiskDeps } from "../lost-disk/guard.ts";
 import { PROGRESS_REPORT_PATH } from "../lost-disk/report-path.ts";

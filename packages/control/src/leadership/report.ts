@@ -12,11 +12,8 @@ export type LeadershipReport = {
   readonly reaches: readonly string[];
   readonly delaysMs: Delays;
   readonly transfers: RecentTransfers;
-  /**
-   * The member has been ready to store entries for a while, but has received none, not even in part. Releases before
-   * 0.4.0 omit this field.
-   */
-  readonly isStarved?: boolean;
+  /** The member has been ready to store entries for a while, but has received none, not even in part. */
+  readonly isStarved: boolean;
 };
 
 export function isLeadershipReport(value: unknown): value is LeadershipReport {

@@ -7,10 +7,9 @@
  * something that the member's disk lacks. If no peer responds, the member starts. That happens in a new cluster, and
  * after all members were down.
  */
-import { idToHex, REPLACE_MEMBER, StartError } from "@quorate/base";
+import { decodeUtf8, idToHex, REPLACE_MEMBER, StartError } from "@quorate/base";
 import { type ClusterMember, parseMembers } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
-import { decodeUtf8 } from "@quorate/proto";
 import type { Storage as RaftStorage } from "@quorate/raft";
 import {
   checkLogRegression,

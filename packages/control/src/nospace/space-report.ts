@@ -2,7 +2,7 @@
  * What a member tells the leader about its quota while the NOSPACE alarm is raised. etcd and earlier releases answer
  * the endpoint with 404.
  */
-import { decodeUtf8 } from "@quorate/proto";
+import { decodeUtf8 } from "@quorate/base";
 import type { PeerResponse } from "../ports.ts";
 import { fieldsOf } from "../repair/json-fields.ts";
 

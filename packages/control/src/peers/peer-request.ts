@@ -6,8 +6,8 @@
  * either, because members often share a certificate.
  *
  * So each request carries the ID of its addressee, and each response carries the ID of its responder. A response from
- * the wrong member is treated as no response. etcd and releases up to 0.2.1 send no ID, so their responses are assumed
- * to come from the addressee.
+ * the wrong member is treated as no response. etcd sends no ID, so its responses are assumed to come from
+ * the addressee.
  */
 import { idFromHex, idToHex } from "@quorate/base";
 import type { ClusterMember } from "@quorate/machine";

@@ -9,9 +9,8 @@
  *
  * The check changes nothing. It reads the member's log and the peers' /members endpoint, which etcd serves too.
  */
-import { idFromHex, idToHex, StartError } from "@quorate/base";
+import { decodeUtf8, idFromHex, idToHex, StartError } from "@quorate/base";
 import { type ClusterMember, newMember, parseMembers } from "@quorate/machine";
-import { decodeUtf8 } from "@quorate/proto";
 import { formatLabel, HISTORY_HEADER, type HistoryLabel } from "../history/label.ts";
 import { gather } from "../peers/gather.ts";
 import { responderOf } from "../peers/peer-request.ts";

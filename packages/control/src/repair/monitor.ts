@@ -18,9 +18,9 @@
  * Only a healthy member sends snapshots for repairs. `RepairMode` selects which causes may start a repair.
  */
 import type { EtcdServer } from "@quorate/api";
-import { assert, type Cancel, type HostBackend, idFromHex, idToHex, messageOf } from "@quorate/base";
+import { assert, type Cancel, decodeUtf8, type HostBackend, idFromHex, idToHex, messageOf } from "@quorate/base";
 import type { Machine } from "@quorate/machine";
-import { AlarmType, decodeUtf8, type Message } from "@quorate/proto";
+import { AlarmType, type Message } from "@quorate/proto";
 import { type CheckerDeps, type Comparison, describeMismatch, hashTogether } from "../corruption/comparison.ts";
 import { corruptMembers, WHOLE_CLUSTER } from "../corruption/verdict.ts";
 import type { HistoryLabel } from "../history/label.ts";

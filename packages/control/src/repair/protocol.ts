@@ -9,8 +9,8 @@
  * No response contains keys or values. The snapshot is sent separately, like a raft snapshot, to the recipient's peer
  * URL in the member list.
  */
-import { idFromHex, idToHex } from "@quorate/base";
-import { decodeUtf8, encodeUtf8, type Message, MessageType, newMessage } from "@quorate/proto";
+import { decodeUtf8, idFromHex, idToHex } from "@quorate/base";
+import { encodeUtf8, type Message, MessageType, newMessage } from "@quorate/proto";
 import { type HistoryLabel, mayCopyFrom } from "../history/label.ts";
 import { type HistoryRecord, historyFromJson, historyToJson } from "../history/record.ts";
 import { type Addressee, type PeerAddress, requestPeer } from "../peers/peer-request.ts";
@@ -26,7 +26,7 @@ const REPAIR_TERM = 1;
 /** A `damaged` member still runs, but its data is known or suspected to be wrong. */
 const HEALTH = ["healthy", "damaged", "repairing"] as const;
 
-/** A member as a peer lists it. Release 0.2.0 omits `isLearner`, so all members in its lists count as voters. */
+/** A member as a peer lists it. */
 export type ListedMember = PeerAddress & { readonly isLearner: boolean };
 
 export type RepairState = {

@@ -2,12 +2,11 @@
  * Reads what a repair needs from the member's log, since the backend is damaged, and computes what to add to the log.
  */
 
-import { idFromHex } from "@quorate/base";
+import { decodeUtf8, idFromHex } from "@quorate/base";
 import { decodeMembershipEntry } from "@quorate/machine";
 import { type FoundLog, lastIndexOf } from "@quorate/member";
 import {
   ConfChangeType,
-  decodeUtf8,
   type Entry,
   type HardState,
   newConfState,

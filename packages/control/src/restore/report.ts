@@ -7,9 +7,8 @@
  * CLUSTER and MEMBER are the IDs that the responder derives from its flags. If a member with other IDs gets the request
  * while deciding how to start, it responds with 503.
  */
-import { idToHex } from "@quorate/base";
+import { decodeUtf8, idToHex } from "@quorate/base";
 import { type ClusterMember, parseMembers } from "@quorate/machine";
-import { decodeUtf8 } from "@quorate/proto";
 import { showsBlankLog } from "../join/founding.ts";
 import { PROGRESS_REPORT_PATH } from "../lost-disk/report-path.ts";
 import { isFrom, type PeerAddress, requestPeer, responderOf } from "../peers/peer-request.ts";

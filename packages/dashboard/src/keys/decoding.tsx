@@ -3,6 +3,7 @@
  * value that may need decoding stays hidden during the download, because the value could be a Kubernetes Secret.
  * Every view that shows a stored value must do so inside `Decoding`.
  */
+import { decodeUtf8 } from "@quorate/base";
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { useLoad } from "../frame/hooks.ts";
@@ -12,7 +13,6 @@ import { Failure, Loading, Notice } from "../ui/states.tsx";
 import type { ReadableForm } from "./diff.ts";
 import type { Key } from "./intervals.ts";
 import type { Readable } from "./readable.ts";
-import { utf8Of } from "./value-text.ts";
 
 export type Shown = {
   readonly label: string;
@@ -49,7 +49,7 @@ export function Decoding({ path, values, children }: DecodingProps) {
  * apart from the decoders, so that showing ordinary text does not download them.
  */
 function mayDecode(bytes: Uint8Array): boolean {
-  const text = utf8Of(bytes);
+  const text = decodeUtf8(bytes);
   if (text === undefined || text.startsWith("k8s:enc:") || /[^\t\n\r -\uffff]/.test(text)) return true;
   return /^\s*\{/.test(text) && text.includes('"apiVersion"');
 }

@@ -2,10 +2,11 @@
  * Chooses whether two values are compared as stored or in a more readable form, such as indented JSON. Values that
  * differ are never shown as equal.
  */
+import { decodeUtf8 } from "@quorate/base";
 import { diffBytes } from "./diff-bytes.ts";
 import type { DiffLine } from "./diff-line.ts";
 import { diffTexts } from "./diff-text.ts";
-import { formatOf, indentJson, utf8Of } from "./value-text.ts";
+import { formatOf, indentJson } from "./value-text.ts";
 
 /** Two values as texts that are easier to compare than what is stored. */
 export type ReadableForm = {
@@ -27,7 +28,7 @@ export function diffValues(before: Uint8Array, after: Uint8Array, form: Readable
   if (form !== undefined && form.texts[0] !== form.texts[1])
     return { lines: diffTexts(...form.texts), isHex: false, omits: form.omits };
   const isHex = formatOf(before) === "hex" || formatOf(after) === "hex";
-  const lines = isHex ? diffBytes(before, after) : diffTexts(utf8Of(before)!, utf8Of(after)!);
+  const lines = isHex ? diffBytes(before, after) : diffTexts(decodeUtf8(before)!, decodeUtf8(after)!);
   return { lines, isHex, omits: undefined };
 }
 
@@ -35,7 +36,7 @@ export function diffValues(before: Uint8Array, after: Uint8Array, form: Readable
 export function readableForm(before: Uint8Array, after: Uint8Array): ReadableForm | undefined {
   const formats = [formatOf(before), formatOf(after)];
   if (formats.includes("hex") || !formats.includes("json")) return undefined;
-  const stored = [utf8Of(before)!, utf8Of(after)!];
+  const stored = [decodeUtf8(before)!, decodeUtf8(after)!];
   const isPlain = (text: string): boolean => text === "" || text.trim().includes("\n");
   // If only one version is valid JSON, indenting just that version would make every line differ.
   if (stored.every(isPlain) || (formats.includes("text") && !stored.includes(""))) return undefined;

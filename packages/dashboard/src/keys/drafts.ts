@@ -7,12 +7,12 @@
  * who logs in keeps them.
  */
 import { signal } from "@preact/signals";
-import { equalBytes } from "@quorate/base";
+import { decodeUtf8, equalBytes } from "@quorate/base";
 import type { Entry } from "@quorate/client";
 import { useLayoutEffect } from "preact/hooks";
 import { access } from "../frame/access.ts";
 import type { Key } from "./intervals.ts";
-import { formatOf, hexLines, parseHex, utf8Of } from "./value-text.ts";
+import { formatOf, hexLines, parseHex } from "./value-text.ts";
 
 export type Draft = {
   /** The version that the user started from; undefined for a new key. */
@@ -96,7 +96,7 @@ export function draftOf(seen: Entry): Draft {
 
 /** Converts bytes to the editor's text in `format`. Returns undefined for "text" if the bytes are not UTF-8. */
 export function typed(bytes: Uint8Array, format: Draft["format"]): Pick<Draft, "format" | "text"> | undefined {
-  const text = format === "hex" ? hexLines(bytes).join("\n") : utf8Of(bytes);
+  const text = format === "hex" ? hexLines(bytes).join("\n") : decodeUtf8(bytes);
   return text === undefined ? undefined : { format, text };
 }
 

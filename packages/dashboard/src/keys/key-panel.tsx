@@ -1,5 +1,5 @@
 /** The panel of one key, kept up to date. It shows the key's metadata above its value, editor or versions. */
-import { formatBytes } from "@quorate/base";
+import { decodeUtf8, formatBytes } from "@quorate/base";
 import type { Entry } from "@quorate/client";
 import { useMemo, useRef, useState } from "preact/hooks";
 import { route } from "../frame/router.ts";
@@ -16,7 +16,7 @@ import { browseHref, textOf } from "./links.ts";
 import { noteWrite, useLive, useRights } from "./live.ts";
 import { LeaseLink, Path } from "./path.tsx";
 import type { Reader } from "./reader.ts";
-import { describeEndings, formatOf, utf8Of } from "./value-text.ts";
+import { describeEndings, formatOf } from "./value-text.ts";
 import { ValueView } from "./value-view.tsx";
 
 export function KeyPanel({ path }: { readonly path: Key }) {
@@ -90,7 +90,7 @@ async function readKey(reader: Reader, key: Key, last: KeyState | undefined): Pr
 
 function KeyFacts({ entry }: { readonly entry: Entry }) {
   const { value } = entry;
-  const endings = useMemo(() => (formatOf(value) === "hex" ? undefined : describeEndings(utf8Of(value)!)), [value]);
+  const endings = useMemo(() => (formatOf(value) === "hex" ? undefined : describeEndings(decodeUtf8(value)!)), [value]);
   return (
     <Facts
       items={[

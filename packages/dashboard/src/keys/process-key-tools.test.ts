@@ -113,7 +113,7 @@ describeInBrowser("dashboard/keys, its tools", { size: 1 }, (lab) => {
     await upload(page, Buffer.from(`${text}{"key":"y"}`));
     await shows(dialog, 'Line 3: "value" is missing.');
     assert.ok(await button(dialog, "Import").isDisabled());
-    await upload(page, Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}\r\n`, "utf16le"));
+    await upload(page, Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}\r\n`));
     await field(page, "Put in front of every key").fill("stage/");
     await page.getByLabel("Keys that exist already").selectOption("replace");
     await shows(dialog, "stage/é");

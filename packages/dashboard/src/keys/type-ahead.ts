@@ -1,6 +1,5 @@
 /** Finds a row by the first letters of its name, as a file manager does. */
-import { bytesFromLatin1 } from "@quorate/base";
-import { decodeUtf8 } from "@quorate/proto";
+import { bytesFromLatin1, decodeUtf8 } from "@quorate/base";
 import type { Row } from "./tree.ts";
 
 /** A letter that is typed after a longer pause than this starts a new search. */

@@ -1,5 +1,5 @@
 /** Converts values to and from text, JSON and hex. Nothing here changes a byte that the user has not edited. */
-import { fromHex, toHex } from "@quorate/base";
+import { decodeUtf8 } from "@quorate/base";
 
 export type Format = "text" | "json" | "hex";
 export type LineEnding = "\n" | "\r\n";
@@ -7,8 +7,6 @@ export type LineEnding = "\n" | "\r\n";
 export const HEX_COLUMNS = 16;
 export const BYTE_ORDER_MARK = "\uFEFF";
 
-/** A decoder that rejects invalid UTF-8 and does not strip a byte order mark. */
-const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 /**
  * Matches a token of valid JSON. For a string it matches only the opening quote, because a regular expression would
  * overflow the stack on a long string. `stringEnd` finds the end of the string.
@@ -21,17 +19,8 @@ const ENDINGS: Readonly<Record<string, RegExp>> = { LF: /(?<!\r)\n/, CRLF: /\r\n
 const YAML_LINE = /^\uFEFF?(---|- |[\w"'./-]+:(\s|$))/m;
 const YAML_WITHIN = 4_096;
 
-/** Decodes UTF-8. Returns undefined if the bytes are invalid. */
-export function utf8Of(bytes: Uint8Array): string | undefined {
-  try {
-    return strict.decode(bytes);
-  } catch {
-    return undefined;
-  }
-}
-
 export function formatOf(bytes: Uint8Array): Format {
-  const text = utf8Of(bytes);
+  const text = decodeUtf8(bytes);
   if (text === undefined || text.includes("\0")) return "hex";
   return looksLikeJson(text) && jsonProblem(text) === undefined ? "json" : "text";
 }
@@ -88,14 +77,21 @@ export function stringEnd(text: string, start: number): number {
 export function hexLines(bytes: Uint8Array): string[] {
   const lines: string[] = [];
   for (let at = 0; at < bytes.length; at += HEX_COLUMNS)
-    lines.push(toHex(bytes.subarray(at, at + HEX_COLUMNS)).replace(/..(?!$)/g, "$& "));
+    lines.push(
+      bytes
+        .subarray(at, at + HEX_COLUMNS)
+        .toHex()
+        .replace(/..(?!$)/g, "$& "),
+    );
   return lines;
 }
 
 /** Parses pairs of hex digits with optional white space between them. Returns undefined for any other text. */
 export function parseHex(text: string): Uint8Array | undefined {
   const words = text.split(/\s+/);
-  return words.every((word) => word.length % 2 === 0 && /^[\da-f]*$/i.test(word)) ? fromHex(words.join("")) : undefined;
+  return words.every((word) => word.length % 2 === 0 && /^[\da-f]*$/i.test(word))
+    ? Uint8Array.fromHex(words.join(""))
+    : undefined;
 }
 
 /** Returns the line ending of the text's first line, or undefined if it has only one line. */

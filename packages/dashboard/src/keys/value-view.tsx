@@ -1,5 +1,5 @@
 /** Shows a value decoded, or as text, JSON or hex. Long values are paged, and invisible characters are escaped. */
-import { messageOf } from "@quorate/base";
+import { decodeUtf8, messageOf } from "@quorate/base";
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { CopyButton, IconButton } from "../ui/button.tsx";
@@ -11,7 +11,7 @@ import { toast } from "../ui/toast.tsx";
 import { Decoding, type Shown } from "./decoding.tsx";
 import type { Key } from "./intervals.ts";
 import { Pager } from "./pager.tsx";
-import { type Format, formatOf, HEX_COLUMNS, hexLines, indentJson, stringEnd, utf8Of } from "./value-text.ts";
+import { type Format, formatOf, HEX_COLUMNS, hexLines, indentJson, stringEnd } from "./value-text.ts";
 
 type ValueViewProps = { readonly value: Uint8Array; readonly name: Key; readonly children?: ComponentChildren };
 
@@ -34,7 +34,7 @@ export function ValueView(props: ValueViewProps) {
 }
 
 function Forms({ value, name, children, decoded }: ValueViewProps & { readonly decoded: Shown | undefined }) {
-  const [natural, text] = useMemo(() => [formatOf(value), utf8Of(value)] as const, [value]);
+  const [natural, text] = useMemo(() => [formatOf(value), decodeUtf8(value)] as const, [value]);
   const [chosen, choose] = useState<Form>();
   const stored: Form[] = natural === "json" ? ["text", "json", "hex"] : ["text", "hex"];
   const forms: Form[] = decoded === undefined ? stored : ["decoded", ...(decoded.isHiding ? [] : stored)];

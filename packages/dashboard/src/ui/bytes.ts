@@ -3,8 +3,8 @@
  * that is not in Unicode's normal form NFC become `\xNN`. Two keys therefore never look alike because of control
  * characters, direction marks or normalization.
  */
-import { concatBytes, toHex } from "@quorate/base";
-import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
+import { concatBytes, decodeUtf8 } from "@quorate/base";
+import { encodeUtf8 } from "@quorate/proto";
 
 /** Matches and captures one escape sequence that `escapeBytes` writes. */
 export const ESCAPE = /(\\\\|\\x[0-9a-fA-F]{2})/;
@@ -22,7 +22,7 @@ export function escapeBytes(bytes: Uint8Array): string {
   for (let at = 0; at < bytes.length;) {
     const first = bytes[at]!;
     const end = Math.min(bytes.length, at + (first < 0xc0 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4));
-    const character = decodeUtf8(bytes, at, end);
+    const character = decodeUtf8(bytes.subarray(at, end));
     if (character === undefined) text += escapeUtf8(valid) + hexEscape(first);
     valid = character === undefined ? "" : valid + character;
     at = character === undefined ? at + 1 : end;
@@ -68,5 +68,5 @@ function escapeUtf8(text: string): string {
 }
 
 function hexEscape(byte: number): string {
-  return `\\x${toHex(Uint8Array.of(byte))}`;
+  return `\\x${Uint8Array.of(byte).toHex()}`;
 }

@@ -3,15 +3,9 @@
  * request logs in. Later requests reuse the token from that login for as long as the token is valid.
  */
 import { type Digest, MessageCall, NO_CREDENTIALS, type Origin, SharedWork, StatusCode } from "@quorate/api";
-import { base64Decode, type Cancel, toHex } from "@quorate/base";
+import { base64Decode, type Cancel, decodeUtf8 } from "@quorate/base";
 import { NOBODY } from "@quorate/host";
-import {
-  AuthService,
-  decodeAuthenticateResponse,
-  decodeUtf8,
-  encodeAuthenticateRequest,
-  encodeUtf8,
-} from "@quorate/proto";
+import { AuthService, decodeAuthenticateResponse, encodeAuthenticateRequest, encodeUtf8 } from "@quorate/proto";
 import type { HttpMethods } from "./http-call.ts";
 
 /** The maximum number of cached tokens. Beyond it, the least recently used token is evicted. */
@@ -46,7 +40,7 @@ export class BasicLogins {
   logIn(user: BasicUser, found: Found): Cancel {
     const digest = this.#newSha256();
     digest.update(encodeUtf8(`${user.name}:${user.password}`));
-    const id = toHex(digest.digest());
+    const id = digest.digest().toHex();
     const token = this.#tokens.get(id);
     if (token === undefined) return this.#begin(id, user, found);
     this.#remember(id, token);

@@ -5,7 +5,7 @@ import { checkChunking } from "@quorate/testkit";
 import { StreamBodyReader, UnaryBodyReader } from "../json/json-body.ts";
 import { BufferedBody } from "../rest/buffered-body.ts";
 
-const FILE = "fronts/dist/calls/node-chunking";
+const FILE = "fronts/src/calls/node-chunking";
 const DEPS = { stream: { pause() {}, resume() {}, abort() {} }, timers, maxJsonBytes: 2 ** 20, maxBytes: 2 ** 20 };
 
 const asJsonStrings = (payload, pattern) => Buffer.from(Buffer.from(payload).toString().replace(pattern, '"$&"\n'));

@@ -1,10 +1,9 @@
 /** Identifies the caller from the gRPC metadata that etcd's clients send. */
 import type { Client, Credentials } from "@quorate/api";
-import { bytesFromLatin1 } from "@quorate/base";
+import { bytesFromLatin1, decodeUtf8 } from "@quorate/base";
 import { type Metadata, NO_METADATA } from "@quorate/grpc";
 import { NOBODY } from "@quorate/host";
 import type { GrpcPeer } from "@quorate/http";
-import { decodeUtf8 } from "@quorate/proto";
 import { originOf } from "../calls/origin.ts";
 
 const UNKNOWN_VERSION = "unknown";

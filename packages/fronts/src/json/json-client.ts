@@ -1,9 +1,8 @@
 /** Identifies the caller from HTTP headers. Any client may send gRPC metadata as `Grpc-Metadata-*` headers. */
 import type { Client, Origin } from "@quorate/api";
-import { bytesFromLatin1 } from "@quorate/base";
+import { bytesFromLatin1, decodeUtf8 } from "@quorate/base";
 import { NOBODY } from "@quorate/host";
 import type { RequestHead } from "@quorate/http";
-import { decodeUtf8 } from "@quorate/proto";
 
 type Headers = RequestHead["header"];
 

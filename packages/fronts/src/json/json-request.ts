@@ -1,7 +1,6 @@
 /** Adapts a gRPC method so that it accepts requests in JSON. */
 import type { ServedMethod } from "@quorate/api";
 import type { MethodObserver } from "@quorate/grpc";
-import { NODE_BASE64 } from "@quorate/http";
 import { ListCounter, ProtoError } from "@quorate/proto";
 import { JsonError, type JsonMessage, tooLarge, wireOf } from "@quorate/protojson";
 
@@ -18,7 +17,7 @@ export function withJsonRequests(method: ServedMethod, requests: JsonRequests): 
   const { message, maxBytes, maxTxnOps, observer } = requests;
   const { definition } = method;
   const decodeRequest = (json: Uint8Array): unknown => {
-    const bytes = json.length === 0 ? json : wireOf(json, message, NODE_BASE64, new ListCounter(maxTxnOps));
+    const bytes = json.length === 0 ? json : wireOf(json, message, new ListCounter(maxTxnOps));
     if (bytes.length > maxBytes) throw tooLarge(bytes.length, maxBytes);
     try {
       const request = definition.decodeRequest(bytes);

@@ -4,7 +4,7 @@
  */
 import { concatBytes } from "@quorate/base";
 import { type MethodObserver, StatusCode } from "@quorate/grpc";
-import { type Header, NODE_BASE64, type PacedTimers, type ResponseStream, respondTo } from "@quorate/http";
+import { type Header, type PacedTimers, type ResponseStream, respondTo } from "@quorate/http";
 import { encodeUtf8 } from "@quorate/proto";
 import type { JsonMessage } from "@quorate/protojson";
 import { JsonPrinter } from "@quorate/protojson";
@@ -87,9 +87,7 @@ export class JsonWriter implements ResponseWriter {
   begin(byteLength: number): void {
     const { message, isStream, style } = this.#options;
     this.#report.sent(byteLength);
-    this.#responses.push(
-      new JsonPrinter(message, byteLength, { isLine: isStream, hasText: style.hasText, base64: NODE_BASE64 }),
-    );
+    this.#responses.push(new JsonPrinter(message, byteLength, { isLine: isStream, hasText: style.hasText }));
   }
 
   /** Appends bytes to the message begun last. The caller must not modify them afterwards. */

@@ -4,7 +4,6 @@
  */
 
 import { concatBytes } from "@quorate/base";
-import { NODE_BASE64 } from "@quorate/http";
 import { EventType, encodeKeyValue, encodeUtf8, type KeyValue, type WatchResponse } from "@quorate/proto";
 import { JsonPrinter, jsonMessage } from "@quorate/protojson";
 
@@ -61,7 +60,7 @@ export function compactedEvent(compactRevision: number, restarts: boolean): Uint
 function jsonOf(kv: KeyValue | undefined): Uint8Array {
   if (kv === undefined) return encodeUtf8("{}");
   const wire = encodeKeyValue(kv);
-  const response = new JsonPrinter(jsonMessage("KeyValue"), wire.length, { hasText: true, base64: NODE_BASE64 });
+  const response = new JsonPrinter(jsonMessage("KeyValue"), wire.length, { hasText: true });
   response.push(wire);
   return response.next(Number.POSITIVE_INFINITY);
 }

@@ -2,9 +2,8 @@
  * Parses the query of a request under /kv/. Values are bytes, since some are keys. Unknown parameters are rejected: a
  * misspelled one would otherwise read, write or delete the wrong keys.
  */
-import { EMPTY_BYTES } from "@quorate/base";
+import { decodeUtf8, EMPTY_BYTES } from "@quorate/base";
 import { percentDecode } from "@quorate/http";
-import { decodeUtf8 } from "@quorate/proto";
 import { RestError } from "./rest-status.ts";
 
 const REVISION = /^[1-9]\d{0,14}$/;

@@ -2,7 +2,7 @@
  * Builds the HTTP response for one key. The body is the raw value, and the headers hold the key's metadata. The headers
  * also keep browsers from treating a value as HTML or a script.
  */
-import { EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
+import { decodeUtf8, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { StatusCode } from "@quorate/grpc";
 import { type HandlerResponse, type Header, NO_SNIFF } from "@quorate/http";
 import {
@@ -10,7 +10,6 @@ import {
   decodePutResponse,
   decodeRangeResponse,
   decodeTxnResponse,
-  decodeUtf8,
   type KeyValue,
   KVService,
   type RangeResponse,

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { fromHex, toHex } from "@quorate/base";
 import { withSeed } from "@quorate/testkit";
 import { HpackDecoder, HpackError } from "./decoder.ts";
 import { HpackEncoder } from "./encoder.ts";
@@ -10,7 +9,7 @@ import { huffmanDecode, huffmanEncode, huffmanLength } from "./huffman.ts";
 const OPTIONS = { tableBytes: 4096, maxListBytes: 65_536 };
 
 function decode(decoder: HpackDecoder<unknown>, hex: string): string[] {
-  const bytes = fromHex(hex.replaceAll(" ", ""));
+  const bytes = Uint8Array.fromHex(hex.replaceAll(" ", ""));
   return decoder.decode(bytes, 0, bytes.length).fields.map(({ name, value }) => `${name}: ${value}`);
 }
 
@@ -58,7 +57,7 @@ describe("grpc/hpack", () => {
   it("decodes the literals of RFC 7541 C.2, secrets among them", () => {
     const decoder = new HpackDecoder(OPTIONS);
     assert.deepEqual(decode(decoder, "040c 2f73 616d 706c 652f 7061 7468"), [":path: /sample/path"]);
-    const secret = fromHex("100870617373776f726406736563726574");
+    const secret = Uint8Array.fromHex("100870617373776f726406736563726574");
     assert.equal(decoder.decode(secret, 0, secret.length).fields[0]?.isSecret, true);
     assert.equal(decoder.table.count, 0);
   });
@@ -71,7 +70,7 @@ describe("grpc/hpack", () => {
     ] as const) {
       const out = new Uint8Array(huffmanLength(text));
       assert.equal(huffmanEncode(text, out, 0), out.length);
-      assert.equal(toHex(out), hex);
+      assert.equal(out.toHex(), hex);
     }
   });
 
@@ -104,7 +103,7 @@ describe("grpc/hpack", () => {
 
   it("keeps no more of a list than its limit, and stays in step", () => {
     const decoder = new HpackDecoder({ ...OPTIONS, maxListBytes: 8_192 });
-    const large = fromHex(`4001617fe10f${"62".repeat(2144)}`);
+    const large = Uint8Array.fromHex(`4001617fe10f${"62".repeat(2144)}`);
     decoder.decode(large, 0, large.length);
     // A bomb: each byte stands for an entry of two kilobytes.
     const bomb = new Uint8Array(20_000).fill(0xbe);
@@ -116,13 +115,13 @@ describe("grpc/hpack", () => {
 
   it("serves a repeated block from the cache, until the table changes", () => {
     const decoder = new HpackDecoder(OPTIONS);
-    const insert = fromHex("4001610162");
-    const use = fromHex("be");
+    const insert = Uint8Array.fromHex("4001610162");
+    const use = Uint8Array.fromHex("be");
     decoder.decode(insert, 0, insert.length);
     decoder.decode(use, 0, 1);
     const kept = decoder.decode(use, 0, 1);
     assert.equal(decoder.decode(use, 0, 1), kept);
-    const other = fromHex("4001610163");
+    const other = Uint8Array.fromHex("4001610163");
     decoder.decode(other, 0, other.length);
     assert.deepEqual(decode(decoder, "be"), ["a: c"]);
   });

@@ -14,9 +14,7 @@ export type GrpcPeer = {
 const PEERS = new WeakMap<Socket, GrpcPeer>();
 
 export function grpcPeerOf(socket: Socket): GrpcPeer {
-  const peer = PEERS.get(socket) ?? describePeer(socket);
-  PEERS.set(socket, peer);
-  return peer;
+  return PEERS.getOrInsertComputed(socket, () => describePeer(socket));
 }
 
 /** Describes a socket's remote end. The common name is used only if the certificate was verified. */

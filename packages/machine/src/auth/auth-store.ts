@@ -3,12 +3,11 @@
  * computed on first use and cached until the next change. The auth revision counts the changes. A caller that was
  * authenticated at an older auth revision must be checked again.
  */
-import { type Backend, bytesFromLatin1, crc32c, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
+import { type Backend, bytesFromLatin1, crc32c, decodeUtf8, EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { type Budget, keyRange, rowUnits, WRITE_UNITS } from "@quorate/mvcc";
 import {
   decodeRole,
   decodeUser,
-  decodeUtf8,
   encodeRole,
   encodeUser,
   encodeUtf8,
@@ -170,8 +169,7 @@ export class AuthStore {
     if (user === undefined) return undefined;
     const roles = user.roles.flatMap((role) => this.#accessOfRole(role) ?? []);
     const passwordStamp = crc32c(user.password);
-    const firstPasswordStamp = this.#firstPasswordStamps.get(name) ?? passwordStamp;
-    this.#firstPasswordStamps.set(name, firstPasswordStamp);
+    const firstPasswordStamp = this.#firstPasswordStamps.getOrInsert(name, passwordStamp);
     const access = {
       isRoot: user.roles.includes(ROOT),
       reads: KeySpans.union(roles.map(({ reads }) => reads)),

@@ -3,8 +3,8 @@
  *
  *     a plain put or a plain transaction (plain-txn.ts), then header { ID, username, auth_revision }
  */
-import { EMPTY_BYTES } from "@quorate/base";
-import { decodeUtf8, Reader } from "@quorate/proto";
+import { decodeUtf8, EMPTY_BYTES } from "@quorate/base";
+import { Reader } from "@quorate/proto";
 import { ABSENT, FieldScanner } from "./field-scanner.ts";
 import { PlainOp, PlainTxnLayout } from "./plain-txn.ts";
 
@@ -84,7 +84,7 @@ export class PlainEntry {
     let same = length === this.#knownBytes.length ? 0 : length + 1;
     while (same < length && bytes[start + same] === this.#knownBytes[same]) same++;
     if (same === length) return this.#known;
-    const name = decodeUtf8(bytes, start, end);
+    const name = decodeUtf8(bytes.subarray(start, end));
     if (name === undefined) return undefined;
     this.#knownBytes = new Uint8Array(bytes.subarray(start, end));
     this.#known = name;

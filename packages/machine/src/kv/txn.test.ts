@@ -262,7 +262,7 @@ function drawTxn(prng: Prng, rev: number, depth: number): TxnRequest {
 
 describe("machine/kv/txn", () => {
   it("agrees with an array of revisions under random nested transactions", () => {
-    withSeed("machine/dist/kv/txn", ({ prng }) => {
+    withSeed("machine/src/kv/txn", ({ prng }) => {
       const bench = new Bench();
       const model = new Model();
       let applied = 0;
@@ -286,7 +286,7 @@ describe("machine/kv/txn", () => {
   });
 
   it("has the same effect where nobody waits for the result", () => {
-    withSeed("machine/dist/kv/txn", ({ prng }) => {
+    withSeed("machine/src/kv/txn", ({ prng }) => {
       const [one, other] = [new Bench(), new Bench()];
       for (let i = 0; i < 1_000; i++) {
         const request = drawTxn(prng, one.store.currentRev, 1);

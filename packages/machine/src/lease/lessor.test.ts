@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { bytesFromLatin1 as ascii, MemoryBackend, toHex } from "@quorate/base";
+import { bytesFromLatin1 as ascii, MemoryBackend } from "@quorate/base";
 import { withSeed } from "@quorate/testkit";
 import { leaseKey } from "../schema.ts";
 import { newLeaseRecord } from "./lease.ts";
@@ -30,7 +30,7 @@ class Bench {
 
   row(id: bigint): string | undefined {
     const value = this.backend.get("lease", leaseKey(id));
-    return value === undefined ? undefined : toHex(value);
+    return value === undefined ? undefined : value.toHex();
   }
 }
 
@@ -69,7 +69,7 @@ describe("machine/lease/lessor", () => {
     lessor.grant(-1n, 60);
     const rows: string[] = [];
     backend.range("lease", new Uint8Array(0), undefined, (key, value) => {
-      rows.push(`${toHex(key)}=${toHex(value)}`);
+      rows.push(`${key.toHex()}=${value.toHex()}`);
       return true;
     });
     assert.deepEqual(rows, ["0000000000001234=08b42410ac02", "ffffffffffffffff=08ffffffffffffffffff01103c"]);

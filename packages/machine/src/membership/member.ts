@@ -3,7 +3,8 @@
  * the context of a configuration change, and in the member list that peers exchange. Ids go up to 2^64, so they are
  * never converted to JavaScript numbers.
  */
-import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
+import { decodeUtf8 } from "@quorate/base";
+import { encodeUtf8 } from "@quorate/proto";
 
 export type ClusterMember = {
   readonly id: bigint;

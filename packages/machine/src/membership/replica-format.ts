@@ -1,9 +1,9 @@
 /**
  * Encodes membership changes as log entries, in etcd's format or in Quorate's own "replica format".
  *
- * etcd and Quorate 0.2.0 count read replicas towards the limit on learners. They would therefore reject some new
- * members that this release accepts. The replica format wraps such an addition in a ConfChangeV2. etcd and Quorate
- * 0.2.0 exit when they meet that entry type, which is safer than continuing with a different membership.
+ * etcd counts read replicas towards the limit on learners. It would therefore reject some new members that this
+ * release accepts. The replica format wraps such an addition in a ConfChangeV2. etcd exits when it meets that entry
+ * type, which is safer than continuing with a different membership.
  *
  * All other changes use etcd's format, because they have the same result in all implementations. See docs/adr/0018.
  */

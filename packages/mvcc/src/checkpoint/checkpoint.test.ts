@@ -93,7 +93,7 @@ function contents(store: Store) {
 
 describe("mvcc/checkpoint", () => {
   it("restores what a full rebuild does, although writes and a compaction ran while it was written", () => {
-    withSeed("mvcc/dist/checkpoint/checkpoint", ({ prng }) => {
+    withSeed("mvcc/src/checkpoint/checkpoint", ({ prng }) => {
       let store = open();
       const work = () => {
         for (let i = prng.below(6); i > 0; i--) write(store, prng);

@@ -64,7 +64,7 @@ describe("mvcc/compaction", () => {
   });
 
   it("has the same digests and rows whatever the pace of compactions, scans and restarts", () => {
-    withSeed("mvcc/dist/compaction/compaction", ({ prng }) => {
+    withSeed("mvcc/src/compaction/compaction", ({ prng }) => {
       const quick = open();
       let slow = open();
       const digests = new Map();

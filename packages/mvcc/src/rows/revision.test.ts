@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { compareBytes, toHex } from "@quorate/base";
+import { compareBytes } from "@quorate/base";
 import { withSeedAsync } from "@quorate/testkit";
 import * as fc from "fast-check";
 import { decodeRevision, encodeRevision, isTombstone } from "./revision.ts";
 
 describe("mvcc/revision", () => {
   it("has etcd's bytes", () => {
-    assert.equal(toHex(encodeRevision({ main: 258, sub: 1 })), "00000000000001025f0000000000000001");
-    assert.equal(toHex(encodeRevision({ main: 258, sub: 1 }, true)), "00000000000001025f000000000000000174");
+    assert.equal(encodeRevision({ main: 258, sub: 1 }).toHex(), "00000000000001025f0000000000000001");
+    assert.equal(encodeRevision({ main: 258, sub: 1 }, true).toHex(), "00000000000001025f000000000000000174");
   });
 
   it("comes back as it was, and orders as its bytes do", async () => {
-    await withSeedAsync("mvcc/dist/rows/revision", async ({ seed }) => {
+    await withSeedAsync("mvcc/src/rows/revision", async ({ seed }) => {
       const revision = fc.record({ main: fc.maxSafeNat(), sub: fc.maxSafeNat() }, { noNullPrototype: true });
       await fc.assert(
         fc.property(revision, revision, fc.boolean(), (a, b, tombstone) => {

@@ -697,7 +697,6 @@ export type MemberReport = {
   isCatchingUp: boolean;
   /** The state of the audit log: "off", "ok", "blocked" or "refusing". In the last state the member refuses changes. Older releases leave this field empty. */
   auditLog: string;
-  /** Absent if the member runs a release before 0.4.0. */
   health?: HealthReport | undefined;
 };
 
@@ -986,7 +985,7 @@ export type HealthReport = {
   isOutOfFiles: boolean;
   /** The system error code, such as "ENOSPC", while a system error makes the audit log fail. */
   auditError: string;
-  /** The member's lasting problems that no other field shows. Releases before 0.5.0 leave this field and the following ones empty. */
+  /** The member's lasting problems that no other field shows. */
   problems: ProblemReport[];
   /** The settings in which all members should agree. */
   settings: SettingReport[];

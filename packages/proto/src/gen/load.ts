@@ -304,9 +304,9 @@ export type MemberLoad = {
   slow: SlowRequest[];
   /** Ordered by lag, largest first. */
   watchers: LaggingWatcher[];
-  /** Absent if the member runs without --limits, or runs release 0.2.0. */
+  /** Absent if the member runs without --limits. */
   limits: RuleFileReport | undefined;
-  /** Absent if the member runs without --audit-policy, or runs release 0.2.0. */
+  /** Absent if the member runs without --audit-policy. */
   auditPolicy: RuleFileReport | undefined;
   /** The clients that hold the most memory, largest first, and then those with the most connections. Releases before 0.7.0 leave it empty. */
   holders: Holder[];

@@ -2,9 +2,8 @@
  * Reads the protobuf wire format from one byte array. The reader never reads past the end, and it checks a length
  * before it allocates memory for that length. Byte fields are returned as views of the input.
  */
-import { bigFromHalves, EMPTY_BYTES, safeFromHalves, signedFromHalves } from "@quorate/base";
+import { bigFromHalves, decodeUtf8, EMPTY_BYTES, safeFromHalves, signedFromHalves } from "@quorate/base";
 import { ProtoError } from "./errors.ts";
-import { decodeUtf8 } from "./utf8.ts";
 
 /** Wire types (protobuf encoding, "message structure"). Groups (3 and 4) are refused. */
 export const WireType = { Varint: 0, Fixed64: 1, Bytes: 2, Fixed32: 5 } as const;
@@ -165,7 +164,7 @@ export class Reader {
     if (length === 0) return "";
     const start = this.pos;
     this.pos = start + length;
-    const text = decodeUtf8(this.bytes, start, this.pos);
+    const text = decodeUtf8(this.bytes.subarray(start, this.pos));
     if (text === undefined) throw new ProtoError("BadUtf8", "a string is not UTF-8");
     return text;
   }

@@ -1,73 +1,9 @@
 /**
- * UTF-8 in plain JavaScript, because this package may not use runtime APIs such as TextDecoder. Decoding is strict (RFC
- * 3629): overlong forms, surrogates and truncated sequences are invalid. Encoding never fails: half a surrogate pair
+ * Encodes UTF-8 into a message's buffer, whose size must be known first. Encoding never fails: half a surrogate pair
  * becomes U+FFFD, as everywhere on the web.
  */
 
 const REPLACEMENT = 0xfffd;
-/** The code units that are passed to `String.fromCharCode` at a time, to stay below the limit on arguments. */
-const CHUNK = 4096;
-
-/** The text of bytes[start, end), or undefined where they are not UTF-8. */
-export function decodeUtf8(bytes: Uint8Array, start = 0, end: number = bytes.length): string | undefined {
-  let text = "";
-  let at = start;
-  for (; at + 8 <= end; at += 8) {
-    const eight = asciiAt(bytes, at);
-    if (eight === "") break;
-    text += eight;
-  }
-  let units: number[] = [];
-  while (at < end) {
-    const first = bytes[at]!;
-    if (first < 0x80) {
-      units.push(first);
-      at++;
-    } else {
-      const code = codePointAt(bytes, at, end);
-      if (code < 0) return undefined;
-      at += code < 0x800 ? 2 : code < 0x10000 ? 3 : 4;
-      if (code < 0x10000) units.push(code);
-      else units.push(0xd800 + ((code - 0x10000) >> 10), 0xdc00 + (code & 0x3ff));
-    }
-    if (units.length >= CHUNK) {
-      text += String.fromCharCode.apply(undefined, units);
-      units = [];
-    }
-  }
-  return units.length === 0 ? text : text + String.fromCharCode.apply(undefined, units);
-}
-
-/**
- * Decodes eight bytes if all are ASCII, and returns "" otherwise. This is a fast path, because nearly all strings that
- * members exchange are ASCII.
- */
-function asciiAt(bytes: Uint8Array, at: number): string {
-  const a = bytes[at]!;
-  const b = bytes[at + 1]!;
-  const c = bytes[at + 2]!;
-  const d = bytes[at + 3]!;
-  const e = bytes[at + 4]!;
-  const f = bytes[at + 5]!;
-  const g = bytes[at + 6]!;
-  const h = bytes[at + 7]!;
-  return (a | b | c | d | e | f | g | h) < 0x80 ? String.fromCharCode(a, b, c, d, e, f, g, h) : "";
-}
-
-/** Decodes the sequence of two to four bytes at `at`. Returns its code point, or -1 if it is invalid. */
-function codePointAt(bytes: Uint8Array, at: number, end: number): number {
-  const first = bytes[at]!;
-  const length = first < 0xc2 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : first < 0xf5 ? 4 : 0;
-  if (length === 0 || at + length > end) return -1;
-  let code = first & (0x7f >> length);
-  for (let i = 1; i < length; i++) {
-    const byte = bytes[at + i]!;
-    if ((byte & 0xc0) !== 0x80) return -1;
-    code = (code << 6) | (byte & 0x3f);
-  }
-  const least = length === 2 ? 0x80 : length === 3 ? 0x800 : 0x10000;
-  return code < least || code > 0x10ffff || (code >= 0xd800 && code < 0xe000) ? -1 : code;
-}
 
 /** Returns the size of `text` in UTF-8, in bytes. */
 export function sizeUtf8(text: string): number {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { fromHex, hasCode, toHex, UINT64_MAX } from "@quorate/base";
+import { hasCode, UINT64_MAX } from "@quorate/base";
 import { withSeedAsync } from "@quorate/testkit";
 import * as fc from "fast-check";
 import { ProtoError, type ProtoErrorCode } from "./errors.ts";
@@ -46,12 +46,12 @@ describe("proto/wire", () => {
   for (const value of EDGES) {
     it(`writes and reads ${value} as the definition says`, () => {
       const bytes = naiveVarint(value);
-      assert.equal(toHex(writtenId(value)), toHex(bytes));
+      assert.equal(writtenId(value).toHex(), bytes.toHex());
       assert.equal(new Reader(bytes).id(), value);
       assert.equal(new Reader(bytes).uint32(), Number(value & 0xffff_ffffn));
       assert.equal(new Reader(bytes).bool(), value !== 0n);
       if (value <= BigInt(Number.MAX_SAFE_INTEGER)) {
-        assert.equal(toHex(writtenNumber(Number(value))), toHex(bytes));
+        assert.equal(writtenNumber(Number(value)).toHex(), bytes.toHex());
         assert.equal(new Reader(bytes).number(), Number(value));
       } else assert.throws(() => new Reader(bytes).number(), fails("UnsafeInteger"));
     });
@@ -61,9 +61,9 @@ describe("proto/wire", () => {
     await withSeedAsync("wire.test", async ({ seed }) => {
       await fc.assert(
         fc.property(fc.bigInt(0n, UINT64_MAX), fc.maxSafeNat(), (id, number) => {
-          assert.equal(toHex(writtenId(id)), toHex(naiveVarint(id)));
+          assert.equal(writtenId(id).toHex(), naiveVarint(id).toHex());
           assert.equal(new Reader(writtenId(id)).id(), id);
-          assert.equal(toHex(writtenNumber(number)), toHex(naiveVarint(BigInt(number))));
+          assert.equal(writtenNumber(number).toHex(), naiveVarint(BigInt(number)).toHex());
           assert.equal(new Reader(writtenNumber(number)).number(), number);
         }),
         { seed },
@@ -84,12 +84,12 @@ describe("proto/wire", () => {
     it(`writes and reads ${value} in two's complement`, () => {
       const bytes = naiveVarint(BigInt.asUintN(64, value));
       assert.equal(bytes.length, 10);
-      assert.equal(toHex(writtenId(value)), toHex(bytes));
+      assert.equal(writtenId(value).toHex(), bytes.toHex());
       assert.equal(new Reader(bytes).signedId(), value);
       assert.equal(new Reader(bytes).id(), BigInt.asUintN(64, value));
       assert.equal(new Reader(bytes).int32(), Number(BigInt.asIntN(32, value)));
       if (value > -(2n ** 53n)) {
-        assert.equal(toHex(writtenInt(Number(value))), toHex(bytes));
+        assert.equal(writtenInt(Number(value)).toHex(), bytes.toHex());
         assert.equal(new Reader(bytes).int(), Number(value));
         assert.equal(new Reader(bytes).clampedInt(), Number(value));
       } else {
@@ -104,11 +104,11 @@ describe("proto/wire", () => {
     await withSeedAsync("wire.test", async ({ seed }) => {
       await fc.assert(
         fc.property(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), fc.maxSafeInteger(), (id, number) => {
-          assert.equal(toHex(writtenId(id)), toHex(naiveVarint(BigInt.asUintN(64, id))));
+          assert.equal(writtenId(id).toHex(), naiveVarint(BigInt.asUintN(64, id)).toHex());
           assert.equal(new Reader(writtenId(id)).signedId(), id);
           const clamped = new Reader(writtenId(id)).clampedInt();
           assert.equal(clamped, Math.min(Number.MAX_SAFE_INTEGER, Math.max(Number.MIN_SAFE_INTEGER, Number(id))));
-          assert.equal(toHex(writtenInt(number)), toHex(naiveVarint(BigInt.asUintN(64, BigInt(number)))));
+          assert.equal(writtenInt(number).toHex(), naiveVarint(BigInt.asUintN(64, BigInt(number))).toHex());
           assert.equal(new Reader(writtenInt(number)).int(), number);
           assert.equal(new Reader(writtenInt(number)).clampedInt(), number);
         }),
@@ -122,15 +122,15 @@ describe("proto/wire", () => {
       const bytes = written(sizeString(text), (w) => w.string(text));
       assert.equal(new Reader(bytes).string(), text);
     }
-    assert.throws(() => new Reader(fromHex("01ff")).string(), fails("BadUtf8"));
-    assert.throws(() => new Reader(fromHex("0361")).string(), fails("Truncated"));
+    assert.throws(() => new Reader(Uint8Array.fromHex("01ff")).string(), fails("BadUtf8"));
+    assert.throws(() => new Reader(Uint8Array.fromHex("0361")).string(), fails("Truncated"));
   });
 
   it("writes an entry of a map up to its value", () => {
     const length = 300;
     const w = new Writer(new Uint8Array(2 + entrySize(sizeString("k"), length) - length));
     w.entry("k", length);
-    assert.equal(toHex(w.bytes), "b2020a016b12ac02");
+    assert.equal(w.bytes.toHex(), "b2020a016b12ac02");
     assert.equal(w.pos, w.bytes.length);
   });
 
@@ -155,15 +155,15 @@ describe("proto/wire", () => {
   });
 
   it("refuses a number of more than 64 bits, and takes one with needless bytes", () => {
-    assert.throws(() => new Reader(fromHex("ffffffffffffffffff02")).id(), fails("Overlong"));
-    assert.throws(() => new Reader(fromHex("8080808080808080808000")).id(), fails("Overlong"));
-    assert.throws(() => new Reader(fromHex("ffffffffffffffffffff01")).number(), fails("Overlong"));
-    assert.equal(new Reader(fromHex("8500")).number(), 5);
-    assert.equal(new Reader(fromHex("85808080808080808000")).id(), 5n);
+    assert.throws(() => new Reader(Uint8Array.fromHex("ffffffffffffffffff02")).id(), fails("Overlong"));
+    assert.throws(() => new Reader(Uint8Array.fromHex("8080808080808080808000")).id(), fails("Overlong"));
+    assert.throws(() => new Reader(Uint8Array.fromHex("ffffffffffffffffffff01")).number(), fails("Overlong"));
+    assert.equal(new Reader(Uint8Array.fromHex("8500")).number(), 5);
+    assert.equal(new Reader(Uint8Array.fromHex("85808080808080808000")).id(), 5n);
   });
 
   it("reads no byte behind its end", () => {
-    const bytes = fromHex("0102030405");
+    const bytes = Uint8Array.fromHex("0102030405");
     const r = new Reader(bytes, 1, 2);
     assert.equal(r.number(), 2);
     assert.throws(() => r.number(), fails("Truncated"));
@@ -173,27 +173,27 @@ describe("proto/wire", () => {
 
   it("refuses a length beyond the message before it takes anything", () => {
     for (const length of ["05", "ffffffff0f", "ffffffffffffffffff01", "8080808010"]) {
-      const bytes = fromHex(`${length}01020304`);
+      const bytes = Uint8Array.fromHex(`${length}01020304`);
       assert.throws(() => new Reader(bytes).view(), fails("Truncated"), length);
       assert.throws(() => new Reader(bytes).enter(), fails("Truncated"), length);
     }
-    assert.deepEqual([...new Reader(fromHex("0401020304")).view()], [1, 2, 3, 4]);
-    assert.deepEqual([...new Reader(fromHex("00")).view()], []);
+    assert.deepEqual([...new Reader(Uint8Array.fromHex("0401020304")).view()], [1, 2, 3, 4]);
+    assert.deepEqual([...new Reader(Uint8Array.fromHex("00")).view()], []);
   });
 
   it("gives out views of its input", () => {
-    const bytes = fromHex("020708");
+    const bytes = Uint8Array.fromHex("020708");
     assert.equal(new Reader(bytes).view().buffer, bytes.buffer);
   });
 
   it("reads tags up to the largest field number and refuses the rest", () => {
-    assert.equal(new Reader(fromHex("08")).tag(), 8);
-    assert.equal(new Reader(fromHex("8001")).tag(), 128);
-    assert.equal(new Reader(fromHex("f8ffffff07")).tag(), 0x7ffffff8);
+    assert.equal(new Reader(Uint8Array.fromHex("08")).tag(), 8);
+    assert.equal(new Reader(Uint8Array.fromHex("8001")).tag(), 128);
+    assert.equal(new Reader(Uint8Array.fromHex("f8ffffff07")).tag(), 0x7ffffff8);
     for (const tag of ["00", "07", "8000", "f8ffffff0f", "ffffffffffffffffff01"]) {
-      assert.throws(() => new Reader(fromHex(tag)).tag(), fails("BadTag"), tag);
+      assert.throws(() => new Reader(Uint8Array.fromHex(tag)).tag(), fails("BadTag"), tag);
     }
-    assert.throws(() => new Reader(fromHex("80")).tag(), fails("Truncated"));
+    assert.throws(() => new Reader(Uint8Array.fromHex("80")).tag(), fails("Truncated"));
   });
 
   it("steps over unknown fields of every wire type but groups", () => {
@@ -205,12 +205,12 @@ describe("proto/wire", () => {
       ["00ff", 1],
     ] as const) {
       const wire = { "9601": 0, "0102030405060708": 1, "01020304": 5, "03aabbcc": 2, "00ff": 2 }[hex];
-      const r = new Reader(fromHex(hex));
+      const r = new Reader(Uint8Array.fromHex(hex));
       r.skip((99 << 3) | wire, 14);
       assert.equal(r.end - r.pos, left, hex);
     }
     for (const wire of [3, 4, 6, 7]) {
-      assert.throws(() => new Reader(fromHex("00")).skip((99 << 3) | wire, 14), fails("WrongWireType"));
+      assert.throws(() => new Reader(Uint8Array.fromHex("00")).skip((99 << 3) | wire, 14), fails("WrongWireType"));
     }
     for (const [wire, hex] of [
       [0, "80"],
@@ -218,12 +218,16 @@ describe("proto/wire", () => {
       [5, "010203"],
       [2, "0401"],
     ] as const) {
-      assert.throws(() => new Reader(fromHex(hex)).skip((99 << 3) | wire, 14), fails("Truncated"), `${wire}`);
+      assert.throws(
+        () => new Reader(Uint8Array.fromHex(hex)).skip((99 << 3) | wire, 14),
+        fails("Truncated"),
+        `${wire}`,
+      );
     }
   });
 
   it("refuses a known field of another wire type", () => {
-    assert.throws(() => new Reader(fromHex("00")).skip((14 << 3) | 2, 14), fails("WrongWireType"));
+    assert.throws(() => new Reader(Uint8Array.fromHex("00")).skip((14 << 3) | 2, 14), fails("WrongWireType"));
   });
 
   it(`nests ${MAX_DEPTH} deep and no deeper`, () => {
@@ -256,6 +260,9 @@ describe("proto/wire", () => {
   });
 
   it("says what is wrong with a proto: before it", () => {
-    assert.throws(() => new Reader(fromHex("05")).view(), /^ProtoError: proto: a field is longer than its message$/);
+    assert.throws(
+      () => new Reader(Uint8Array.fromHex("05")).view(),
+      /^ProtoError: proto: a field is longer than its message$/,
+    );
   });
 });

@@ -4,12 +4,11 @@
  * registration is a key in the format of etcd's `naming` package.
  */
 
-import { prefixEnd } from "@quorate/base";
+import { decodeUtf8, prefixEnd } from "@quorate/base";
 import { type ClientCore, promiseOf } from "@quorate/client";
 import type { Metadata } from "@quorate/grpc";
 import {
   ClusterService,
-  decodeUtf8,
   encodeUtf8,
   KVService,
   type Member,

@@ -149,7 +149,7 @@ describe("raft/confchange/changer", () => {
   });
 
   it("reaches the same configuration by simple changes as by one joint change", async () => {
-    await withSeedAsync("raft/dist/confchange", async ({ seed }) => {
+    await withSeedAsync("raft/src/confchange", async ({ seed }) => {
       const runs = fc.record({
         before: fc.array(single, { maxLength: 8 }),
         changes: fc.array(single, { maxLength: 8 }),

@@ -40,7 +40,7 @@ const confStates = fc
 
 describe("raft/confchange/restore", () => {
   it("restores every valid configuration", async () => {
-    await withSeedAsync("raft/dist/confchange", async ({ seed }) => {
+    await withSeedAsync("raft/src/confchange", async ({ seed }) => {
       await fc.assert(
         fc.property(confStates, (confState) => {
           assert.ok(

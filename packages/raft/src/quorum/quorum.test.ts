@@ -35,7 +35,7 @@ function naiveVote(voters: readonly bigint[], votes: Readonly<Record<string, boo
 
 describe("raft/quorum", () => {
   it("commits in a majority what more than half of the voters acknowledged", async () => {
-    await withSeedAsync("raft/dist/quorum", async ({ seed }) => {
+    await withSeedAsync("raft/src/quorum", async ({ seed }) => {
       await fc.assert(
         fc.property(ids, acks, (voters, acked) => {
           assert.equal(new MajorityConfig(voters).committedIndex(indexer(acked)), naiveCommitted(voters, acked));
@@ -46,7 +46,7 @@ describe("raft/quorum", () => {
   });
 
   it("commits in a joint configuration what both halves commit, whichever comes first", async () => {
-    await withSeedAsync("raft/dist/quorum", async ({ seed }) => {
+    await withSeedAsync("raft/src/quorum", async ({ seed }) => {
       await fc.assert(
         fc.property(ids, ids, acks, (incoming, outgoing, acked) => {
           const [a, b] = [new MajorityConfig(incoming), new MajorityConfig(outgoing)];
@@ -60,7 +60,7 @@ describe("raft/quorum", () => {
   });
 
   it("decides a vote as soon as the missing votes cannot change it, and not before", async () => {
-    await withSeedAsync("raft/dist/quorum", async ({ seed }) => {
+    await withSeedAsync("raft/src/quorum", async ({ seed }) => {
       await fc.assert(
         fc.property(ids, ballots, (voters, votes) => {
           assert.equal(
@@ -74,7 +74,7 @@ describe("raft/quorum", () => {
   });
 
   it("wins a joint vote when both halves won, and loses it when one is lost", async () => {
-    await withSeedAsync("raft/dist/quorum", async ({ seed }) => {
+    await withSeedAsync("raft/src/quorum", async ({ seed }) => {
       await fc.assert(
         fc.property(ids, ids, ballots, (incoming, outgoing, votes) => {
           const joint = new JointConfig(new MajorityConfig(incoming), new MajorityConfig(outgoing));

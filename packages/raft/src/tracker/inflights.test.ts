@@ -63,7 +63,7 @@ function replay(maxMessages: number, maxBytes: number, script: readonly Step[]):
 
 describe("raft/tracker/inflights", () => {
   it("behaves like an array for any sequence of calls", async () => {
-    await withSeedAsync("raft/dist/tracker", async ({ seed }) => {
+    await withSeedAsync("raft/src/tracker", async ({ seed }) => {
       const limits = fc.record({
         maxMessages: fc.integer({ min: 1, max: 20 }),
         maxBytes: fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 200 })),

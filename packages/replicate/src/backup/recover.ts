@@ -7,7 +7,7 @@
  * members. That approach would keep the cluster's name. If the survivor had missed the addition of a member, that
  * member would not be removed and could still connect. Writing to a new storage also leaves the survivor's data intact.
  */
-import { EMPTY_BYTES, type Logger, messageOf, silentLogger, toHex } from "@quorate/base";
+import { EMPTY_BYTES, type Logger, messageOf, silentLogger } from "@quorate/base";
 import { type Entry, EntryType } from "@quorate/proto";
 import { bad, checkCodec, checkMachine, checkNames, checkStorage, isMaker } from "../check-options.ts";
 import { decodeCommand } from "../commands/command-codec.ts";
@@ -58,7 +58,7 @@ export async function recover<Result, Command>(
       await replay(old, runner, host);
       const snapshot = decodeReplicaSnapshot(await runner.snapshot(index, states));
       const highestTerm = Math.max(term, old.restored.hardState.term);
-      return { id: toHex(host.newRandomId()), cluster, index, term: highestTerm, snapshot };
+      return { id: host.newRandomId().toHex(), cluster, index, term: highestTerm, snapshot };
     }),
   );
   if (counts.applied === 0 && counts.rejected > 0)

@@ -6,7 +6,6 @@
  * it. So the first write marks the restore as in progress, even if the backup cannot be read at all. A replica refuses
  * to start on that storage until the last write has made the snapshot valid.
  */
-import { toHex } from "@quorate/base";
 import { newConfState, newHardState, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
 import { bad, checkNames, checkPlace, membersOf } from "../check-options.ts";
 import { clusterIdOf, identityOf } from "../identity.ts";
@@ -63,7 +62,7 @@ export function createReplica(
   return withStorage(options.storage(identityOf(options)), async (storage) => {
     if (!isEmpty(storage.restored)) throw bad(`the new storage of replica ${options.id} is not empty`);
     const earlier = restoreMarkOf(storage.restored) ?? "";
-    const storageId = toHex(host.newRandomId());
+    const storageId = host.newRandomId().toHex();
     await markRestore(storage, storageId, earlier);
     const source = await readSource(storage.states);
     const { index } = source;

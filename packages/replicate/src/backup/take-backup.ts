@@ -1,5 +1,5 @@
 /** Streams a backup of a running replica, from a snapshot that has every acknowledged command. */
-import { EMPTY_BYTES, type Logger, toHex } from "@quorate/base";
+import { EMPTY_BYTES, type Logger } from "@quorate/base";
 import type { Snapshot } from "@quorate/proto";
 import { ReplicaError } from "../errors.ts";
 import type { Host } from "../ports.ts";
@@ -35,7 +35,7 @@ export async function* takeBackup(source: BackupSource): AsyncGenerator<Uint8Arr
   if (diverged.length > 0)
     logger?.warn(`this backup may have a wrong state: its replica has diverged from member ${diverged.join(", ")}`);
   const parts = decodeReplicaSnapshot(data ?? EMPTY_BYTES);
-  const id = toHex(host.newRandomId());
+  const id = host.newRandomId().toHex();
   const term = member.status()?.hardState.term ?? metadata.term;
   const state = parts.state === undefined ? readSavedState(saved, index) : oneChunk(parts.state);
   try {

@@ -4,7 +4,7 @@
  * serialized and fits the size limits.
  */
 
-import { base64Decode, base64Encode, isBytes, messageOf } from "@quorate/base";
+import { base64Decode, isBytes, messageOf } from "@quorate/base";
 import { type Codec, isJsonData } from "../codec.ts";
 import { Rejection, ReplicaError } from "../errors.ts";
 import { LIMITS, type Limits } from "../limits.ts";
@@ -123,9 +123,10 @@ export class CommandIds<Result> {
   #store(outcome: Outcome<Result>): StoredOutcome | undefined {
     if ("thrown" in outcome) return storedError(outcome.thrown, this.#limits.resultLength);
     const { value } = outcome;
-    if (this.#codec.encodeResult !== undefined) return ["encoded", base64Encode(this.#codec.encodeResult(value))];
+    if (this.#codec.encodeResult !== undefined)
+      return ["encoded", this.#codec.encodeResult(value).toBase64({ omitPadding: true })];
     if (value === undefined) return ["none"];
-    if (isBytes(value)) return ["bytes", base64Encode(value)];
+    if (isBytes(value)) return ["bytes", value.toBase64({ omitPadding: true })];
     return isJsonData(value) ? ["json", value] : undefined;
   }
 

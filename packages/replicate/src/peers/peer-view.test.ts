@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { silentLogger, toHex } from "@quorate/base";
+import { silentLogger } from "@quorate/base";
 import { EntryType, newEntry, newHardState } from "@quorate/proto";
 import { formatProgressReport, PeerAckTracker } from "@quorate/raftkit";
 import { replayLog } from "../loop/start-raft.ts";
@@ -34,7 +34,7 @@ async function failuresAtRestart(typeOfUnapplied: EntryType): Promise<unknown[]>
   const report = formatProgressReport({ ...new PeerAckTracker(log).reportOn(1n), ledCommit: 3, lastIndex: 3 });
   const sender = { run: "b", disk: "b", startedEmpty: true, isDurable: true, isFounding: false, acceptsStreams: false };
   const progress = { version: 0, applied: 3, records: [], silentMs: [], compared: 0 };
-  view.receive(statusMessage(2n, 1n, { ...sender, ...progress, startCheck: { run: toHex(runId), report } }));
+  view.receive(statusMessage(2n, 1n, { ...sender, ...progress, startCheck: { run: runId.toHex(), report } }));
   return failures;
 }
 

@@ -2,7 +2,7 @@
  * The last step of a stop with the option `quickRestart`. The machine sets its files aside under a new token, and only
  * then is the record with that token saved. So a crash in between leaves no record, and the next start rebuilds.
  */
-import { type Logger, messageOf, toHex } from "@quorate/base";
+import { type Logger, messageOf } from "@quorate/base";
 import type { MachineRunner } from "../commands/machine-runner.ts";
 import type { ReadyLoop } from "../loop/ready-loop.ts";
 import type { Host, StopRecordStore } from "../ports.ts";
@@ -42,7 +42,7 @@ export async function suspend(deps: SuspendDeps): Promise<void> {
 async function setAside(deps: SuspendDeps): Promise<undefined> {
   const { member, runner, quickRestart, version, store, host } = deps;
   const { voters, learners } = member.loop.confState;
-  const token = toHex(host.newRandomId()) + toHex(host.newRandomId());
+  const token = host.newRandomId().toHex() + host.newRandomId().toHex();
   const digest = digestOf(deps.machine);
   await inTime(deps, async () => quickRestart.suspend(token));
   const record = encodeStopRecord({

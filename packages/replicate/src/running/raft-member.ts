@@ -91,7 +91,8 @@ export type RaftMemberParts<L extends Loop> = {
 };
 
 export class RaftMember<L extends Loop = Loop> {
-  readonly ended: Promise<ReplicaEnd>;
+  readonly #ended = Promise.withResolvers<ReplicaEnd>();
+  readonly ended: Promise<ReplicaEnd> = this.#ended.promise;
   readonly node: Node;
   readonly changes: PendingChanges;
   readonly reads: LinearizableReads;
@@ -115,7 +116,6 @@ export class RaftMember<L extends Loop = Loop> {
   readonly #firstMembers: Members;
   readonly #restoring: Promise<void> | undefined;
   readonly #timers: Cancel[] = [];
-  #resolveEnded: (end: ReplicaEnd) => void = () => {};
   #leader = NONE;
   #end: ReplicaEnd | undefined;
   #hasFailed = false;
@@ -123,9 +123,6 @@ export class RaftMember<L extends Loop = Loop> {
   constructor(options: RaftMemberOptions, parts: RaftMemberParts<L>) {
     this.#options = options;
     this.#parts = parts;
-    this.ended = new Promise((resolve) => {
-      this.#resolveEnded = resolve;
-    });
     const { id, firstMembers, timeoutMs, runId, tickMs, logger } = options;
     const { host, storage, application, transport } = parts;
     const { now } = host;
@@ -270,8 +267,8 @@ export class RaftMember<L extends Loop = Loop> {
     if (this.#end !== undefined) return;
     this.#end = end;
     this.#shutDown(end.reason === "stopped").then(
-      () => this.#resolveEnded(end),
-      (error: Error) => this.#resolveEnded(end.reason === "failed" ? end : { reason: "failed", error }),
+      () => this.#ended.resolve(end),
+      (error: Error) => this.#ended.resolve(end.reason === "failed" ? end : { reason: "failed", error }),
     );
   }
 

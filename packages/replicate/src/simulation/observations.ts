@@ -45,8 +45,7 @@ export class Observations {
   add(seen: Observation, problem?: string): void {
     const { what, index, value } = seen;
     const known = this.#first[what === "result" ? what : seen.generation];
-    const first = known.get(index) ?? seen;
-    known.set(index, first);
+    const first = known.getOrInsert(index, seen);
     if (first.value === value) return;
     const orSnapshot = first.wasRestored || seen.wasRestored ? ", or a snapshot lacks a part of the state" : "";
     const fault = first.generation === seen.generation ? "is not deterministic" : "differs between the two versions";

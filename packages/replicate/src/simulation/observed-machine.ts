@@ -2,7 +2,7 @@
  * Wraps the user's state machine for the simulation, and reports each of its results and states. The machine may use
  * real files. Their timing must not affect the run, so the simulation pauses while the machine's promises are pending.
  */
-import { concatBytes, isBytes, latin1FromBytes, messageOf, toHex } from "@quorate/base";
+import { concatBytes, isBytes, latin1FromBytes, messageOf } from "@quorate/base";
 import type { OwnBytes } from "../codec.ts";
 import { copyResult } from "../commands/copy-result.ts";
 import { checkedDigest } from "../commands/machine-runner.ts";
@@ -40,7 +40,7 @@ export type Subject<Command> = {
 };
 
 function unseededToken(): string {
-  return toHex(crypto.getRandomValues(new Uint8Array(8)));
+  return crypto.getRandomValues(new Uint8Array(8)).toHex();
 }
 
 export type ObservedMachineDeps<Command> = {
@@ -336,7 +336,7 @@ async function stateOf(machine: AnyMachine): Promise<string> {
 
 function digestOf(machine: AnyMachine): string {
   const digest = checkedDigest(machine.digest?.());
-  return isBytes(digest) ? toHex(digest) : digest;
+  return isBytes(digest) ? digest.toHex() : digest;
 }
 
 /**

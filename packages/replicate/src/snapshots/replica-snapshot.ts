@@ -5,8 +5,7 @@
  *
  * The header has three formats:
  *
- * - Format 2 is only the list of sessions, which deduplicate log entries. This format is written whenever possible,
- *   because release 0.1.1 cannot read the others.
+ * - Format 2 is only the list of sessions, which deduplicate log entries. It is written whenever that suffices.
  * - Format 4 is the `Header` object below.
  * - Format 5 adds a restore id, and is written only by a restored or recovered cluster. The new format number makes
  *   release 0.3.0 refuse the snapshot. That release would otherwise silently drop the id.

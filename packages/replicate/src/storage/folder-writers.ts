@@ -66,8 +66,9 @@ function vacator(files: FileSystem, dir: string, names: readonly string[], resto
   return <T>(index: number, write: () => Promise<T>): Promise<T> => {
     const name = index > restoredIndex ? snapshotAt(names, index) : undefined;
     if (name === undefined) return write();
-    const removal = removals.get(name) ?? files.remove(`${dir}/${name}`).then(() => files.syncDir(dir));
-    removals.set(name, removal);
+    const removal = removals.getOrInsertComputed(name, () =>
+      files.remove(`${dir}/${name}`).then(() => files.syncDir(dir)),
+    );
     return removal.then(write);
   };
 }

@@ -4,7 +4,7 @@ import { checkChunking } from "@quorate/testkit";
 import { BackupReader, encodeBackup } from "../backup/backup-format.ts";
 import { collect, oneChunk, saveIfLarge } from "../snapshots/state-stream.ts";
 
-const FILE = "replicate/dist/tests/node-chunking";
+const FILE = "replicate/src/tests/node-chunking";
 
 describe("replicate/node-chunking", () => {
   it("a state that is collected", () => checkChunking(FILE, (splitter, payload) => collect(splitter.stream(payload))));

@@ -21,7 +21,7 @@ import * as current from "../library.ts";
 import { collect } from "../snapshots/state-stream.ts";
 import { loggerInto, Sentence, text, url } from "../testing/cluster.ts";
 
-const RELEASE = findInstalled("quorate-3f41d84/dist/replicate.js");
+const RELEASE = findInstalled("quorate-1466ccf/dist/replicate.js");
 const ALONE = { id: 1, members: { 1: url(1) } };
 
 /** Its state gets a file of its own. */
@@ -281,9 +281,9 @@ describe("replicate/node-folders", () => {
     await assert.rejects(recover("read-only"), { code: "Locked" });
   });
 
-  const skip = RELEASE === undefined && notInstalled("release 0.4.0", "releases");
+  const skip = RELEASE === undefined && notInstalled("release 0.6.0", "releases");
   for (const snapshotVersion of [undefined, 1])
-    it(`writes snapshots and backups that 0.4.0 understands, with snapshotVersion ${snapshotVersion}`, {
+    it(`writes snapshots and backups that 0.6.0 understands, with snapshotVersion ${snapshotVersion}`, {
       skip,
     }, async () => {
       const released = (await import(pathToFileURL(RELEASE!).href)) as typeof current;

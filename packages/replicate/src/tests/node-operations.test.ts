@@ -16,6 +16,7 @@ import {
   freePort,
   notInstalled,
   tempFolder,
+  unpackReleased,
   until,
 } from "@quorate/testkit";
 import * as current from "../library.ts";
@@ -23,7 +24,7 @@ import { loggerInto } from "../testing/cluster.ts";
 
 const MIB = 1024 * 1024;
 const ONE = new Uint8Array(1);
-const RELEASE = findInstalled("quorate-c39030b/dist/replicate.js");
+const RELEASE = findInstalled("quorate-1466ccf/dist/replicate.js");
 
 type Options = Partial<current.ReplicaOptions<number>> & Pick<current.ReplicaOptions<number>, "members" | "cluster">;
 
@@ -207,8 +208,16 @@ describe("replicate/node-operations", () => {
     assert.deepEqual([await restored.propose(ONE, { id: "a" }), await restored.propose(ONE)], [1, 3]);
   });
 
-  const skip = RELEASE === undefined && notInstalled("release 0.3.0", "releases");
-  it("works beside a replica of 0.3.0, and recovers from its folder", { skip }, async () => {
+  it("recovers from the folder of a replica of 0.3.0", async () => {
+    const from = { id: 1, cluster: "old", storage: current.fileStorage(unpackReleased("counter", "c39030b", root)) };
+    const place = { ...stored(1, "from-0.3.0"), members: { 1: (await twoMembers())[1] } };
+    await current.recoverReplica({ ...place, from, machine: counter(MIB) });
+    const recovered = await start(1, { ...place, machine: counter(MIB) });
+    assert.deepEqual([await recovered.propose(ONE, { id: "d" }), await recovered.propose(ONE)], [4, 6]);
+  });
+
+  const skip = RELEASE === undefined && notInstalled("release 0.6.0", "releases");
+  it("works beside a replica of 0.6.0, and recovers from its folder", { skip }, async () => {
     const released = (await import(pathToFileURL(RELEASE!).href)) as typeof current;
     const members = await twoMembers();
     const options = { cluster: "mixed", members, snapshotEvery: 4 };
@@ -233,7 +242,6 @@ describe("replicate/node-operations", () => {
     assert.ok(!existsSync(folderOf(3, "mixed")));
     await two.stop();
     await recover(2);
-    await assert.rejects(start(2, place, released), /written by a newer release/);
     // The old replica 1 still dials this address.
     const recovered = await start(2, { ...place, machine: counter(MIB) });
     assert.deepEqual([await recovered.propose(ONE, { id: "d" }), await recovered.propose(ONE)], [5, 7]);

@@ -22,8 +22,6 @@ describe("replicate/node-releases", () => {
   for (const [version, commit] of [
     ["0.7.0", "bb4a519"],
     ["0.6.0", "1466ccf"],
-    ["0.5.0", "60cdd75"],
-    ["0.4.0", "3f41d84"],
   ])
     for (const leader of ["old", "new"]) {
       const path = findInstalled(`quorate-${commit}/dist/replicate.js`);

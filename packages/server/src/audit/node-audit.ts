@@ -58,7 +58,7 @@ function loadPolicy({ policy }: AuditConfig): readonly AuditRule[] {
 async function startWriter(workerData: AuditThreadData): Promise<Worker> {
   // Standard output may be a socket. Accessing `process.stdout` makes Node switch that socket to non-blocking mode.
   if (workerData.path === "-") void process.stdout;
-  const worker = startThread(new URL("./node-audit-worker-main.js", import.meta.url), { workerData });
+  const worker = startThread(new URL("./node-audit-worker-main.ts", import.meta.url), { workerData });
   try {
     await once(worker, "message");
     return worker;

@@ -27,8 +27,7 @@ describe("server/audit/policy-file", () => {
       { ...none, action: "drop", users: new Set(["007"]) },
     ];
     const windows = `\ufeff${POLICY.replaceAll("\n", "\r\n")}`;
-    const utf16 = (): Buffer => Buffer.from(windows, "utf16le");
-    for (const saved of [POLICY, POLICY.trimEnd(), `---\n${POLICY}`, windows, utf16(), utf16().swap16()]) {
+    for (const saved of [POLICY, POLICY.trimEnd(), `---\n${POLICY}`, windows]) {
       assert.deepEqual(parse(saved), { value });
     }
     for (const empty of ["", "\ufeff", "# Nothing yet.\r\n", "---\n", "rules:\n#  - action: drop\n"]) {

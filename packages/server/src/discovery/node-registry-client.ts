@@ -1,9 +1,9 @@
 /** Reads and writes one cluster's keys in a discovery service. */
+import { decodeUtf8 } from "@quorate/base";
 import type { ClientError, ClientErrorCode, RpcMethod } from "@quorate/client";
 import {
   CompareResult,
   CompareTarget,
-  decodeUtf8,
   encodeUtf8,
   KVService,
   newCompare,

@@ -8,7 +8,7 @@ import type { RemoteCluster } from "./discovery.ts";
 import type * as Connection from "./node-service-connection.ts";
 
 /** The path is not written directly in `import()`, because the bundler would then include the module. */
-const CONNECTION_MODULE = "./node-service-connection.js";
+const CONNECTION_MODULE = "./node-service-connection.ts";
 
 /** @throws StartError `BadTls` if a file cannot be used. */
 export async function openRemoteClient(remote: RemoteCluster): Promise<ClientCore> {

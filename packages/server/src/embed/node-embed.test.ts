@@ -143,7 +143,7 @@ describe("server/embed", () => {
 
   it("logs to the callback, prints nothing, and lets the process exit with its directory removed", () => {
     const program = `
-      import { startMember } from ${JSON.stringify(new URL("../embed.js", import.meta.url).href)};
+      import { startMember } from ${JSON.stringify(new URL("../embed.ts", import.meta.url).href)};
       const lines = [];
       const member = await startMember({ log: (line) => lines.push(JSON.parse(line).msg) });
       if (!lines.includes("ready to serve client requests")) throw new Error(lines.join());

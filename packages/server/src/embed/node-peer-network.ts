@@ -52,9 +52,7 @@ export class PeerNetwork {
 
   #link(from: string, to: string): Link {
     const key = `${normalized(from)} ${normalized(to)}`;
-    const link = this.#links.get(key) ?? { isCut: false, sockets: new Set() };
-    this.#links.set(key, link);
-    return link;
+    return this.#links.getOrInsertComputed(key, () => ({ isCut: false, sockets: new Set() }));
   }
 }
 

@@ -96,12 +96,4 @@ describe("server/embed/process-test-runners", () => {
     const args = ["--experimental-vm-modules", join(RUNNERS, "jest/bin/jest.js"), "--no-cache", "--no-watchman"];
     assert.match(await runProject(files, args), /Tests: +1 passed/);
   });
-
-  it("says what to do where Jest cannot require it", { skip }, async () => {
-    const test =
-      'test("a", () => expect(() => require("quorate")).toThrow("In Jest, load this part of Quorate with import"));';
-    const files = { "a.test.cjs": test, "jest.config.json": '{"transform":{}}' };
-    const args = [join(RUNNERS, "jest/bin/jest.js"), "--no-cache", "--no-watchman"];
-    assert.match(await runProject(files, args), /Tests: +1 passed/);
-  });
 });

@@ -89,9 +89,8 @@ describe("server/limits/file", () => {
   it("reads a file as editors save it", () => {
     const text = FIRST + SECOND;
     const crlf = text.replaceAll("\n", "\r\n");
-    const utf16 = Buffer.from(`\ufeff${crlf}`, "utf16le");
     assert.equal(parse(text).length, 2);
-    for (const saved of [`\ufeff${text}`, crlf, utf16, Buffer.from(utf16).swap16(), text.trimEnd(), `---\n${text}\n\n`])
+    for (const saved of [`\ufeff${text}`, crlf, text.trimEnd(), `---\n${text}\n\n`])
       assert.deepEqual(parse(saved), parse(text));
     for (const empty of ["", "\ufeff", "\r\n", "# later\n", "---\n", "rules:\n#  - name: a\n", "rules: []"])
       assert.deepEqual(parse(empty), [], JSON.stringify(empty));

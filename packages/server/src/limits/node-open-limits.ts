@@ -64,8 +64,7 @@ class LimitLog {
 
   write({ name, isEnforced }: LimitRule, outcome: LimitOutcome, { method, user, origin }: Account): void {
     const id = `${outcome} ${name}`;
-    const pace = this.#paces.get(id) ?? new RateLimiter(1, LOG_INTERVAL_MS);
-    this.#paces.set(id, pace);
+    const pace = this.#paces.getOrInsertComputed(id, () => new RateLimiter(1, LOG_INTERVAL_MS));
     const suppressed = pace.admit(performance.now());
     const fields = { rule: name, method, user, address: origin.address, suppressed };
     warnOrCount(this.#logger, suppressed !== undefined, LINES[outcome][isEnforced ? 0 : 1], fields);

@@ -125,9 +125,10 @@ export class IndexCheckpoints {
 
   #policy(): CheckpointPolicy {
     const { machine } = this.#deps.host;
-    const policy = this.#policies.get(machine) ?? new CheckpointPolicy(machine.parts.store, MIN_REPLAY_BYTES);
-    this.#policies.set(machine, policy);
-    return policy;
+    return this.#policies.getOrInsertComputed(
+      machine,
+      () => new CheckpointPolicy(machine.parts.store, MIN_REPLAY_BYTES),
+    );
   }
 
   /** Writes a checkpoint, and returns how many milliseconds to pause before the next attempt. */

@@ -17,8 +17,7 @@ export class ConcurrencyLimit {
    * task does not run and the result is undefined.
    */
   async run<T>(key: string, waitMs: number, task: () => Promise<T>): Promise<T | undefined> {
-    const lane = this.#lanes.get(key) ?? { running: 0, waiting: new Set() };
-    this.#lanes.set(key, lane);
+    const lane = this.#lanes.getOrInsertComputed(key, () => ({ running: 0, waiting: new Set() }));
     if (lane.running < this.#maxRunning) lane.running++;
     else if (lane.waiting.size >= this.#maxWaiting || !(await turnIn(lane, waitMs))) return undefined;
     try {

@@ -6,7 +6,7 @@ import { checkChunking, listenOnLoopback } from "@quorate/testkit";
 import { PeerClient } from "./node-peer-client.ts";
 
 it("server/peers/node-chunking", (t) =>
-  checkChunking("server/dist/peers/node-chunking", async (splitter, payload) => {
+  checkChunking("server/src/peers/node-chunking", async (splitter, payload) => {
     const [server, client] = [createServer(), new PeerClient(undefined)];
     t.after(() => server.close() && client.close());
     const url = `http://127.0.0.1:${await listenOnLoopback(server)}`;

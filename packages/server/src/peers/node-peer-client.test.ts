@@ -15,19 +15,21 @@ const SILENT = createLogger({ level: "fatal", format: "json" }, { sink: { write:
 
 describe("server/peers/node-peer-client", () => {
   it("trusts the given CAs, also without a key pair, or else the system's CAs", async (t) => {
-    const authority = createCertificateAuthority("ca");
-    const pair = authority.issue("peer", { hosts: ["example.com"], ipv4: ["127.0.0.1"] });
-    const server = https.createServer(pair, (_request, response) => response.end("fine"));
-    const url = `https://127.0.0.1:${await listenOnLoopback(server)}`;
+    const serve = async (authority): Promise<string> => {
+      const pair = authority.issue("peer", { hosts: ["example.com"], ipv4: ["127.0.0.1"] });
+      const server = https.createServer(pair, (_request, response) => response.end("fine"));
+      t.after(() => server.close());
+      return `https://127.0.0.1:${await listenOnLoopback(server)}`;
+    };
     const dir = tempFolder();
-    const { SSL_CERT_FILE: before } = process.env;
-    t.after(() => {
-      server.close();
-      if (before === undefined) delete process.env["SSL_CERT_FILE"];
-      else process.env["SSL_CERT_FILE"] = before;
+    const [[file, system], [otherFile, other]] = ["system", "other"].map((name) => {
+      const authority = createCertificateAuthority(name);
+      writeFileSync(join(dir, `${name}.pem`), authority.ca);
+      return [join(dir, `${name}.pem`), authority];
     });
-    const file = join(dir, "ca.pem");
-    writeFileSync(file, authority.ca);
+    // Node reads the system's CAs once.
+    process.env["SSL_CERT_FILE"] = file;
+    let url = await serve(other);
     const ask = async (...flags: string[]): Promise<number | undefined> => {
       const reading = readConfig(flags, {}, createConfigHost("0"));
       assert.equal(reading.kind, "run");
@@ -37,8 +39,8 @@ describe("server/peers/node-peer-client", () => {
       return reply?.status;
     };
     assert.equal(await ask(), undefined);
-    assert.equal(await ask(`--peer-trusted-ca-file=${file}`), 200);
-    process.env["SSL_CERT_FILE"] = file;
+    assert.equal(await ask(`--peer-trusted-ca-file=${otherFile}`), 200);
+    url = await serve(system);
     assert.equal(await ask(), 200);
 
     // Peers from DNS need the domain, unless there is a CA file or the member has started before.

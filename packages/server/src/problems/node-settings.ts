@@ -61,9 +61,7 @@ export function describeTokens(tokens: AuthTokenKind): string {
 /** Lists with the same serial numbers get the same description, whatever their order, dates and signatures. */
 export function describeRevoked(serials: RevokedSerials | undefined): string {
   if (serials === undefined || serials.size === 0) return "0 revoked";
-  const text = described.get(serials) ?? `${serials.size} revoked (${checksumOf(serials).toString(16)})`;
-  described.set(serials, text);
-  return text;
+  return described.getOrInsertComputed(serials, () => `${serials.size} revoked (${checksumOf(serials).toString(16)})`);
 }
 
 /** Adds up the FNV-1a hashes of the serial numbers, which needs neither sorting nor memory. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { decodeUtf8 } from "@quorate/base";
 import { type Answered, get, LabClient, LabCluster, startEtcd, suiteCluster } from "@quorate/harness";
 import {
-  decodeUtf8,
   ElectionService,
   encodeUtf8,
   KVService,

@@ -3,17 +3,9 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { silentLogger } from "@quorate/base";
+import { decodeUtf8, silentLogger } from "@quorate/base";
 import { ETCD_RELEASES, filesIn, LabMember, newPlace, put, runQuorate, stateOf, writeSome } from "@quorate/harness";
-import {
-  decodeKeyValue,
-  decodeUtf8,
-  encodeUtf8,
-  KVService,
-  newHardState,
-  newSnapshot,
-  newSnapshotMetadata,
-} from "@quorate/proto";
+import { decodeKeyValue, encodeUtf8, KVService, newHardState, newSnapshot, newSnapshotMetadata } from "@quorate/proto";
 import {
   BboltImage,
   createNodeDisk,

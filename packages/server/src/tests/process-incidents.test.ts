@@ -29,7 +29,7 @@ import { skipWithoutEtcd, skipWithoutLinux, tempFolder } from "@quorate/testkit"
 import { release } from "../testing/node-release.ts";
 import { LONG_TIMEOUTS, statusAt } from "../testing/node-status.ts";
 
-const OLDER = release("60cdd75");
+const OLDER = release("1466ccf");
 
 async function startOne(t, options = {}) {
   const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 1, ...options });

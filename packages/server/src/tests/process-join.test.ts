@@ -58,8 +58,8 @@ describe("server/process-join", { concurrency: true }, () => {
     });
   }
 
-  const earlier = ["44280a5", "f6a19aa"].map(release);
-  it("founds a cluster with members of 0.2.0 and 0.2.1", { skip: earlier[0].skip || earlier[1].skip }, async (t) => {
+  const earlier = ["1466ccf", "bb4a519"].map(release);
+  it("founds a cluster with members of 0.6.0 and 0.7.0", { skip: earlier[0].skip || earlier[1].skip }, async (t) => {
     const cluster = await LabCluster.placeFor(t, { mode: "spawned", size: 3 });
     const { members } = cluster;
     for (const [i, { program }] of earlier.entries()) members[i].use(program);

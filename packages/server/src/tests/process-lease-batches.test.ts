@@ -6,11 +6,11 @@ import { authenticate, ETCD_RELEASES, enableAuth, LabCluster, LabMember, moveLea
 import { AuthService, KVService, LeaseService, newAuthUserAddRequest, newPutRequest } from "@quorate/proto";
 import { findInstalled, notInstalled } from "@quorate/testkit";
 
-const RELEASED = findInstalled("quorate-44280a5/dist/quorate.js");
+const RELEASED = findInstalled("quorate-1466ccf/dist/quorate.js");
 const OTHERS = [
   { name: "this release", program: undefined, skip: false },
   {
-    name: "0.2.0",
+    name: "0.6.0",
     program: [process.execPath, RELEASED],
     skip: !RELEASED && notInstalled("earlier release", "releases"),
   },

@@ -14,11 +14,9 @@ import {
   newTxnRequest,
 } from "@quorate/proto";
 import { dataDir as dataDirOf, findBackend } from "@quorate/storage";
-import { findInstalled, notInstalled } from "@quorate/testkit";
 import { checkpointPath } from "../member/node-index-checkpoints.ts";
 
 const KEYS = 150;
-const RELEASED = findInstalled("quorate-44280a5/dist/quorate.js");
 const FLAGS = ["--snapshot-count=50", "--experimental-snapshot-catchup-entries=5"];
 
 type Pair = { readonly cluster: LabCluster; readonly leader: LabMember; readonly learner: LabMember };
@@ -144,18 +142,6 @@ describe("server/process-native-snapshot", () => {
     assert.match(cluster.members.map(({ log }) => log).join(), /"format":"native".*"with-index":false/);
     assert.doesNotMatch(damaged.log, /(loaded|ignored) index checkpoint/);
   });
-
-  for (const role of ["receiver", "sender"]) {
-    const skip = RELEASED === undefined && notInstalled("earlier release", "releases");
-    it(`uses the native image alone with a ${role} of release 0.2.0`, { skip }, async (t) => {
-      const released = [process.execPath, RELEASED];
-      const pair = await startPair(t, role === "receiver" ? released : undefined);
-      await saveCheckpoint(pair, role === "sender" ? released : undefined);
-      await joinAndCompare(pair);
-      assert.deepEqual(formatsSent(pair.leader), ["native"]);
-      assert.doesNotMatch(pair.learner.log, /(loaded|ignored) index checkpoint/);
-    });
-  }
 
   const etcd = ETCD_RELEASES[0]!;
   it("sends etcd a bbolt image", { skip: etcd.skip }, async (t) => {

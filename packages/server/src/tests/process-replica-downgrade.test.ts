@@ -1,13 +1,11 @@
-/** Read replicas beside 0.2.0 and etcd: no member reaches another membership, and the way back stays open. */
+/** Read replicas beside etcd: no member reaches another membership, and the way back stays open. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { ETCD_RELEASES, get, LabCluster, pairs, put, SERVER_MAIN } from "@quorate/harness";
 import { ClusterService, KVService } from "@quorate/proto";
-import { release } from "../testing/node-release.ts";
 import { addReplica, joinFlag, rolesAt } from "../testing/node-replica.ts";
 
 const CURRENT = [process.execPath, SERVER_MAIN];
-const PREVIOUS = { ...release("44280a5"), name: "0.2.0" };
 const ETCDS = [ETCD_RELEASES[0], ETCD_RELEASES.at(-1)].map((etcd) => ({ ...etcd, name: `etcd ${etcd.minor}` }));
 
 async function restartAs(cluster, member, program) {
@@ -34,7 +32,7 @@ function addLearner(through, { peerUrl }) {
 }
 
 describe("server/process-replica-downgrade", { concurrency: 2 }, () => {
-  for (const { name, program, skip } of [PREVIOUS, ...ETCDS]) {
+  for (const { name, program, skip } of ETCDS) {
     it(`refuses a replica beside ${name}, which exits at its entry, and runs after its removal`, {
       skip,
     }, async (t) => {
@@ -84,22 +82,4 @@ describe("server/process-replica-downgrade", { concurrency: 2 }, () => {
       assert.deepEqual(pairs((await third.client.ok(KVService.range, get("a"))).kvs), ["a=1"]);
     });
   }
-
-  it("keeps one membership, and the marks, if 0.2.0 returns beside replicas", { skip: PREVIOUS.skip }, async (t) => {
-    const cluster = await LabCluster.startFor(t, { mode: "spawned", size: 2 });
-    const [current, old] = cluster.members;
-    const [kept, removed] = [await addReplica(cluster), await addReplica(cluster)];
-    await cluster.settled();
-    await roll(cluster, old, PREVIOUS.program);
-    const learner = await cluster.place();
-    assert.match(await addLearner(current, learner), /\(m2\) does not support read replicas/);
-    assert.match(await addLearner(old, learner), /too many learner members/);
-    await old.client.ok(ClusterService.memberRemove, { ID: (await removed.ready()).header.memberId });
-    // The new name makes 0.2.0 write the replica's row again.
-    await kept.stop();
-    await kept.start(["--name=renamed"]);
-    await awaitRoles(old, "m1 voter, m2 voter, renamed learner");
-    await roll(cluster, old, CURRENT);
-    for (const member of [current, old, kept]) await awaitRoles(member, "m1 voter, m2 voter, renamed replica");
-  });
 });

@@ -4,7 +4,6 @@ import { describe, it } from "node:test";
 import { LabCluster, moveLeader, put, SERVER_MAIN, urlOf } from "@quorate/harness";
 import { KVService } from "@quorate/proto";
 import { commandOutput, etcdRelease, freePort, request, SlowLink } from "@quorate/testkit";
-import { release } from "../testing/node-release.ts";
 import { LONG_TIMEOUTS, statusAt, untilStatus } from "../testing/node-status.ts";
 
 /** A member writes its streams as the server, so this shape on its peer port loses what it sends. */
@@ -92,20 +91,15 @@ describe("server/process-status", { concurrency: 2 }, () => {
     assert.match(text, /m3 cannot serve requests: it hears the leader, but its responses do not arrive/);
   });
 
-  for (const [name, { program, skip }] of [
-    ["etcd", ETCD],
-    ["0.3.0", release("c39030b")],
-  ]) {
-    it(`reports both faults in a cluster of ${name}`, { skip }, async (t) => {
-      const { cluster, members, links } = await behindLinks(t, { program });
-      muteThird(links);
-      const { text } = await untilStatus(cluster, ["error MemberStalled"]);
-      assert.match(text, /m3 cannot serve requests: a linearizable read does not complete/);
-      links[0].shape = SMALL_MTU;
-      await putLarge(members[0]);
-      assert.match((await untilStatus(cluster, ["error CommitStalled"])).text, /leader m1 cannot commit/);
-    });
-  }
+  it("reports both faults in a cluster of etcd", { skip: ETCD.skip }, async (t) => {
+    const { cluster, members, links } = await behindLinks(t, { program: ETCD.program });
+    muteThird(links);
+    const { text } = await untilStatus(cluster, ["error MemberStalled"]);
+    assert.match(text, /m3 cannot serve requests: a linearizable read does not complete/);
+    links[0].shape = SMALL_MTU;
+    await putLarge(members[0]);
+    assert.match((await untilStatus(cluster, ["error CommitStalled"])).text, /leader m1 cannot commit/);
+  });
 
   for (const [name, { program, skip }] of [
     ["Quorate", {}],

@@ -24,7 +24,7 @@ const PATIENT = [
   ...["--warning-apply-duration=1m", "--warning-unary-request-duration=1m"],
 ];
 const FORWARDED = `${INSPECT_PATH}/quoratepb.Warnings/Report`;
-const OLDER = release("60cdd75");
+const OLDER = release("1466ccf");
 
 function quorate(url, ...args) {
   return commandOutput(process.execPath, [SERVER_MAIN, ...args, ...LONG_TIMEOUTS, `--endpoints=${url}`]);

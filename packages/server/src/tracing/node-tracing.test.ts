@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { toHex } from "@quorate/base";
 import { GrpcServer, Metadata, Router } from "@quorate/grpc";
 import { get, LabCluster, put } from "@quorate/harness";
 import { KVService, newExportTraceServiceResponse, newWatchRequest, TraceService, WatchService } from "@quorate/proto";
@@ -29,7 +28,7 @@ function textsOf(attributes) {
 
 /** A span's name and the properties that the test checks. */
 function described({ name, kind, parentSpanId, status, attributes }, names) {
-  const parent = toHex(parentSpanId);
+  const parent = parentSpanId.toHex();
   return { name, kind, parent: names.get(parent) ?? parent, ...(status && { status }), ...textsOf(attributes) };
 }
 
@@ -60,7 +59,7 @@ describe("server/tracing/node-tracing", () => {
     assert.deepEqual(others, []);
     assert.deepEqual(textsOf(resource.attributes), { "service.name": "etcd", "service.instance.id": "one" });
     const { spans } = scopeSpans[0];
-    const names = new Map(spans.map(({ spanId, name }) => [toHex(spanId), name]));
+    const names = new Map(spans.map(({ spanId, name }) => [spanId.toHex(), name]));
     const call = (service, method, code) => ({
       ...{ name: `etcdserverpb.${service}/${method}`, kind: 2, parent: CALLER },
       ...{ "rpc.system.name": "grpc", "rpc.method": `etcdserverpb.${service}/${method}` },
@@ -76,9 +75,9 @@ describe("server/tracing/node-tracing", () => {
         call("KV", "Put", "INVALID_ARGUMENT"),
       ],
     );
-    assert.ok(names.has(toHex(spans.find(({ name }) => name.endsWith("Watch")).spanId)));
+    assert.ok(names.has(spans.find(({ name }) => name.endsWith("Watch")).spanId.toHex()));
     for (const span of spans) {
-      assert.equal(toHex(span.traceId), TRACE);
+      assert.equal(span.traceId.toHex(), TRACE);
       assert.ok(span.startTimeUnixNano <= span.endTimeUnixNano);
     }
   });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { type BucketName, bytesFromLatin1, MemoryBackend } from "@quorate/base";
 import { keyRange, noLeases, openStore, type Store } from "@quorate/mvcc";
-import { checkCaughtUp, checkConvergence, type MemberDump, sameAsRebuilt } from "./convergence-check.ts";
+import { checkConvergence, type MemberDump, sameAsRebuilt } from "./convergence-check.ts";
 import { dumpOf, type Rows } from "./convergence-dump.ts";
 
 const bytes = bytesFromLatin1;
@@ -68,7 +68,6 @@ describe("sim/check/convergence-check", () => {
   it("compares only members at the same applied index", () => {
     const behind = member("m2", changed("alarm", "a", ""), { appliedIndex: 29, hashKv: { ...HASH, revision: 8 } });
     assert.deepEqual(checkConvergence([member("m1", ROWS), behind]), []);
-    assert.deepEqual(rulesOf(checkCaughtUp([member("m1", ROWS), behind], 30)), ["C6 behind"]);
   });
 
   const bad: readonly (readonly [what: string, bucket: BucketName, key: string, value: string | undefined])[] = [

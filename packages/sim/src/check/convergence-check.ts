@@ -33,15 +33,6 @@ export function checkConvergence(dumps: readonly MemberDump[]): Violation[] {
   return violations;
 }
 
-/** Reports the members that have not applied the index `wanted`. */
-export function checkCaughtUp(dumps: readonly MemberDump[], wanted: number): Violation[] {
-  return dumps
-    .filter(({ appliedIndex }) => appliedIndex < wanted)
-    .map(({ name, appliedIndex }) =>
-      newViolation("C6 behind", `${name} has applied ${appliedIndex} entries in the end, of ${wanted}`),
-    );
-}
-
 /** Checks that rebuilding from the log gives the live state. */
 export function sameAsRebuilt(live: MemberDump, rebuilt: MemberDump): Violation[] {
   if (live.appliedIndex !== rebuilt.appliedIndex) {

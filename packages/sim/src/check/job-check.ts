@@ -56,8 +56,7 @@ function checkStored({ history, replay, findings }: CheckContext): Map<string, {
       continue;
     }
     const value = latin1FromBytes(kv.value);
-    const first = stored.get(value) ?? { id, revision };
-    stored.set(value, first);
+    const first = stored.getOrInsertComputed(value, () => ({ id, revision }));
     if (first.revision !== revision || first.id !== id)
       findings.add("job repeated", `job ${first.id} was stored again, as ${id}`, [], entry.committed);
   }

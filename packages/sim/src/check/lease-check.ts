@@ -65,9 +65,7 @@ class LeaseCheck {
       if (isReturn) continue;
       if (call.kind === "leaseRevoke") for (const id of proposals) this.#asked.add(id);
       if (call.kind !== "leaseKeepAlive") continue;
-      const others = this.#keepAlives.get(call.request.ID);
-      if (others === undefined) this.#keepAlives.set(call.request.ID, [{ at, operation }]);
-      else others.push({ at, operation });
+      this.#keepAlives.getOrInsert(call.request.ID, []).push({ at, operation });
     }
   }
 

@@ -48,8 +48,7 @@ class QueueCheck {
       const changes = replay.model.changesOf(from).filter(({ key }) => key.startsWith(QUEUE_PREFIX));
       for (const { key, kv } of changes) {
         // A Map keeps its keys in the order of their creation.
-        const queue = queues.get(nameOf(key)) ?? new Map<string, KeyValue>();
-        queues.set(nameOf(key), queue);
+        const queue = queues.getOrInsertComputed(nameOf(key), () => new Map<string, KeyValue>());
         if (kv === undefined) queue.delete(key);
         else queue.set(key, kv);
       }
@@ -179,9 +178,7 @@ class QueueCheck {
   }
 
   #ownersOf(name: string): Owner[] {
-    const owners = this.#owners.get(name) ?? [{ from: 1, kv: undefined }];
-    this.#owners.set(name, owners);
-    return owners;
+    return this.#owners.getOrInsertComputed(name, () => [{ from: 1, kv: undefined }]);
   }
 
   #report(call: ServiceCall, rule: string, predicate: string): void {

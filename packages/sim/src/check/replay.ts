@@ -66,9 +66,7 @@ export function replayLog(log: readonly LogEntry[]): Replay {
     if (result.answer.kind === "compact")
       compactions.push({ revision: model.compactRevision, entry, storeRevision: result.revision });
     if (entry.requestId === 0n || entry.body === undefined) continue;
-    const others = byRequest.get(entry.requestId);
-    if (others === undefined) byRequest.set(entry.requestId, [at]);
-    else others.push(at);
+    byRequest.getOrInsert(entry.requestId, []).push(at);
   }
   return { ...replay, log, disorder: undefined };
 }

@@ -49,9 +49,7 @@ export class WatchHistory {
     this.events = replay.makers.flatMap((_, revision) => eventsOf(replay, revision));
     this.#compactions = replay.compactions;
     this.events.forEach(({ key }, index) => {
-      const indexes = this.#indexesOf.get(key);
-      if (indexes === undefined) this.#indexesOf.set(key, [index]);
-      else indexes.push(index);
+      this.#indexesOf.getOrInsert(key, []).push(index);
     });
   }
 

@@ -14,8 +14,7 @@ const WINDOW_MS = 10_000;
 export function countedDial(queue: Timeline, dial: Dial): Dial {
   const byUrl = new Map<string, { open: number; discardedAtMs: number[] }>();
   return (url, onClosed) => {
-    const counts = byUrl.get(url) ?? { open: 0, discardedAtMs: [] };
-    byUrl.set(url, counts);
+    const counts = byUrl.getOrInsertComputed(url, () => ({ open: 0, discardedAtMs: [] }));
     const channel = dial(url, (why) => {
       counts.open--;
       if (why === CLOSED_BY_CLIENT) counts.discardedAtMs.push(queue.nowMs);

@@ -1,7 +1,7 @@
 /** A client for rule C40. It has watches and a session, and its open connections can stall while new ones work. */
-import { fail, type Prng } from "@quorate/base";
+import { decodeUtf8, fail, type Prng } from "@quorate/base";
 import { ClientCore, openSession, persist } from "@quorate/client";
-import { decodeUtf8, newWatchCreateRequest } from "@quorate/proto";
+import { newWatchCreateRequest } from "@quorate/proto";
 import { AttemptLog } from "./attempts.ts";
 import { RecordingChannel } from "./channel.ts";
 import type { ClientLink, ClientWorld } from "./client-world.ts";

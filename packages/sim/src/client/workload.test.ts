@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { decodeUtf8 } from "@quorate/base";
 import { checkPut, checkTxn, MachineError } from "@quorate/machine";
-import { decodeUtf8, EventType, KVService, LeaseService } from "@quorate/proto";
+import { EventType, KVService, LeaseService } from "@quorate/proto";
 import { withoutEvicted } from "../check/holder-check.ts";
 import { ANY_MEMBER, type Call, type History, type Operation, type WatchRecord } from "../history/history.ts";
 import { drawPlan } from "../run/draw-plan.ts";

@@ -1,5 +1,5 @@
 /** Formats a client's request and its result on one line. Bytes that are not printable are shown in hexadecimal. */
-import { idToHex, toHex, unreachable } from "@quorate/base";
+import { idToHex, unreachable } from "@quorate/base";
 import type {
   Compare,
   KeyValue,
@@ -129,6 +129,6 @@ function abbreviate(items: readonly string[], separator: string): string {
 function text(bytes: Uint8Array): string {
   const shown = bytes.subarray(0, MAX_BYTES);
   const isText = shown.every((byte) => byte >= 0x20 && byte < 0x7f);
-  const body = isText ? String.fromCharCode(...shown) : `0x${toHex(shown)}`;
+  const body = isText ? String.fromCharCode(...shown) : `0x${shown.toHex()}`;
   return bytes.length > MAX_BYTES ? `${body}... (${bytes.length} bytes)` : body;
 }

@@ -83,9 +83,7 @@ class UnmatchedEntries {
   }
 
   #add(name: string, position: number): void {
-    const others = this.#positions.get(name);
-    if (others === undefined) this.#positions.set(name, [position]);
-    else others.push(position);
+    this.#positions.getOrInsert(name, []).push(position);
   }
 
   /** Claims the operation's entry, and returns its request id. */

@@ -1,13 +1,13 @@
 /**
  * A mutant is a known bug that is injected on purpose, to check that the simulator finds it. It is a text patch,
- * applied to a compiled module while a simulator process loads it. Mutants are not part of the product: only the loader
+ * applied to a module while a simulator process loads it. Mutants are not part of the product: only the loader
  * hooks in this folder enable them, and no product package may import those.
  */
 import type { PlanHint } from "../run/plan-hint.ts";
 
 /** `find` must occur exactly once in the module; differences in white space are ignored. */
 export type Patch = {
-  /** A compiled file by package and path: "storage/dist/wal/wal.js". */
+  /** A source file by package and path: "storage/src/wal/wal.ts". */
   readonly module: string;
   readonly find: string;
   readonly replace: string;

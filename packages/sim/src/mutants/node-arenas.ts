@@ -8,7 +8,7 @@ import { runPhases } from "./raft-phases.ts";
 import { drawRaftSchedule } from "./raft-schedules.ts";
 
 /** The library's schedules are test code of another package, so they are loaded by their path, as patches name it. */
-const REPLICATE_SCHEDULES = new URL("../../../replicate/dist/testing/schedules/schedule.js", import.meta.url);
+const REPLICATE_SCHEDULES = new URL("../../../replicate/src/testing/schedules/schedule.ts", import.meta.url);
 type Schedules = { readonly runSchedule: (seed: number) => Promise<Finding | undefined> };
 
 /** The mutant is active only if this process has registered it. */

@@ -14,10 +14,11 @@ const LEAST_MUTANTS = 20;
 /** Parses modules that come as JSON, without running them. */
 const PARSER = `
 import { readFileSync } from "node:fs";
+import { stripTypeScriptTypes } from "node:module";
 import { SourceTextModule } from "node:vm";
 for (const { name, source } of JSON.parse(readFileSync(0, "utf8"))) {
   try {
-    new SourceTextModule(source);
+    new SourceTextModule(stripTypeScriptTypes(source));
   } catch (error) {
     console.log(name + ": " + error.message);
   }
@@ -73,10 +74,10 @@ describe("sim/mutants/catalogue", () => {
 
 describe("sim/mutants/node-register-mutant", () => {
   it("enables a mutant only in the process that imports it", () => {
-    const main = join(import.meta.dirname, "testing/dead-lease-main.js");
+    const main = join(import.meta.dirname, "testing/dead-lease-main.ts");
     const run = (mutant: string | undefined): string => {
       const hooks =
-        mutant === undefined ? [] : ["--import", new URL("./node-register-mutant.js", import.meta.url).href];
+        mutant === undefined ? [] : ["--import", new URL("./node-register-mutant.ts", import.meta.url).href];
       const env = mutant === undefined ? process.env : { ...process.env, MUTANT: mutant };
       const child = spawnSync(process.execPath, [...hooks, main], { env, encoding: "utf8" });
       return `${child.status} ${child.stdout.trim()}`;

@@ -1,8 +1,8 @@
 /**
  * Enables a mutant in the process that imports this file:
  *
- *     MUTANT=wal-cut-unsynced node --import ./packages/sim/dist/mutants/node-register-mutant.js \
- *       packages/sim/dist/sim-main.js --seed 5
+ *     MUTANT=wal-cut-unsynced node --import ./packages/sim/src/mutants/node-register-mutant.ts \
+ *       packages/sim/src/sim-main.ts --seed 5
  *
  * Modules are patched as they are loaded, and the files do not change. The process fails if the mutant is unknown,
  * does not apply, or patches a module that was never loaded, because its result would then mean nothing.

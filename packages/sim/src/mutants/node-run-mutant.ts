@@ -22,8 +22,8 @@ export type Verdict =
 
 export type MutantResult = { readonly verdict: Verdict; readonly seconds: number };
 
-const REGISTER = new URL("./node-register-mutant.js", import.meta.url);
-const MAIN = fileURLToPath(new URL("./node-arena-main.js", import.meta.url));
+const REGISTER = new URL("./node-register-mutant.ts", import.meta.url);
+const MAIN = fileURLToPath(new URL("./node-arena-main.ts", import.meta.url));
 /** How much of a process's last output is kept, to explain a broken run. */
 const MAX_KEPT_CHARACTERS = 2_000;
 const MS = 1_000;

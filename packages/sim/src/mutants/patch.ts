@@ -21,7 +21,7 @@ export function patched(source: string, patches: readonly Patch[]): string {
   return text;
 }
 
-/** Ignores differences in white space, which the compiler controls. */
+/** Ignores differences in white space, which the formatter controls. */
 function patternOf(find: string): RegExp {
   const words = find.trim().split(/\s+/).map(RegExp.escape);
   return new RegExp(words.join("\\s+"), "g");

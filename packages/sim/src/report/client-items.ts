@@ -33,8 +33,7 @@ export function requestItems(
     const { client, member, call, called, returned, answer } = operation;
     const lane = laneOf(member);
     const toMs = returned?.ms ?? endMs;
-    const rows = freeAt.get(lane) ?? Array.from({ length: ROWS }, () => 0);
-    freeAt.set(lane, rows);
+    const rows = freeAt.getOrInsertComputed(lane, () => Array.from({ length: ROWS }, () => 0));
     const row = Math.max(
       0,
       rows.findIndex((ms) => ms <= called.ms),

@@ -39,7 +39,7 @@ export function writePage({ file, plan, run, recorder, replay }: RunPage): void 
 /** The script of every page: a classic one, so that the page needs no server and no loader. */
 export function readPageScript(): PageScript {
   const { outputFiles } = buildSync({
-    entryPoints: [join(import.meta.dirname, "browser/timeline-main.js")],
+    entryPoints: [join(import.meta.dirname, "browser/timeline-main.ts")],
     bundle: true,
     format: "iife",
     write: false,

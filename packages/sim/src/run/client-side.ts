@@ -82,12 +82,7 @@ export class ClientSide implements ClientWorld {
 
   /** The simulator's own shared connection to a member. */
   connection(member: bigint): Connection {
-    let own = this.#own.get(member);
-    if (own === undefined) {
-      own = this.#network.connect(member);
-      this.#own.set(member, own);
-    }
-    return own;
+    return this.#own.getOrInsertComputed(member, () => this.#network.connect(member));
   }
 
   /** Restricts the protocol-level watchers to these members. Clients must find healthy members by themselves. */

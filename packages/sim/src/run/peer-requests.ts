@@ -81,8 +81,7 @@ export class PeerRequests {
       queue.after(requestTimeoutMs(this.#options.member), () => done(undefined));
       return this.#exchange(routed, done);
     }
-    const dials = this.#dials.get(caller) ?? this.#newDials(from);
-    this.#dials.set(caller, dials);
+    const dials = this.#dials.getOrInsertComputed(caller, () => this.#newDials(from));
     this.#askSlowly(dials, routed, dials.distances.limitsOf(String(to), request.limits ?? USUAL_LIMITS), done);
   }
 

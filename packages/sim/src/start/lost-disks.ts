@@ -6,7 +6,7 @@
  * before it receives a message.
  */
 
-import { fail, type StartError } from "@quorate/base";
+import { decodeUtf8, fail, type StartError } from "@quorate/base";
 import {
   type BlankLogGate,
   blankLogGateOf,
@@ -18,7 +18,7 @@ import {
 } from "@quorate/control";
 import { parseMembers } from "@quorate/machine";
 import type { MemberStart } from "@quorate/member";
-import { decodeUtf8, type Message, MessageType } from "@quorate/proto";
+import { type Message, MessageType } from "@quorate/proto";
 import { PeerAckTracker } from "@quorate/raftkit";
 import { getRequest } from "../member/peer-request.ts";
 import type { DiskCopy, Running, SimMember } from "../member/sim-member.ts";

@@ -6,7 +6,7 @@ import { runToy } from "./toy-run.ts";
 
 process.exitCode = await simCommand(process.argv.slice(2), {
   runPlan: runToy,
-  jobMain: join(import.meta.dirname, "toy-job-main.js"),
+  jobMain: join(import.meta.dirname, "toy-job-main.ts"),
   ledgerPage: process.env["LEDGER_PAGE"] ?? "no-page.md",
   regressionsFolder: process.env["REGRESSIONS_FOLDER"] ?? "no-folder",
   ...processOutput(),

@@ -4,7 +4,7 @@ import { MessageType, newEntry, newMessage } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
 import { heartbeat, MessageSource, NetworkLab, textsOf } from "./testing/network-lab.ts";
 
-const FILE = "sim/dist/world/byte-link";
+const FILE = "sim/src/world/byte-link";
 
 /** A lab with established streams from 1 to 2. */
 function connected(options: ConstructorParameters<typeof NetworkLab>[0] = {}, seed?: number): NetworkLab {

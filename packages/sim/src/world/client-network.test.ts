@@ -10,7 +10,7 @@ import { ClientNetwork } from "./client-network.ts";
 import type { CallHost, ServedCall } from "./client-session.ts";
 import { EventQueue } from "./event-queue.ts";
 
-const FILE = "sim/dist/world/client-network";
+const FILE = "sim/src/world/client-network";
 const ECHO = bytesMethod("/test.Service/Echo", { isClientStreaming: false, isServerStreaming: false });
 const WATCH = bytesMethod("/test.Service/Watch", { isClientStreaming: true, isServerStreaming: true });
 const MEMBER = 7n;

@@ -36,8 +36,7 @@ export class ClientNetwork {
 
   /** Creates a connection, which is dialled on first use. */
   connect(member: bigint, { link, onLost }: ConnectOptions = {}): ClientConnection {
-    const connections = this.#members.get(member) ?? { open: new Set(), made: 0 };
-    this.#members.set(member, connections);
+    const connections = this.#members.getOrInsertComputed(member, () => ({ open: new Set(), made: 0 }));
     assert(connections.open.size < MAX_CONNECTIONS, "clients close their connections");
     const random = this.#random.fork(`${idToHex(member)}#${connections.made++}`);
     const timeline = this.#timeline;

@@ -125,7 +125,7 @@ describe("sim/world/member-clock", () => {
   });
 
   it("never goes back and never fires early, under random jumps and pauses", () => {
-    withSeed("sim/dist/world/member-clock", ({ prng }) => {
+    withSeed("sim/src/world/member-clock", ({ prng }) => {
       for (let round = 0; round < 50; round++) {
         const world = new EventQueue();
         const clock = new MemberClock(world, { rate: 0.5 + prng.uint32() / 2 ** 32, startMs: prng.below(1e6) });

@@ -9,7 +9,7 @@ const DELAYS = { minDelayMs: 0.1, meanDelayMs: 7 };
 
 describe("sim/world/network-path", () => {
   it("delivers everything on an ordered path in order, through blocks and clogs", () => {
-    withSeed("sim/dist/world/network-path", ({ prng }) => {
+    withSeed("sim/src/world/network-path", ({ prng }) => {
       const world = new EventQueue();
       const path = new Path(world, prng.fork("path"), DELAYS);
       const ordered = new OrderedPath(world, path);

@@ -5,7 +5,7 @@ import { withSeed } from "@quorate/testkit";
 import type { NetworkOptions } from "../run/plan.ts";
 import { heartbeat, MessageSource, NetworkLab, snapshotMessage, textsOf } from "./testing/network-lab.ts";
 
-const FILE = "sim/dist/world/network.test";
+const FILE = "sim/src/world/network.test";
 const LEVELS = ["messages", "bytes"] as const;
 const ROUGH: Partial<NetworkOptions> = { loss: 0.05, duplicate: 0.1, replay: 0.05 };
 

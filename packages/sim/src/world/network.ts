@@ -61,9 +61,7 @@ export class SimNetwork<Image> {
     for (const m of messages) {
       assert(m.type !== MessageType.MsgSnap, "a snapshot goes with its image");
       if (m.to === 0n) continue;
-      const batch = byReceiver.get(m.to);
-      if (batch === undefined) byReceiver.set(m.to, [m]);
-      else batch.push(m);
+      byReceiver.getOrInsert(m.to, []).push(m);
     }
     for (const [to, batch] of byReceiver) this.#direction(from, to).link.send(batch);
   }

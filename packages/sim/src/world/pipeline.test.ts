@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { withSeed } from "@quorate/testkit";
 import { NetworkLab, snapshotMessage } from "./testing/network-lab.ts";
 
-const FILE = "sim/dist/world/pipeline";
+const FILE = "sim/src/world/pipeline";
 
 describe("sim/world/pipeline, snapshots", () => {
   it("takes longer than a message, and reports success only after it has delivered the image", () => {

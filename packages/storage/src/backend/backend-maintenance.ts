@@ -25,13 +25,12 @@ export class StoppedError extends CodedError<{ readonly code: "Stopped" }> {
 }
 
 type CommitWait = { readonly index: number; readonly settle: () => void };
-type Signal = { readonly given: Promise<void>; readonly give: () => void };
 
 export class BackendMaintenance<B extends MaintainedBackend> {
   #backend: B;
   #waits: CommitWait[] = [];
   /** Resolves when the current backend is replaced or closed. */
-  #replaced: Signal = signal();
+  #replaced = Promise.withResolvers<void>();
   /** Replaced backends that still have readers. */
   readonly #retired = new Map<B, Promise<void>>();
   #isClosed = false;
@@ -61,8 +60,8 @@ export class BackendMaintenance<B extends MaintainedBackend> {
   replace(backend: B): void {
     this.#backend = backend;
     this.committed();
-    this.#replaced.give();
-    this.#replaced = signal();
+    this.#replaced.resolve();
+    this.#replaced = Promise.withResolvers();
   }
 
   /** Closes a replaced backend after its last reader is done, and then calls `remove`. */
@@ -96,7 +95,7 @@ export class BackendMaintenance<B extends MaintainedBackend> {
   async defragment(): Promise<void> {
     await this.#run(0, async (backend) => {
       // Stop waiting if the backend is replaced, because the old backend will never commit again.
-      await Promise.race([backend.flushed(), this.#replaced.given]);
+      await Promise.race([backend.flushed(), this.#replaced.promise]);
       if (this.#isClosed) throw new StoppedError();
       await this.#backend.defragment();
     });
@@ -106,7 +105,7 @@ export class BackendMaintenance<B extends MaintainedBackend> {
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const { settle } of this.#waits.splice(0)) settle();
-    this.#replaced.give();
+    this.#replaced.resolve();
     await Promise.all([this.#backend, ...this.#retired.keys()].map((backend) => backend.close()));
     await Promise.all(this.#retired.values());
   }
@@ -134,12 +133,4 @@ export class BackendMaintenance<B extends MaintainedBackend> {
     this.#backend.expediteCommit();
     return new Promise((settle) => this.#waits.push({ index, settle }));
   }
-}
-
-function signal(): Signal {
-  let give = (): void => undefined;
-  const given = new Promise<void>((resolve) => {
-    give = resolve;
-  });
-  return { given, give };
 }

@@ -13,7 +13,7 @@ import { startLmdbThread } from "./node-lmdb-thread.ts";
 export type ThreadRequest = (BackendTask & { readonly port: MessagePort }) | { readonly kind: "exit" };
 
 export class BackendThread {
-  readonly #worker = startLmdbThread(new URL("./node-backend-worker-main.js", import.meta.url), {});
+  readonly #worker = startLmdbThread(new URL("./node-backend-worker-main.ts", import.meta.url), {});
   /** The tasks that have not emitted `exit` yet. */
   readonly #tasks = new Set<Thread>();
   #isEnding = false;

@@ -49,7 +49,7 @@ async function defragmentForEver(file: string): Promise<void> {
   }
 }
 
-/** Takes the path for systems that cannot rename open files. `npm run suite -- windows` runs it where that is true. */
+/** Takes the path for systems that cannot rename open files. */
 function actAsWindows(t: TestContext): void {
   const { platform } = process;
   Object.defineProperty(process, "platform", { value: "win32" });

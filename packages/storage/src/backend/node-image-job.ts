@@ -52,7 +52,7 @@ export class ImageJob {
     this.#maxIdleMs = maxIdleMs;
     this.#worker =
       thread?.run({ kind: "image", init }) ??
-      startLmdbThread(new URL("./node-image-worker-main.js", import.meta.url), init);
+      startLmdbThread(new URL("./node-image-worker-main.ts", import.meta.url), init);
     this.#worker.on("message", (reply: ImageReply) => this.#take(reply));
     this.#worker.on("error", (error) => this.#fail(lmdbFailure(init.file, "reading", error)));
     this.whenEnded = new Promise((resolve) => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { type BackendReader, type BucketName, MemoryBackend, toHex } from "@quorate/base";
+import { type BackendReader, type BucketName, MemoryBackend } from "@quorate/base";
 import { rowsOf, tempFolder, withSeedAsync } from "@quorate/testkit";
 import { type Opened, openAt } from "../testing/node-test-backend.ts";
 import { mapSizeForQuota } from "./map-size.ts";
@@ -33,7 +33,7 @@ describe("storage/node-lmdb-backend", () => {
     assert.deepEqual(backend.get("auth", bytes(0)), new Uint8Array(3_000_000).fill(7));
     assert.deepEqual(backend.borrow("auth", bytes(0)), new Uint8Array(3_000_000).fill(7));
     assert.equal(backend.get("key", bytes(9)), undefined);
-    const meta = (name: string): string => toHex(backend.get("meta", new TextEncoder().encode(name)) ?? NOTHING);
+    const meta = (name: string): string => (backend.get("meta", new TextEncoder().encode(name)) ?? NOTHING).toHex();
     assert.equal(meta("consistent_index"), "0000000000000102");
     assert.equal(meta("term"), "0000000000000003");
     await backend.close();
@@ -74,7 +74,13 @@ describe("storage/node-lmdb-backend", () => {
           const [limit, borrows] = [1 + prng.below(20), i % 2 === 0];
           const rows = (reader: BackendReader): string[] => {
             const seen: string[] = [];
-            reader.range(bucket, from, to, (key, value) => seen.push(`${toHex(key)}=${toHex(value)}`) < limit, borrows);
+            reader.range(
+              bucket,
+              from,
+              to,
+              (key, value) => seen.push(`${key.toHex()}=${value.toHex()}`) < limit,
+              borrows,
+            );
             return seen;
           };
           assert.deepEqual(rows(lab.backend), rows(model));

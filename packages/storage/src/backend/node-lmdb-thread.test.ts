@@ -35,9 +35,9 @@ function program(prepare: string, start: string): string {
   return `
     import { readdirSync, rmSync } from "node:fs";
     import { setEnvironmentData } from "node:worker_threads";
-    import { importImage } from ${JSON.stringify(new URL("./node-image-import.js", import.meta.url))};
-    import { ImageJob } from ${JSON.stringify(new URL("./node-image-job.js", import.meta.url))};
-    import { openLmdbBackend } from ${JSON.stringify(new URL("./node-lmdb-backend.js", import.meta.url))};
+    import { importImage } from ${JSON.stringify(new URL("./node-image-import.ts", import.meta.url))};
+    import { ImageJob } from ${JSON.stringify(new URL("./node-image-job.ts", import.meta.url))};
+    import { openLmdbBackend } from ${JSON.stringify(new URL("./node-lmdb-backend.ts", import.meta.url))};
     const options = { file: "db", mapSizeBytes: 2 ** 26 };
     const progress = new Int32Array(new SharedArrayBuffer(8));
     process.on("exit", () => {

@@ -7,7 +7,7 @@ import type { CopiedRows, RowCopy } from "@quorate/base";
 import { startLmdbThread } from "./node-lmdb-thread.ts";
 
 const IDLE_MS = 60_000;
-const MAIN = new URL("./node-row-worker-main.js", import.meta.url);
+const MAIN = new URL("./node-row-worker-main.ts", import.meta.url);
 
 export type RowThreadInit = { readonly file: string; readonly mapSizeBytes: number };
 

@@ -2,7 +2,6 @@
  * Checks the rows of etcd's bucket `key`. bbolt has no checksums, and a snapshot's SHA-256 also covers any damage that
  * the member had when it was saved. A member that got such a row would fail at its start, or at each read of the key.
  */
-import { toHex } from "@quorate/base";
 import { decodeKeyValue, ProtoError } from "@quorate/proto";
 import { BboltError } from "./errors.ts";
 import type { Pair } from "./writer.ts";
@@ -23,7 +22,7 @@ export function checkKeyRow({ key, value }: Pair): void {
 }
 
 function badRow(key: Uint8Array, problem: string): BboltError {
-  return new BboltError("BadRow", `the row ${toHex(key.subarray(0, REVISION_BYTES + 1))} of bucket "key" ${problem}`);
+  return new BboltError("BadRow", `the row ${key.subarray(0, REVISION_BYTES + 1).toHex()} of bucket "key" ${problem}`);
 }
 
 function isRevision(key: Uint8Array): boolean {

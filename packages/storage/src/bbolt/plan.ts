@@ -79,10 +79,7 @@ export class ImagePlanner {
   }
 }
 
-/**
- * Plans an image in one go.
- * The server does not use this. It stays because a release has exported it.
- */
+/** Plans an image in one go. */
 export function planImage(buckets: Iterable<BucketSizes>, pageSize: number = DEFAULT_PAGE_BYTES): ImagePlan {
   const planner = new ImagePlanner(pageSize);
   for (const { name, pairs } of buckets) {

@@ -22,10 +22,7 @@ const SECTOR_BYTES = 512;
 /** The size of each read while the digest is verified. */
 const BLOCK_BYTES = 65_536;
 
-/**
- * The chunks of an image, and the digest after them.
- * The server does not use this. It stays because a release has exported it.
- */
+/** The chunks of an image, and the digest after them. */
 export function* withDigest(chunks: Iterable<Uint8Array>, hash: Sha256): Generator<Uint8Array, void, void> {
   for (const chunk of chunks) {
     hash.update(chunk);

@@ -8,10 +8,7 @@ export interface ImageSource {
   read(offset: number, length: number): Uint8Array;
 }
 
-/**
- * Returns a source that reads from memory. Its reads return views of `bytes`, not copies.
- * The server does not use this. It stays because a release has exported it.
- */
+/** Returns a source that reads from memory. Its reads return views of `bytes`, not copies. */
 export function bytesSource(bytes: Uint8Array): ImageSource {
   return { size: bytes.length, read: (offset, length) => bytes.subarray(offset, offset + length) };
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { concatBytes, equalBytes, InvariantViolation, toHex, viewOf } from "@quorate/base";
+import { concatBytes, equalBytes, InvariantViolation, viewOf } from "@quorate/base";
 import { type SampleBucket, sampleBuckets, samplePairs, sizesOf, textBytes, withSeed } from "@quorate/testkit";
 import { planImage } from "./plan.ts";
 import { BboltImage } from "./reader.ts";
@@ -87,7 +87,7 @@ describe("storage/bbolt/writer", () => {
 
   it("writes the bytes that docs/internals/bbolt.md draws", () => {
     const bytes = imageOf([bucket("key", [{ key: textBytes("a"), value: textBytes("10") }])], 1024);
-    const hex = (from: number, to: number): string => toHex(bytes.subarray(from, to));
+    const hex = (from: number, to: number): string => bytes.subarray(from, to).toHex();
     const rest = "02000000000000000000000000000000" + "ffffffffffffffff0300000000000000";
     const meta = `edda0ced020000000004000000000000${rest}`;
     assert.equal(hex(0, 80), `00000000000000000400000000000000${meta}02000000000000007cdefa946b53eba2`);

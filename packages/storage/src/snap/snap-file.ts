@@ -54,7 +54,7 @@ export function parseSnapFileName(name: string): { readonly term: number; readon
   return match === null ? undefined : { term: Number.parseInt(match[1]!, 16), index: Number.parseInt(match[2]!, 16) };
 }
 
-/** The server does not use this. It stays because a release has exported it. */
+/** Encodes a whole file in memory. snapshot-writer.ts writes the same bytes in pieces. */
 export function encodeSnapshotFile(snapshot: Snapshot): Uint8Array {
   const data = encodeSnapshot(snapshot);
   return encodeSnapFile(newSnapFile({ crc: crc32c(data), data }));

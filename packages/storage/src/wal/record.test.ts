@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { crc32c, fromHex, toHex } from "@quorate/base";
+import { crc32c } from "@quorate/base";
 import { withSeed } from "@quorate/testkit";
 import { frameSizeMax, LENGTH_WORD_BYTES, RecordType, readFrame, recordAfter, writeFrame } from "./record.ts";
 
@@ -11,7 +11,7 @@ function frame(type: RecordType, data: Uint8Array | undefined, crc = 0): Uint8Ar
 
 describe("storage/wal/record", () => {
   it("frames a crc record as etcd does", () => {
-    assert.equal(toHex(frame(RecordType.Crc, undefined)), "0400000000000084" + "08041000" + "00000000");
+    assert.equal(frame(RecordType.Crc, undefined).toHex(), "0400000000000084" + "08041000" + "00000000");
   });
 
   it("carries the sum of the data in the record and on to the next", () => {
@@ -62,13 +62,13 @@ describe("storage/wal/record", () => {
   ]) {
     it(`refuses a length word with ${name}`, () => {
       const bytes = new Uint8Array(64);
-      bytes.set(fromHex(word));
+      bytes.set(Uint8Array.fromHex(word));
       assert.deepEqual(readFrame(bytes, 0), { kind: "bad", problem: "the length word is damaged", end: 8 });
     });
   }
 
   it("holds a length of up to 56 bits against the file before it does anything with it", () => {
-    assert.equal(readFrame(fromHex(`ffffffffffffff81${"00".repeat(8)}`), 0).kind, "short");
+    assert.equal(readFrame(Uint8Array.fromHex(`ffffffffffffff81${"00".repeat(8)}`), 0).kind, "short");
   });
 
   it("finds a record by its own fields when its length word is wrong", () => {

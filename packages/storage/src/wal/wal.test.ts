@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { hasCode } from "@quorate/base";
 import { type Entry, newConfState, newEntry, newWalSnapshot } from "@quorate/proto";
 import { entryIds, MemoryDisk, sampleEntries, sampleEntry, sampleState } from "@quorate/testkit";
-import { readWal, validSnapshots } from "./reader.ts";
+import { readWal, validOf } from "./reader.ts";
 import { Wal } from "./wal.ts";
 
 const DIR = "/data/wal";
@@ -267,7 +267,7 @@ describe("storage/wal/wal", () => {
     assert.deepEqual(operations(disk), [`write ${FIRST}`, `datasync ${FIRST}`]);
     assert.equal(entryIds(open(disk, at(5)).content.entries), "6/1 7/1 8/1 9/1");
     assert.deepEqual(
-      validSnapshots(disk, DIR).map(({ index, confState }) => [index, confState?.voters]),
+      validOf(readWal(disk, DIR, undefined)).map(({ index, confState }) => [index, confState?.voters]),
       [
         [0, undefined],
         [5, [1n, 2n]],
@@ -287,12 +287,12 @@ describe("storage/wal/wal", () => {
     const { disk, wal } = newLog();
     wal.saveSnapshot(at(50));
     assert.deepEqual(
-      validSnapshots(disk, DIR).map(({ index }) => index),
+      validOf(readWal(disk, DIR, undefined)).map(({ index }) => index),
       [0],
     );
     wal.save(sampleState(1, 50), [], true);
     assert.deepEqual(
-      validSnapshots(disk, DIR).map(({ index }) => index),
+      validOf(readWal(disk, DIR, undefined)).map(({ index }) => index),
       [0, 50],
     );
   });
@@ -333,7 +333,7 @@ describe("storage/wal/wal", () => {
     second.release(last);
     assert.deepEqual(disk.list(DIR), names.slice(2));
     assert.deepEqual(
-      validSnapshots(disk, DIR).map(({ index }) => index),
+      validOf(readWal(disk, DIR, undefined)).map(({ index }) => index),
       [last],
     );
   });

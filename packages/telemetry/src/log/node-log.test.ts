@@ -9,7 +9,7 @@ import { hasCode } from "@quorate/base";
 import { runCommand, skipWithoutLinux, tempFolder } from "@quorate/testkit";
 import { openLog, reopenPipe } from "./node-log.ts";
 
-const MODULE = JSON.stringify(join(import.meta.dirname, "node-log.js"));
+const MODULE = JSON.stringify(join(import.meta.dirname, "node-log.ts"));
 const NEEDS_PROC = { skip: skipWithoutLinux("/proc") };
 
 /** The arguments for Node to run `body` with a log on standard error. */

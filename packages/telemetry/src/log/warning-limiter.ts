@@ -24,8 +24,10 @@ export class WarningLimiter {
   /** Returns undefined to suppress the line. Otherwise returns how many lines of its cause were just suppressed. */
   admit(line: string, fields: LogFields, nowMs: number): number | undefined {
     const { kind, cause } = classify(line, fields);
-    const allowances = this.#kinds.get(kind) ?? { byCause: new Map(), shared: this.#newLimiter() };
-    this.#kinds.set(kind, allowances);
+    const allowances = this.#kinds.getOrInsertComputed(kind, () => ({
+      byCause: new Map(),
+      shared: this.#newLimiter(),
+    }));
     return this.#limiterOf(cause, allowances, nowMs).admit(nowMs);
   }
 

@@ -80,11 +80,13 @@ export class CheckCounter {
 
   count(kind: string, name: string, isGood: boolean): void {
     const key = `${kind}/${name}`;
-    let check = this.#checks.get(key);
-    if (check === undefined) {
-      check = { kind, name, passed: 0, failed: 0, isLastGood: isGood };
-      this.#checks.set(key, check);
-    }
+    const check = this.#checks.getOrInsertComputed(key, () => ({
+      kind,
+      name,
+      passed: 0,
+      failed: 0,
+      isLastGood: isGood,
+    }));
     if (isGood) check.passed++;
     else check.failed++;
     check.isLastGood = isGood;

@@ -178,12 +178,7 @@ class NetworkMetrics {
 
   /** Returns a peer's metrics, and creates them on first use. As in etcd, they stay after the peer is removed. */
   peer(id: bigint): PeerMetrics {
-    let peer = this.#peers.get(id);
-    if (peer === undefined) {
-      peer = new PeerMetrics();
-      this.#peers.set(id, peer);
-    }
-    return peer;
+    return this.#peers.getOrInsertComputed(id, () => new PeerMetrics());
   }
 
   get peers(): ReadonlyMap<bigint, PeerMetrics> {

@@ -1,7 +1,5 @@
 /** Spans and their trace context. Times are monotonic; the exporter converts them to wall time. */
 
-import { fromHex } from "@quorate/base";
-
 /** Identifies a span and its trace. */
 export type SpanContext = {
   /** 16 bytes. */
@@ -35,5 +33,5 @@ export function parseTraceparent(text: string | undefined): Caller | undefined {
   if (version === undefined || version === "ff" || (version === "00" && rest !== undefined)) return undefined;
   if (/^0+$/.test(trace) || /^0+$/.test(span)) return undefined;
   const isSampled = (Number.parseInt(flags, 16) & SAMPLED) !== 0;
-  return { traceId: fromHex(trace), spanId: fromHex(span), isSampled };
+  return { traceId: Uint8Array.fromHex(trace), spanId: Uint8Array.fromHex(span), isSampled };
 }

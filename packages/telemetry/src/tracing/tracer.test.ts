@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { Prng, toHex } from "@quorate/base";
+import { Prng } from "@quorate/base";
 import { parseTraceparent } from "./spans.ts";
 import { Tracer } from "./tracer.ts";
 
@@ -17,7 +17,7 @@ function newTracer(samplesPerMillion) {
 describe("telemetry/tracing/tracer", () => {
   it("parses a caller's trace context", () => {
     const { traceId, spanId, isSampled } = parseTraceparent(`00-${TRACE}-${SPAN}-01`);
-    assert.deepEqual([toHex(traceId), toHex(spanId), isSampled], [TRACE, SPAN, true]);
+    assert.deepEqual([traceId.toHex(), spanId.toHex(), isSampled], [TRACE, SPAN, true]);
     assert.equal(parseTraceparent(`00-${TRACE}-${SPAN}-02`).isSampled, false);
     assert.equal(parseTraceparent(`01-${TRACE}-${SPAN}-03-more`).isSampled, true);
   });

@@ -4,7 +4,7 @@
  * FUZZ_CASES.
  */
 import { getHeapStatistics } from "node:v8";
-import { type Prng, toHex } from "@quorate/base";
+import type { Prng } from "@quorate/base";
 import { withSeed } from "../seed.ts";
 import { mutate, stretcher } from "./mutations.ts";
 
@@ -98,5 +98,5 @@ function usedBytes(): number {
 }
 
 function describe(input: Uint8Array): string {
-  return `${input.length} bytes: ${toHex(input.subarray(0, SHOWN_BYTES))}${input.length > SHOWN_BYTES ? "..." : ""}`;
+  return `${input.length} bytes: ${input.subarray(0, SHOWN_BYTES).toHex()}${input.length > SHOWN_BYTES ? "..." : ""}`;
 }

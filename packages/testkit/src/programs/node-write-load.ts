@@ -76,8 +76,7 @@ export class WriteLoad<Member> {
     const { pauseMs, readEvery = 1 } = this.#options;
     for (let value = 1; this.#isRunning; value++) {
       const key = keyOf(value);
-      const history = this.#keys.get(key) ?? { acknowledged: 0, unknown: [] };
-      this.#keys.set(key, history);
+      const history = this.#keys.getOrInsertComputed(key, () => ({ acknowledged: 0, unknown: [] }));
       const failure = await put(key, value);
       if (failure === undefined) this.#acknowledge(history, value);
       else this.failures.push(`${key}: ${failure.reason}`);

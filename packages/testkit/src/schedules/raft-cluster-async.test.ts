@@ -9,7 +9,7 @@ import { SafetyViolation } from "./raft-cluster-oracle.ts";
 /**
  * How many schedules `npm test` runs. The run before a release takes minutes, longer than the timeout of a test file:
  *
- *     SCHEDULES=10000 node --test packages/testkit/dist/schedules/raft-cluster-async.test.js
+ *     SCHEDULES=10000 node --test packages/testkit/src/schedules/raft-cluster-async.test.ts
  */
 const SCHEDULES = 150;
 /** Enough schedules to catch vote requests that are sent too early; about one in forty does. */

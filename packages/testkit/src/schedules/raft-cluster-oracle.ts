@@ -206,8 +206,7 @@ export class Oracle {
     must(term >= before.term, `term of ${id} falls from ${before.term} to ${term}`);
     must(commit >= before.commit, `commit index of ${id} falls from ${before.commit} to ${commit}`);
     if (vote === 0n) return;
-    const votes = this.#votes.get(term) ?? new Map<NodeId, NodeId>();
-    this.#votes.set(term, votes);
+    const votes = this.#votes.getOrInsertComputed(term, () => new Map<NodeId, NodeId>());
     const known = votes.get(id);
     must(known === undefined || known === vote, `${id} voted for ${known} and for ${vote} in term ${term}`);
   }
@@ -237,8 +236,7 @@ export class Oracle {
 
   /** A vote that was sent counts, even if the member has moved to a later term and never saved that vote. */
   #sawVote({ from, to, term }: Message): void {
-    const votes = this.#votes.get(term) ?? new Map<NodeId, NodeId>();
-    this.#votes.set(term, votes);
+    const votes = this.#votes.getOrInsertComputed(term, () => new Map<NodeId, NodeId>());
     const known = votes.get(from);
     must(known === undefined || known === to, `${from} voted for ${known} and for ${to} in term ${term}`);
     votes.set(from, to);

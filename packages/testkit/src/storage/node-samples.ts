@@ -6,8 +6,8 @@ import { join } from "node:path";
 const FIXTURES = join(import.meta.dirname, "../../../../testdata/etcd");
 const RELEASED = join(import.meta.dirname, "../../../../testdata/released");
 
-/** What an archive holds: the data of a member, of the example or of a replica, or the files of `deploy`. */
-type ReleasedKind = "data" | "example" | "replica" | "deploy";
+/** What an archive holds. testdata/README.md describes each kind. */
+type ReleasedKind = "data" | "example" | "replica" | "counter" | "backup" | "deploy";
 
 export function fixturePath(name: string): string {
   return join(FIXTURES, name);

@@ -143,9 +143,7 @@ function codeOf(answer: PromiseSettledResult<unknown>): string {
 }
 
 function shared<T>(running: Map<string, Promise<T>>, key: string, start: () => Promise<T>): Promise<T> {
-  const promise = running.get(key) ?? start().finally(() => running.delete(key));
-  running.set(key, promise);
-  return promise;
+  return running.getOrInsertComputed(key, () => start().finally(() => running.delete(key)));
 }
 
 /** Returns a getter that parses a file again whenever it changes. Until the file can be read, it counts as empty. */

@@ -74,7 +74,5 @@ function wordsOf(line: string): string[] {
 }
 
 function append(lists: Map<string, string[]>, key: string, value: string): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [value]);
-  else list.push(value);
+  lists.getOrInsert(key, []).push(value);
 }

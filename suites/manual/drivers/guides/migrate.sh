@@ -1,6 +1,6 @@
 # Follows the page while clients write to the ports of its members. No write may be lost or wait long.
 # Needs: etcd
-node "$ROOT/suites/dist/manual/migration-load-main.js" 2379 12379 22379 32379 > load.log 2>&1 &
+node "$ROOT/suites/manual/migration-load-main.ts" 2379 12379 22379 32379 > load.log 2>&1 &
 load=$!
 
 # The page tells its reader to repeat these commands until they succeed.

@@ -1,12 +1,11 @@
 /** The `user` and `role` commands. */
-import { concatBytes } from "@quorate/base";
+import { concatBytes, decodeUtf8 } from "@quorate/base";
 import type { Access, Auth, KeyRange, Permission } from "@quorate/client";
 import { quote } from "@quorate/flags";
 import { type Command, type Context, command } from "../command.ts";
 import { checkRangeStart, RANGE_FLAGS, rangeOf } from "../data/range.ts";
 import { usageError } from "../failure.ts";
 import type { Cell } from "../output.ts";
-import { utf8Of } from "../text.ts";
 import { type Flag, option, text, toggle, type ValuesOf } from "../values.ts";
 
 const LINE_FEED = 0x0a;
@@ -238,7 +237,7 @@ async function firstLine(input: AsyncIterable<Uint8Array>): Promise<string> {
     if (bytes.includes(LINE_FEED)) break;
     if (bytes.length > MAX_PASSWORD_BYTES) throw usageError("the password on standard input is too long");
   }
-  const line = utf8Of(bytes.includes(LINE_FEED) ? bytes.subarray(0, bytes.indexOf(LINE_FEED)) : bytes);
+  const line = decodeUtf8(bytes.includes(LINE_FEED) ? bytes.subarray(0, bytes.indexOf(LINE_FEED)) : bytes);
   if (line === undefined) throw usageError("the password on standard input is not UTF-8");
   return line.replaceAll(/^\ufeff|\r$/g, "");
 }

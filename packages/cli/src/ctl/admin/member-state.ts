@@ -108,7 +108,7 @@ export function replicaLagIn(metrics: string, id: bigint): number | undefined {
   return found === null ? undefined : Number(found[1]);
 }
 
-/** Quorate names its release only in its state report, which releases before 0.4.0 and repairing members lack. */
+/** Quorate names its release only in its state report, which repairing members lack. */
 function releaseIn(metrics: string): string | undefined {
   const version = labelIn(metrics, "etcd_server_version");
   if (isQuorate(metrics)) return "Quorate of an unknown release";

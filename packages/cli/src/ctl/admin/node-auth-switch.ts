@@ -3,11 +3,10 @@
  * repeat it to keep root's password in sync with a file.
  */
 import { readFileSync } from "node:fs";
-import { messageOf } from "@quorate/base";
+import { decodeUtf8, messageOf } from "@quorate/base";
 import type { Auth } from "@quorate/client";
 import { type Command, command } from "../command.ts";
 import { Failure, hasCode, usageError } from "../failure.ts";
-import { utf8Of } from "../text.ts";
 import { type Flag, option } from "../values.ts";
 import { change } from "./auth.ts";
 
@@ -70,7 +69,7 @@ function passwordFile(path: string, flag: string): string {
   } catch (error) {
     throw usageError(`cannot read ${flag}: ${messageOf(error)}`);
   }
-  const password = utf8Of(bytes)?.replaceAll(/^\ufeff|[\r\n]+$/g, "");
+  const password = decodeUtf8(bytes)?.replaceAll(/^\ufeff|[\r\n]+$/g, "");
   if (!password || password.includes("\n")) throw usageError(`${flag}: ${path} must have one line of UTF-8`);
   return password;
 }

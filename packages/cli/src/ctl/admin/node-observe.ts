@@ -162,8 +162,8 @@ async function surveyCurrent(db: Client, members: Survey["members"], dialing: Di
   const led = first.probes.filter((one) => identify(one)?.state.hasLeader && !isSupersededIn(one.metrics));
   const current = led.find((one) => identify(one)?.isLearner === false);
   if (current === undefined || led.some(({ identity }) => differ(identity, current.identity))) return first;
-  // Find the members that still have their data from before a restore. Most report that in a metric. Release 0.2.0 does
-  // not, so its members are recognized by having the current cluster ID but a different history ID.
+  // Find the members that still have their data from before a restore. One that has not noticed it yet, and so
+  // does not report it in a metric, has the current cluster ID but a different history ID.
   const superseded = first.probes.filter(
     ({ identity, metrics }) =>
       differ(identity, current.identity) &&

@@ -35,7 +35,7 @@ export type Probe = {
   readonly error: unknown;
   readonly tested: MemberState["tested"];
   status: MemberStatus | undefined;
-  /** The state that the member reports about itself over HTTP. Undefined for etcd, and for releases before 0.4.0. */
+  /** The state that the member reports about itself over HTTP. Undefined for etcd. */
   reported: Reported | undefined;
   metrics: string;
   /** When the metrics first arrived. */

@@ -73,7 +73,7 @@ function revisionOf({ members }: Observations): number | undefined {
   return Math.max(0, ...members.map(({ state }) => state?.revision ?? 0)) || undefined;
 }
 
-/** Returns "on" or "off", according to the most current member that reports it. etcd and 0.4.0 do not. */
+/** Returns "on" or "off", according to the most current member that reports it. etcd does not. */
 function authOf({ members }: Observations): string | undefined {
   const states = members.flatMap(({ state }) => (state?.health?.auth ? [state] : []));
   return states.sort((a, b) => b.appliedIndex - a.appliedIndex)[0]?.health?.auth;

@@ -1,15 +1,15 @@
 /** Go's string literals, in which etcdctl writes and reads arbitrary bytes. */
-import { concatBytes } from "@quorate/base";
+import { concatBytes, decodeUtf8 } from "@quorate/base";
 import { printable, quote } from "@quorate/flags";
 import { encodeUtf8 } from "@quorate/proto";
 import { usageError } from "../failure.ts";
-import { shown, utf8Of } from "../text.ts";
+import { shown } from "../text.ts";
 
 const PART = /[^\\]+|\\(?:x[\da-fA-F]{2}|[0-3][0-7]{2}|u[\da-fA-F]{4}|U[\da-fA-F]{8}|.?)/gs;
 const SIMPLE: Readonly<Record<string, number>> = { a: 7, b: 8, t: 9, n: 10, v: 11, f: 12, r: 13, '"': 34, "\\": 92 };
 
 export function goQuote(bytes: Uint8Array): string {
-  const text = utf8Of(bytes);
+  const text = decodeUtf8(bytes);
   return text === undefined ? `"${shown(bytes).replaceAll('"', '\\"')}"` : printable(quote(text));
 }
 

@@ -4,6 +4,6 @@ import { checkChunking } from "@quorate/testkit";
 import { readValue } from "./write.ts";
 
 it("cli/ctl/data/node-chunking", () =>
-  checkChunking("cli/dist/ctl/data/node-chunking", (splitter, payload) =>
+  checkChunking("cli/src/ctl/data/node-chunking", (splitter, payload) =>
     readValue({ input: () => splitter.stream(payload) }),
   ));

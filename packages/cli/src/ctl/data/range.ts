@@ -1,6 +1,6 @@
 /** The keys that a command works on, named as in etcdctl: `KEY`, `KEY END`, `--prefix KEY` or `--from-key KEY`. */
+import { decodeUtf8 } from "@quorate/base";
 import type { KeyRange } from "@quorate/client";
-import { decodeUtf8 } from "@quorate/proto";
 import type { Context } from "../command.ts";
 import { usageError } from "../failure.ts";
 import { type Flag, toggle, type ValuesOf } from "../values.ts";

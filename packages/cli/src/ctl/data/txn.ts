@@ -1,7 +1,8 @@
 /** The `txn` command. Its input has etcdctl's format: comparisons, success requests, and failure requests. */
+import { decodeUtf8 } from "@quorate/base";
 import { type Comparison, compare, type Line, linesOf, type Op, type Operator, op } from "@quorate/client";
 import { quote } from "@quorate/flags";
-import { decodeUtf8, encodeUtf8 } from "@quorate/proto";
+import { encodeUtf8 } from "@quorate/proto";
 import { type Command, type Context, command } from "../command.ts";
 import { Failure, failureOf, hasCode, usageError } from "../failure.ts";
 import type { Output } from "../output.ts";

@@ -1,9 +1,10 @@
 /** Shared types and helpers for the commands that imitate etcdctl, including the choice of a format by `-w`. */
+import { decodeUtf8 } from "@quorate/base";
 import type { ResponseHeader } from "@quorate/proto";
 import { boxTable, type Table } from "../../box-table.ts";
 import type { Context, Leaf } from "../command.ts";
 import type { Output } from "../output.ts";
-import { columnsOf, shown, utf8Of } from "../text.ts";
+import { columnsOf, shown } from "../text.ts";
 import type { Flags, ValuesOf } from "../values.ts";
 import { ETCDCTL_EXIT, Exit } from "./exit.ts";
 import { goJson, goMessage } from "./go-format.ts";
@@ -75,5 +76,5 @@ export function headerFields({ header }: Headed): string[] {
 
 /** Formats a key for use in a message. A key that is not UTF-8 is escaped. */
 export function keyText(key: Uint8Array): string {
-  return utf8Of(key) ?? shown(key);
+  return decodeUtf8(key) ?? shown(key);
 }

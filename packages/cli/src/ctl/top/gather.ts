@@ -72,8 +72,7 @@ export class LoadGatherer {
 
   /** Requests one member's load report. If that fails, it resolves to the error text. */
   async #askAt(url: string, interruption: AbortSignal): Promise<LoadMember[] | string> {
-    const connection = this.#directs.get(url) ?? direct(this.#db, url);
-    this.#directs.set(url, connection);
+    const connection = this.#directs.getOrInsertComputed(url, () => direct(this.#db, url));
     const { client, down } = connection;
     const options = { signal: AbortSignal.any([down, interruption]), timeoutMs: this.#timeoutMs };
     try {

@@ -1,5 +1,5 @@
 /** Formats the cluster's load as text and as JSON. Names are escaped even in a pipe, so they cannot forge a line. */
-import { formatBytes, toHex } from "@quorate/base";
+import { formatBytes } from "@quorate/base";
 import {
   LOAD_MEASURES,
   type LoadDimension,
@@ -179,7 +179,7 @@ function clientCells({ member, user, address }: Readonly<Record<"member" | "user
 }
 
 function nameText({ text, isRange, isCut }: LoadName, isHex: boolean): string {
-  const name = isHex ? toHex(text).replaceAll(/../g, "\\x$&") : shown(text);
+  const name = isHex ? text.toHex().replaceAll(/../g, "\\x$&") : shown(text);
   return `${name || "(none)"}${isCut ? ELLIPSIS : ""}${isRange ? " (range)" : ""}`;
 }
 

@@ -62,15 +62,8 @@ export function wasDelayed({ createRevision }: FreeJob): boolean {
 export function withdrawal(layout: Layout, { jobs, mark }: ClaimRequest, fences: boolean): TxnRequest {
   const undo = (job: FreeJob): RequestOp => {
     const { name, note } = job;
-    // Restore the attempt count. The count is in the job's timer key, or under `tries/` if the job has no timer key.
-    // The transaction tests which case applies, because a client of release 0.2.1 may have moved a delayed job to
-    // `jobs/` since we read it.
-    const putBack = txnOp({
-      compare: [createdAt(layout.key(DUE, name), 0)],
-      success: [layout.putTries(name, note.attempts)],
-      failure: [layout.putDue(name, note)],
-    });
-    const fence = txnOp({ compare: isUnchanged(layout, job), success: [putCount(layout, job, note)], failure: [] });
+    const putBack = putCount(layout, job, note);
+    const fence = txnOp({ compare: isUnchanged(layout, job), success: [putBack], failure: [] });
     return txnOp({
       compare: [hasValue(layout.key("claims", name), bytesFromLatin1(mark))],
       success: [...layout.deleteFrom(name, "claims"), putBack],

@@ -12,7 +12,7 @@ import {
   type TxnResponse,
 } from "@quorate/proto";
 import { ClientError, clusterChanged, outcomeUnknown } from "../errors.ts";
-import { createdAt, firstKey, hasValue, putOp, rangeOp, together } from "../requests.ts";
+import { firstKey, hasValue, putOp, rangeOp, together } from "../requests.ts";
 import { IDEMPOTENT, persistentCall } from "../rpc.ts";
 import { REVOKE_TIMEOUT_MS } from "../session.ts";
 import { attempt, type Operation, operationOf, perform, type Result, race, type Task } from "../task.ts";
@@ -65,11 +65,6 @@ export class Claim {
   readonly #mark: Uint8Array;
   readonly #wasDelayed: boolean;
   /**
-   * The create revision of the job's key under `delayed/`, or undefined if there is no such key. A client of 0.2.1 may
-   * move the value to `jobs/` even while the job is running.
-   */
-  #delayedAt: number | undefined;
-  /**
    * Whether the job was acknowledged (`ack`), and whether it was delayed or marked as failed (`move`). Each value only
    * advances from "no" to "maybe" to "yes".
    */
@@ -101,7 +96,6 @@ export class Claim {
     this.guard = hasValue(queue.layout.key("claims", free.name), this.#mark);
     this.ownLease = isLeaseShared ? undefined : new ClaimLease(queue.rpc, request.lease, this.guard);
     this.#wasDelayed = wasDelayed(free);
-    this.#delayedAt = this.#wasDelayed ? job.createRevision : undefined;
   }
 
   get isAcked(): boolean {
@@ -233,16 +227,14 @@ export class Claim {
 
   /**
    * Sends the write that delays or fails the job. Returns true if the caller must try again. That happens if the claim
-   * still exists but another comparison has failed, because the queue's clock was deleted or the job's value was moved.
+   * still exists but another comparison has failed, because the queue's clock was deleted.
    */
   *#sendMove(move: Move, timeoutMs: number | undefined): Task<boolean> {
     const txn = { ...(yield* this.#moveRequest(move, timeoutMs)), failure: this.#reads() };
     const options = { ...IDEMPOTENT, timeoutMs, onUnknown: () => this.#note("move", "maybe") };
     const write = this.queue.rpc.call(KVService.txn, txn, options);
     const response = yield* this.ending("move", write, ({ succeeded }) => succeeded);
-    if (response.succeeded || !this.#isHeldIn(response)) return false;
-    this.#delayedAt = firstKey(response, 2)?.createRevision;
-    return true;
+    return !response.succeeded && this.#isHeldIn(response);
   }
 
   *#moveRequest({ note, delayMs }: Move, timeoutMs: number | undefined): Task<Omit<TxnRequest, "failure">> {
@@ -253,9 +245,8 @@ export class Claim {
         compare: [guard],
         success: [...this.#leave("delayed", DUE), ...layout.putFailed(name, job.value, note)],
       };
-    const key = layout.key("delayed", name);
-    const compare = [guard, createdAt(key, this.#delayedAt ?? 0)];
-    const value = this.#delayedAt === undefined ? [putOp({ key, value: job.value })] : [];
+    const compare = [guard];
+    const value = this.#wasDelayed ? [] : [putOp({ key: layout.key("delayed", name), value: job.value })];
     if (delayMs === 0) return { compare, success: [...this.#leave(), ...value, layout.putDue(name, note)] };
     const time = yield* clock.time(timeoutMs);
     const timer = layout.putTimer(name, note, delayFrom(time, delayMs));

@@ -325,9 +325,9 @@ function freeJobOf(name: string, entry: Entry, isSuspect: boolean): FreeJob {
 function noteOf({ jobs, tries, [DUE]: due }: Entry): FreeJob["note"] {
   if (jobs === undefined) return noteIn(due);
   // A finished attempt moves the job out of `jobs/`, so normally all attempts counted under `tries/` are unfinished.
-  // But a client of release 0.2.1 may move the job back, and recreate its `tries/` key with a count that includes
-  // finished attempts. Each claim writes that key once, so the key's version is an upper bound on the unfinished
-  // attempts.
+  // But a client of release 0.2.1 may have moved the job back, and recreated its `tries/` key with a count that
+  // includes finished attempts. Each claim writes that key once, so the key's version is an upper bound on the
+  // unfinished attempts.
   const attempts = triesIn(tries);
   return { attempts, unfinished: Math.min(attempts, tries?.version ?? 0) };
 }

@@ -53,7 +53,7 @@ export class JobQueue {
   #maxPushJobs = MAX_PUSH_JOBS;
   /**
    * Set after a push has failed with `PermissionDenied`. Later pushes then compare only keys under `jobs/`, because a
-   * role that was set up for release 0.2.0 may have no access to the queue's other keys.
+   * producer's role may give no access to the queue's other keys.
    */
   #readsOnlyJobs = false;
 

@@ -6,8 +6,8 @@
  * Other keys may share the prefix, such as those of the queue `mails/failed` beside the queue `mails`. So the ranges
  * cover only names that begin with a digit, and readers skip each key for which `isOwn` is false.
  */
-import { bytesFromLatin1, latin1FromBytes, prefixEnd } from "@quorate/base";
-import { type Compare, decodeUtf8, encodeUtf8, type KeyValue, type RequestOp } from "@quorate/proto";
+import { bytesFromLatin1, decodeUtf8, latin1FromBytes, prefixEnd } from "@quorate/base";
+import { type Compare, encodeUtf8, type KeyValue, type RequestOp } from "@quorate/proto";
 import { ClientError } from "../errors.ts";
 import { createdAt, deleteOp, putOp } from "../requests.ts";
 

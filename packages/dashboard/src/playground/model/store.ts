@@ -1,6 +1,6 @@
 /** The replicated state machine of the playground: a map of strings. It alone knows what an entry's bytes mean. */
-import { assert, fail } from "@quorate/base";
-import { decodeUtf8, type Entry, encodeUtf8, type Snapshot } from "@quorate/proto";
+import { assert, decodeUtf8, fail } from "@quorate/base";
+import { type Entry, encodeUtf8, type Snapshot } from "@quorate/proto";
 import type { LogEntry, Write } from "./state.ts";
 
 export function encodeWrite({ id, key, value }: Write): Uint8Array {

@@ -7,7 +7,6 @@ import assert from "node:assert/strict";
 import { createHash, type Hash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { describe, it } from "node:test";
-import { toHex } from "@quorate/base";
 import { EntryType, MessageType, newEntry, newHardState, newMessage } from "@quorate/proto";
 import { formatProgressReport, PeerAckTracker } from "@quorate/raftkit";
 import { fromJson, toJson } from "../../json.ts";
@@ -52,7 +51,7 @@ const SELVES: Readonly<Record<string, Self>> = {
 };
 
 const NO_ACKS = new PeerAckTracker(replayLog({ hardState: newHardState(), entries: [] })).reportOn(1n);
-const PASSED = { run: toHex(RUN_ID), report: formatProgressReport(NO_ACKS) };
+const PASSED = { run: RUN_ID.toHex(), report: formatProgressReport(NO_ACKS) };
 const START_CHECKS = [
   { ...PASSED, run: "an earlier run" },
   PASSED,
@@ -67,7 +66,6 @@ const MESSAGES = {
   append: { type: MessageType.MsgApp, term: 3, index: 9, logTerm: 2 },
   snapshot: { type: MessageType.MsgSnap, term: 3 },
   contradiction: { type: MessageType.MsgApp, term: 3, index: 1, logTerm: 2 },
-  legacy: { type: MessageType.MsgVote, term: 4 },
 };
 
 const DIMENSIONS = {
@@ -82,7 +80,7 @@ const DIMENSIONS = {
   before: ["nothing", "accepted", "third"],
   messages: [
     ["vote", "heartbeat", "append", "snapshot", "contradiction"],
-    ["snapshot", "legacy", "append"],
+    ["snapshot", "append"],
   ],
 } as const;
 
@@ -122,14 +120,14 @@ function statusOf(
     isFounding: phase === "founding",
     isBlank: phase === "blank",
     applied: phase === "running" ? 5 : 0,
-    records: [["1", { disk: knownAs, version: 0, isLegacy: false }]],
+    records: [["1", { disk: knownAs, version: 0 }]],
     startCheck,
   };
 }
 
 function viewOf(self: Started, knows: string | undefined, note: (what: string, detail: string) => void): PeerView {
   const { restoreId, firstMembers, isBlank, isFounding = false, applied = self.log.length } = self;
-  const peers = knows === undefined ? [] : [["2", { disk: knows, version: 0, isLegacy: false }]];
+  const peers = knows === undefined ? [] : [["2", { disk: knows, version: 0 }]];
   const peerInfo = toJson({ disk: "own", startedEmpty: true, peers, differences: [], firstMembers });
   const savePeerInfo = async (data: Uint8Array): Promise<void> => note("saved", JSON.stringify(fromJson(data)));
   const members = membersOf(self);

@@ -61,9 +61,9 @@ export type Self = LogHolder & {
 
 export type Peer = {
   readonly id: bigint;
-  /** The peer's last status. Release 0.1.1 sends none. */
+  /** The peer's last status. */
   readonly status: PeerStatus | undefined;
-  /** True once this start has passed the peer's check. Release 0.1.1 makes no check, and counts as having accepted. */
+  /** True once this start has passed the peer's check. */
   readonly hasAccepted: boolean;
 };
 
@@ -88,8 +88,6 @@ export type Verdict =
 
 const ACCEPT: Verdict = { kind: "accept" };
 const UNCHECKED: Verdict = { kind: "wait", reason: "unchecked" };
-/** A peer that has accepted this replica without a status runs release 0.1.1, which cannot have been restored. */
-const LEGACY: LineageStatus = {};
 const FROM_LEADER: readonly MessageType[] = [MessageType.MsgApp, MessageType.MsgHeartbeat, MessageType.MsgSnap];
 
 /** Raft gets only the messages that are accepted. */
@@ -138,7 +136,7 @@ function onMessage(self: Self, { status, hasAccepted }: Peer, message: Message):
   if (isEvidence && cannotFollow(self, status, message)) return { kind: "end", reason: "cannot-follow" };
   if (!hasAccepted) return UNCHECKED;
   if (isStrangerToOnlyVoter(self, message)) return { kind: "ignore", reason: "only-voter" };
-  if (hasOtherRestore(self, status ?? LEGACY)) return { kind: "ignore", reason: "other-restore" };
+  if (hasOtherRestore(self, status)) return { kind: "ignore", reason: "other-restore" };
   if (hasOtherFirstMembers(self, status)) return { kind: "ignore", reason: "other-first-members" };
   const bringsData = message.type === MessageType.MsgApp || message.type === MessageType.MsgSnap;
   return bringsData && status?.isBlank ? { kind: "wait", reason: "stale-status" } : ACCEPT;

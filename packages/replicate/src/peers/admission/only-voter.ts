@@ -51,11 +51,6 @@ export class OnlyVoterCheck {
     if (startCheck?.run === this.#self.run && startCheck.problem === undefined) this.#unchecked.set(peer, status);
   }
 
-  clear(peer: bigint): void {
-    this.#unchecked.delete(peer);
-    this.#cleared.add(peer);
-  }
-
   forget(peer: bigint): void {
     this.#unchecked.delete(peer);
     this.#cleared.delete(peer);
@@ -79,7 +74,8 @@ export class OnlyVoterCheck {
       const counts = firstMembers === lineage.own.firstMembers && !members().removed.has(peer);
       if (counts && (index > this.#startIndex || (point !== undefined && differsAt(log, point))))
         return { peer, index };
-      this.clear(peer);
+      this.#unchecked.delete(peer);
+      this.#cleared.add(peer);
     }
     return undefined;
   }

@@ -27,8 +27,7 @@ export class ThinLink {
 
   send(connection: unknown, bytes: number, onSent: () => void): void {
     this.#advance();
-    const queue = this.#queues.get(connection) ?? [];
-    this.#queues.set(connection, queue);
+    const queue = this.#queues.getOrInsert(connection, []);
     queue.push({ bytesLeft: bytes, onSent });
     this.#planNext();
   }

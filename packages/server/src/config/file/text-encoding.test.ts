@@ -8,8 +8,6 @@ describe("server/config/file/text-encoding", () => {
   for (const [name, bytes] of [
     ["UTF-8", Buffer.from(TEXT)],
     ["UTF-8 with a mark", Buffer.from(`\ufeff${TEXT}`)],
-    ["UTF-16, low byte first", Buffer.from(`\ufeff${TEXT}`, "utf16le")],
-    ["UTF-16, high byte first", Buffer.from(`\ufeff${TEXT}`, "utf16le").swap16()],
   ] as const) {
     it(`reads ${name}`, () => {
       assert.deepEqual(decodeText(bytes), { value: TEXT });
@@ -18,8 +16,8 @@ describe("server/config/file/text-encoding", () => {
 
   for (const [name, bytes, problem] of [
     ["a code page", Buffer.from(`# first\n${TEXT}`, "latin1"), /^line 2 is not in UTF-8; save the file as UTF-8$/],
-    ["UTF-16 without a mark", Buffer.from(TEXT, "utf16le"), /zero bytes, like UTF-16 without a byte order mark$/],
-    ["half of UTF-16", Buffer.from(`\ufeff${TEXT}`, "utf16le").subarray(0, 9), /is not valid UTF-16/],
+    ["UTF-16 without a mark", Buffer.from(TEXT, "utf16le"), /^line 1 is not in UTF-8; save the file as UTF-8$/],
+    ["UTF-16", Buffer.from(`\ufeff${TEXT}`, "utf16le"), /^line 1 is not in UTF-8/],
   ] as const) {
     it(`says what is wrong with ${name}`, () => {
       const read = decodeText(bytes);

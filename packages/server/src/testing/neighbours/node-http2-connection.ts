@@ -283,9 +283,7 @@ function uint32(value: number): Uint8Array {
 
 /** Encodes a field as an HPACK literal that is not stored. */
 function literalOf(field: Field): Uint8Array {
-  const literal = literals.get(field) ?? Buffer.from(`\0${field.map(hpackString).join("")}`, "latin1");
-  literals.set(field, literal);
-  return literal;
+  return literals.getOrInsertComputed(field, () => Buffer.from(`\0${field.map(hpackString).join("")}`, "latin1"));
 }
 
 /** The text must be shorter than 16 KiB. */

@@ -26,7 +26,7 @@ export class Probe {
 
   /** The command that runs the program with this probe. The young generation is small, to suit small limits. */
   get program(): string[] {
-    const url = new URL("./probe-main.js", import.meta.url);
+    const url = new URL("./probe-main.ts", import.meta.url);
     url.searchParams.set("socket", this.#path);
     const heap = [`--max-old-space-size=${this.limits.heapMiB}`, "--max-semi-space-size=4"];
     return [process.execPath, ...heap, "--expose-gc", `--import=${url.href}`, MAIN];

@@ -9,9 +9,9 @@
  * The load runs twice. The first time it stays until it has settled, and the second time it is cancelled as soon as
  * the server has read it. Bounds on work are in units of the probe's calibration, and never in elapsed time.
  */
-import { messageOf } from "@quorate/base";
+import { decodeUtf8, messageOf } from "@quorate/base";
 import { getPrefix } from "@quorate/harness";
-import { decodeUtf8, KVService } from "@quorate/proto";
+import { KVService } from "@quorate/proto";
 import { type Behaviour, isProposed, isStalled, MANY_MESSAGES } from "./behaviour.ts";
 import { DROPPED, REFUSED } from "./load-connection.ts";
 import { describeGrowth, growthOf, isMeasurable, isWithinFactorOfTwo, type Sample, sample } from "./node-account.ts";

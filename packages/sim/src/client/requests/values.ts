@@ -3,7 +3,8 @@
  *
  *     c3.17|payload
  */
-import { decodeUtf8, encodeUtf8, newPutRequest, type RequestOp, type TxnRequest } from "@quorate/proto";
+import { decodeUtf8 } from "@quorate/base";
+import { encodeUtf8, newPutRequest, type RequestOp, type TxnRequest } from "@quorate/proto";
 import type { Call } from "../../history/history.ts";
 
 const BAR = "|";

@@ -1,7 +1,6 @@
 /**
  * Checks that a history is well formed, whatever the responses say: moments are ordered, and no value is written twice.
  */
-import { toHex } from "@quorate/base";
 import type { RequestOp } from "@quorate/proto";
 import type { Call, History, Moment, Operation, WatchRecord } from "../../history/history.ts";
 
@@ -44,7 +43,7 @@ function checkValues(operations: readonly Operation[]): string[] {
     // The client repeats a write that was refused.
     if (answer?.kind === "refused") return [];
     // An invalid transaction may put the same key and value twice.
-    const values = new Set(valuesOf(call).map(toHex));
+    const values = new Set(valuesOf(call).map((bytes) => bytes.toHex()));
     return [...values].flatMap((value) => {
       if (value === "") return [];
       if (seen.has(value)) return [`operation ${i} writes a value again`];

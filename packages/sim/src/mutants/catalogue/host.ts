@@ -9,12 +9,12 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "speaks-before-append",
     bug: "The host sent an append's responses when it passed the append to the log, before it was durable.",
     expects: "C9 nothing acknowledged that is not durable on that member",
-    module: "host/dist/member-host.js",
+    module: "host/src/member-host.ts",
     find: 'this.push({ kind: "appended", append });',
     replace: "",
     also: [
       {
-        module: "host/dist/member-host.js",
+        module: "host/src/member-host.ts",
         find: "for (const append of effects.appends) this.#appends.add(append);",
         replace: `for (const append of effects.appends) {
           this.#appends.add(append);
@@ -28,7 +28,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "appends-out-of-order",
     bug: "The host passed an append to the log after the next one.",
     expects: "C9 no gaps in a log; C13 no member fails",
-    module: "host/dist/member-host.js",
+    module: "host/src/member-host.ts",
     find: "for (const append of effects.appends) this.#appends.add(append);",
     replace: `
         const appends = [...effects.appends, ...(this.late ?? [])];
@@ -40,7 +40,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "install-forgets-watchers",
     bug: "The host left watchers on the old store when it installed a snapshot.",
     expects: "C11 a watch reaches the last revision",
-    module: "host/dist/member-host.js",
+    module: "host/src/member-host.ts",
     find: "this.watchable.replaceStore(machine.parts.store);",
     replace: "",
     hint: { favour: ["isolate", "partition"], member: MANY_SNAPSHOTS },
@@ -49,7 +49,7 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     name: "defragments-without-claim",
     bug: "A member showed its claim only once it was defragmenting, so two that checked at the same time both started.",
     expects: "C14 one automatic defragmentation at a time",
-    module: "control/dist/defrag/defragmenter.js",
+    module: "control/src/defrag/defragmenter.ts",
     find: 'return this.#state !== "idle" ||',
     replace: 'return this.#state === "running" ||',
     hint: { voters: 5, member: { memoryBytes: 2 ** 24, autoCompactionMs: 2_000 } },

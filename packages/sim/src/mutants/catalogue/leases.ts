@@ -5,7 +5,7 @@ const LEASES = { workload: { profile: "leaseStorm" } } as const;
 
 /** Makes the lease clock count time in which the process did not run. */
 const CLOCK_COUNTS_GAPS = {
-  module: "machine/dist/lease/lease-clock.js",
+  module: "machine/src/lease/lease-clock.ts",
   find: "this.#nowMs += Math.min(step, this.#maxStepMs);",
   replace: "this.#nowMs += step;",
 } as const;
@@ -51,7 +51,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "old-leader-revokes-leases",
     bug: "etcd #12528, #15247: a leader that had been stopped let leases expire which its successor had renewed meanwhile, and forwarded the revocations to it.",
     expects: "C7 a lease lives for its TTL after the last keep-alive",
-    module: "member/dist/ready-loop.js",
+    module: "member/src/ready-loop.ts",
     find: "else if (!reads.add(LEASE_ROUND, this.#nowMs)) this.#endLeaseRound(false);",
     replace: "else this.#endLeaseRound(true);",
     also: [CLOCK_COUNTS_GAPS],
@@ -68,7 +68,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "renewed-without-confirmation",
     bug: "etcd PR 16822: a leader that had been deposed without knowing it kept renewing leases, and its successor let them expire.",
     expects: "C7 a keep-alive that succeeded holds for the TTL",
-    module: "api/dist/lease/keeper.js",
+    module: "api/src/lease/keeper.ts",
     find: CONFIRM,
     replace: `if (isLeader) return go(); ${CONFIRM}`,
     hint: TWO_LEADERS,
@@ -77,7 +77,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "renewed-on-a-recent-confirmation",
     bug: "A confirmation of leadership counted for a quarter of an election timeout, in which a leader whose port refused connections was replaced and answered for leases that its successor had revoked or granted.",
     expects: "C7 dead lease, lease not found, time to live",
-    module: "api/dist/lease/keeper.js",
+    module: "api/src/lease/keeper.ts",
     find: CONFIRM,
     replace: `const startedMs = server.now();
       if (this.confirmed?.term === term && startedMs - this.confirmed.startedMs < server.limits.electionTimeoutMs / 4) return go();
@@ -88,7 +88,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "renewal-joins-a-sent-batch",
     bug: "A renewal takes the result of a batch that left before it arrived, and so of a confirmation that began too early.",
     expects: "C7 early expiry, dead lease",
-    module: "api/dist/lease/renewal-batcher.js",
+    module: "api/src/lease/renewal-batcher.ts",
     find: "this.#waiting.push(renewal);",
     replace: `const sent = this.sent?.findLast(({ id }) => id === renewal.id);
       if (sent?.result !== undefined) { renewal.done(sent.result); return true; }
@@ -97,7 +97,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
       this.#waiting.push(renewal);`,
     also: [
       {
-        module: "api/dist/lease/renewal-batcher.js",
+        module: "api/src/lease/renewal-batcher.ts",
         find: "this.#running++;",
         replace: "this.#running++; this.sent = batch;",
       },
@@ -108,7 +108,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "batch-results-out-of-order",
     bug: "A follower gives each renewal of a batch the result of another.",
     expects: "C7 dead lease, lease not found, other ttl",
-    module: "api/dist/lease/leader-client.js",
+    module: "api/src/lease/leader-client.ts",
     find: "ttls.map(resultOfBatchTtl)",
     replace: "ttls.map(resultOfBatchTtl).reverse()",
     hint: {
@@ -123,13 +123,13 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "lease-renewed-on-an-old-clock",
     bug: "A keep-alive between two steps of the member was counted from the step before, so that the lease ended up to a tick too early.",
     expects: "C7 early expiry",
-    module: "api/dist/lease/keeper.js",
+    module: "api/src/lease/keeper.ts",
     find: "lessor.advance(this.#server.now()); const results",
     replace: "const results",
     // Today a renewal follows the step that confirms leadership, so the clock is old only if that step leaves it alone.
     also: [
       {
-        module: "member/dist/member.js",
+        module: "member/src/member.ts",
         find: "lessor.advance(nowMs);",
         replace: 'if (events.some(({ kind }) => kind === "tick" || kind === "propose")) lessor.advance(nowMs);',
       },
@@ -140,7 +140,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "checkpoint-lost-at-restart",
     bug: "Related to etcd #13508: a leader that had lost a checkpoint at its start renewed without clearing it, and the next one cut the lease short.",
     expects: "C7 early expiry",
-    module: "machine/dist/lease/lessor.js",
+    module: "machine/src/lease/lessor.ts",
     find: "for (const lease of long) lease.mayBeCheckpointed = true;",
     replace: "",
     hint: CHECKPOINTS,
@@ -149,7 +149,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "expired-lease-renewed",
     bug: "etcd #14087: a lease was renewed while its revocation was on its way through the log.",
     expects: "C7 a keep-alive that succeeded holds for the TTL",
-    module: "machine/dist/lease/lessor.js",
+    module: "machine/src/lease/lessor.ts",
     find: "if (lease === undefined || lease.expiryMs <= this.#clock.nowMs) return undefined;",
     replace: "if (lease === undefined) return undefined;",
     hint: LEASES,
@@ -158,7 +158,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "keep-alive-of-revoked-lease",
     bug: "etcd PR 20615, PR 20813: a keep-alive of a lease that had been revoked was answered with success.",
     expects: "C7 a keep-alive succeeds only where the lease lives at some moment of the call",
-    module: "api/dist/lease/keeper.js",
+    module: "api/src/lease/keeper.ts",
     find: 'if (renewal === undefined) return failed("LeaseNotFound");',
     replace: 'if (renewal === undefined) return { kind: "ok", value: 5 };',
     hint: LEASES,
@@ -167,7 +167,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "lease-runs-on-after-demotion",
     bug: "etcd #17704: a re-elected leader kept the expiry times of its earlier term instead of restarting each TTL.",
     expects: "C7 a lease lives for its TTL after the last keep-alive",
-    module: "member/dist/ready-loop.js",
+    module: "member/src/ready-loop.ts",
     find: "if (!leadership.isLeader) applier.machine.parts.lessor.demote();",
     replace: "",
     hint: { ...LEASES, favour: ["transfer", "isolate", "pause"] },
@@ -176,7 +176,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "checkpoint-survives-renewal",
     bug: "etcd #13508, #14253: after a renewal the last checkpoint remained, and the next leader cut the lease short.",
     expects: "C7 a lease lives for its TTL after the last keep-alive",
-    module: "machine/dist/lease/lessor.js",
+    module: "machine/src/lease/lessor.ts",
     find: "const clearsCheckpoint = lease.remainingSeconds > 0 || lease.mayBeCheckpointed;",
     replace: "const clearsCheckpoint = false;",
     hint: CHECKPOINTS,
@@ -185,7 +185,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "grant-not-saved",
     bug: "etcd's lessor, leases lost at restart: a grant stayed in memory, and a restart lost it.",
     expects: "C6 full dumps equal; C1 a put with a live lease succeeds",
-    module: "machine/dist/lease/lessor.js",
+    module: "machine/src/lease/lessor.ts",
     find: "this.#leases.set(id, lease); this.#save(lease);",
     replace: "this.#leases.set(id, lease);",
     hint: { ...LEASES, favour: ["crash"] },
@@ -194,7 +194,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "lease-keys-lost-at-restart",
     bug: "etcd #10686: after a restart the keys of a lease were not attached to it, and stayed when it expired.",
     expects: "C6 equal hashes; C1 a revocation deletes all keys of its lease",
-    module: "mvcc/dist/restore.js",
+    module: "mvcc/src/restore.ts",
     find: "setLeaseOfBytes(this.#leases, row, keyStart, keyEnd, lease);",
     replace: "",
     hint: { ...LEASES, favour: ["crash"] },
@@ -203,12 +203,12 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "lease-not-detached",
     bug: "etcd's lease detach: a key that was put again under another lease was still deleted with its first one.",
     expects: "C1 a revocation deletes the keys of its lease and no others",
-    module: "mvcc/dist/indexes/lease-index.js",
+    module: "mvcc/src/indexes/lease-index.ts",
     find: "else if (this.#seekPair(before, bytes, start, end)) this.#byLease.remove();",
     replace: "",
     also: [
       {
-        module: "machine/dist/lease/lessor.js",
+        module: "machine/src/lease/lessor.ts",
         find: 'assert(this.attachments.keysOf(id).size === 0, "the keys of a lease go before it");',
         replace: "",
       },
@@ -219,12 +219,12 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "lease-revoked-key-by-key",
     bug: "etcd, lease revocation before it was one transaction: its keys were deleted one by one, each in a revision of its own.",
     expects: "C1 a revocation is one revision",
-    module: "machine/dist/kv/kv.js",
+    module: "machine/src/kv/kv.ts",
     find: "const txn = store.write(); for (const key of keys) {",
     replace: "for (const key of keys) { const txn = store.write();",
     also: [
       {
-        module: "machine/dist/kv/kv.js",
+        module: "machine/src/kv/kv.ts",
         find: "if (budget.left <= 0) yield; } txn.end();",
         replace: "txn.end(); if (budget.left <= 0) yield; }",
       },
@@ -235,7 +235,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: "put-with-dead-lease",
     bug: "etcd, keys that outlive their lease: a put with a revoked lease was accepted.",
     expects: "C1 a put with a dead lease is refused",
-    module: "machine/dist/kv/kv.js",
+    module: "machine/src/kv/kv.ts",
     find: 'if (lease !== 0n && !leases.has(lease)) throw new MachineError("LeaseNotFound");',
     replace: "",
     hint: LEASES,

@@ -9,7 +9,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     bug: "A read replica served linearizable reads from its own store, without the leader's read index.",
     expects: "C1 stale read",
     hint: { ...SHORT, only: ["isolate"], network: { meanDelayMs: 20 }, workload: { profile: "hotKey", rate: 60 } },
-    module: "api/dist/kv/kv-service.js",
+    module: "api/src/kv/kv-service.ts",
     find: "if (request.serializable) return this.#readRange(request, call);",
     replace:
       "if (request.serializable || this.#server.machine.parts.cluster.isReplica(this.#server.memberId)) return this.#readRange(request, call);",
@@ -19,7 +19,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     bug: "A leader sent snapshots to all its read replicas at the same time.",
     expects: "C36 concurrent snapshots",
     hint: { ...SHORT, only: ["crash"], member: { snapshotCount: 10, catchUpEntries: 1 } },
-    module: "member/dist/snapshot-queue.js",
+    module: "member/src/snapshot-queue.ts",
     find: "!isReplica(to)",
     replace: "true",
     firstSeed: 5,

@@ -1,7 +1,7 @@
 /** Bugs in the decision when a member serves clients. */
 import type { Mutant } from "../mutant.ts";
 
-const POLICY = "control/dist/serving/policy.js";
+const POLICY = "control/src/serving/policy.ts";
 
 export const SERVING_MUTANTS: readonly Mutant[] = [
   {

@@ -1,5 +1,5 @@
 /** Shared by the network tests: a host that records its callbacks, and realistic messages. */
-import { Prng, toHex } from "@quorate/base";
+import { Prng } from "@quorate/base";
 import {
   encodeMessage,
   type Message,
@@ -186,7 +186,7 @@ export class MessageSource {
 
 /** Encodes each message as hex, for comparison. */
 export function textsOf(messages: readonly Message[]): string[] {
-  return messages.map((m) => toHex(encodeMessage(m)));
+  return messages.map((m) => encodeMessage(m).toHex());
 }
 
 function drawBytes(prng: Prng, length: number): Uint8Array {
