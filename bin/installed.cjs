@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // The command `quorate` as npm installs it. A member needs the flags of Node that are in the first line of the program
 // beside this file, but not every `env` accepts them there. So Node replaces itself with one that has the flags, before
-// anything is open, and the process stays the same (cli/src/node-relaunch.ts). A client command needs no flags.
+// anything is open, and the process stays the same (cli/src/launch/node-relaunch.ts). A client command needs no flags.
 const { existsSync, readFileSync } = require("node:fs");
 
 if (!existsSync(`${__dirname}/../dist/launch.cjs`)) {

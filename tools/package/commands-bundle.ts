@@ -1,7 +1,7 @@
 /**
  * Bundles the client commands, which must start almost as fast as Node itself. The launcher is CommonJS, because
  * Node's loader of ES modules alone takes a quarter of its start. The commands are one script with commander inside, so
- * that V8's code cache covers everything (cli/src/node-cached-program.ts runs it).
+ * that V8's code cache covers everything (cli/src/launch/node-cached-program.ts runs it).
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -26,7 +26,7 @@ export function withPlainClock(bundle: string): string {
 }
 
 /**
- * Turns a module into a script for cli/src/node-cached-program.ts, since only a script can have V8's code cache. V8
+ * Turns a module into a script for cli/src/launch/node-cached-program.ts, since only a script can have V8's code cache. V8
  * keeps the source in memory, so it loses its white space. Names stay for stack traces.
  */
 export function asCachedScript(bundle: string): string {

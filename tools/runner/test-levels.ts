@@ -36,7 +36,7 @@ export const NOT_SAMPLED: readonly string[] = [
   // Each of these takes several seconds.
   "packages/control/src/leadership/policy.test.ts",
   "packages/dashboard/src/keys/listing.test.ts",
-  "packages/member/src/log-retention.test.ts",
+  "packages/member/src/upkeep/log-retention.test.ts",
   "packages/mvcc/src/checkpoint/checkpoint.test.ts",
   "packages/mvcc/src/pages/page-tree.test.ts",
   "packages/proto/src/messages.test.ts",

@@ -106,7 +106,7 @@ const BANS: readonly Ban[] = [
     pattern: /\bprocess\.exit\b/g,
     message: "only a main file may exit the process",
     // That file replaces the default action of a signal, for all programs.
-    applies: (file) => isSource(file) && !isMain(file) && file.path !== "packages/cli/src/node-termination.ts",
+    applies: (file) => isSource(file) && !isMain(file) && file.path !== "packages/cli/src/launch/node-termination.ts",
   },
   {
     pattern: /\bBuffer\b/g,

@@ -11,7 +11,7 @@ import type { WatchableStore, WatchStreamOptions } from "@quorate/mvcc";
 import type { ConfChange, HistoryCopy, InternalRaftRequestBody } from "@quorate/proto";
 import type { SignedTokens } from "./auth/ports.ts";
 import type { ServiceObserver } from "./call/service-observer.ts";
-import type { ClientMemory } from "./holdings/client-memory.ts";
+import type { ClientMemory } from "./client-memory/client-memory.ts";
 
 export type { Confirmed } from "@quorate/host";
 export type { Settled } from "@quorate/member";

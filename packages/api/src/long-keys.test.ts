@@ -5,7 +5,7 @@ import { bytesFromLatin1 } from "@quorate/base";
 import { singleKeyRange } from "@quorate/mvcc";
 import * as proto from "@quorate/proto";
 import { checkLongKey } from "@quorate/testkit";
-import { txnAction } from "./account/action.ts";
+import { txnAction } from "./call-record/action.ts";
 import { growthOf, JointGrowth } from "./limits/growth.ts";
 import { UsersLab } from "./testing/users-lab.ts";
 

@@ -33,6 +33,7 @@ import {
   type WatchRequest,
   type WatchService,
 } from "@quorate/proto";
+import type { Client } from "./call/call.ts";
 import {
   type Action,
   type Details,
@@ -42,8 +43,7 @@ import {
   queueRange,
   rangeAction,
   txnAction,
-} from "./account/action.ts";
-import type { Client } from "./call/call.ts";
+} from "./call-record/action.ts";
 import {
   type KeyAccess,
   PUT_ACCESS,

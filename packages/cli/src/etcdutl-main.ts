@@ -4,7 +4,7 @@ import { readEtcdutlCommand } from "./etcdutl/command.ts";
 import { defragmentDirectory } from "./etcdutl/node-defrag.ts";
 import { hashLines, hashStoredKeys } from "./etcdutl/node-hashkv.ts";
 import { runCommand } from "./node-command.ts";
-import { toolVersionLines } from "./tool-version.ts";
+import { toolVersionLines } from "./offline/tool-version.ts";
 
 function print(lines: readonly string[]): EarlyExit {
   return { kind: "print", text: `${lines.join("\n")}\n` };

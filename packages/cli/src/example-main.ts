@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { printableLines } from "@quorate/flags";
 import { exampleRecipe } from "./dev/node-recipes.ts";
 import { runCluster } from "./dev/node-supervisor.ts";
+import { ignoreUserSignals } from "./launch/node-user-signals.ts";
 import { runCommand } from "./node-command.ts";
-import { ignoreUserSignals } from "./node-user-signals.ts";
 
 const [, , dataDir = "data-raftexample"] = process.argv;
 const recipe = exampleRecipe(join(import.meta.dirname, "../../.."));

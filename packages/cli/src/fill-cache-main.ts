@@ -9,7 +9,7 @@ import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { messageOf } from "@quorate/base";
-import { SHIPPED_CACHE_FOLDER } from "./node-code-cache.ts";
+import { SHIPPED_CACHE_FOLDER } from "./launch/node-code-cache.ts";
 
 const QUORATE = join(import.meta.dirname, "quorate.js");
 const SHIPPED = join(import.meta.dirname, SHIPPED_CACHE_FOLDER);

@@ -3,13 +3,13 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { dispatch } from "./dispatch.ts";
-import { type RunKind, runCached } from "./node-cached-program.ts";
-import { findChangedInput } from "./node-exact-input.ts";
-import { resetHeapFlags } from "./node-heap-flags.ts";
-import { nameProcess } from "./node-process-name.ts";
-import { relaunchWith } from "./node-relaunch.ts";
-import { exitOnUnhandledSignals } from "./node-termination.ts";
-import { ignoreUserSignals } from "./node-user-signals.ts";
+import { type RunKind, runCached } from "./launch/node-cached-program.ts";
+import { findChangedInput } from "./launch/node-exact-input.ts";
+import { resetHeapFlags } from "./launch/node-heap-flags.ts";
+import { nameProcess } from "./launch/node-process-name.ts";
+import { relaunchWith } from "./launch/node-relaunch.ts";
+import { exitOnUnhandledSignals } from "./launch/node-termination.ts";
+import { ignoreUserSignals } from "./launch/node-user-signals.ts";
 
 /** These commands never connect to a cluster, so a code cache saved after them would lack the client's code. */
 const LOCAL = /^(--help|-h|help|version|completion|dev)$/;

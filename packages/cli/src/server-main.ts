@@ -12,9 +12,9 @@ import {
   tuneMemory,
 } from "@quorate/server";
 import { type NodeLog, notifySystemd, openLog } from "@quorate/telemetry";
+import { reportMemberReady } from "./launch/node-cached-program.ts";
+import { exitOnSignals, failOnUncaught, type ProcessHost, runToEnd } from "./launch/node-member-process.ts";
 import { backupPort } from "./node-backup-port.ts";
-import { reportMemberReady } from "./node-cached-program.ts";
-import { exitOnSignals, failOnUncaught, type ProcessHost, runToEnd } from "./node-run.ts";
 
 const EXIT_FAILED = 1;
 const CALLER = "server/server-main.ts";

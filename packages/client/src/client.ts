@@ -2,24 +2,24 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 import { KVService } from "@quorate/proto";
-import { Auth } from "./auth.ts";
+import { Auth } from "./admin/auth.ts";
+import { Cluster } from "./admin/cluster.ts";
+import { type EndpointWork, Maintenance } from "./admin/maintenance.ts";
 import { type Bytes, bytesOf, checkOptions, checkWhole } from "./bytes.ts";
-import { Cluster } from "./cluster.ts";
 import { ClientCore, type CoreOptions } from "./core/client-core.ts";
-import type { EndpointStatus } from "./core/endpoint.ts";
-import { dialTimeoutAt } from "./core/endpoint.ts";
+import type { EndpointStatus } from "./core/endpoints/endpoint.ts";
+import { dialTimeoutAt } from "./core/endpoints/endpoint.ts";
+import type { Identity } from "./core/endpoints/identity.ts";
+import { endpointUrl, parseEndpoint } from "./core/endpoints/urls.ts";
 import { clientClosed, invalidArgument } from "./core/errors.ts";
-import type { Identity } from "./core/identity.ts";
 import type { Dial, RpcMethod } from "./core/ports.ts";
 import { ignore, operationOf } from "./core/task.ts";
-import { endpointUrl, parseEndpoint } from "./core/urls.ts";
-import { realHost } from "./host.ts";
 import { Keyspace } from "./keyspace.ts";
-import { type EndpointWork, Maintenance } from "./maintenance.ts";
 import { detached } from "./observe/context.ts";
 import type { Tracing } from "./observe/tracing.ts";
-import { type ClientOptions, DEFAULT_CONNECT_TIMEOUT_MS, endpointsOf } from "./options.ts";
 import { CALL_OPTIONS, type CallOptions, closeAll, deferred, promiseOf, Scope } from "./scope.ts";
+import { realHost } from "./transport/host.ts";
+import { type ClientOptions, DEFAULT_CONNECT_TIMEOUT_MS, endpointsOf } from "./transport/options.ts";
 
 /** @internal */
 export type ClientSetup = {

@@ -4,8 +4,8 @@ import type { KeyRange } from "./bytes.ts";
 import { ClientError } from "./core/errors.ts";
 import { ignore } from "./core/task.ts";
 import type { Entry, WatchEvent } from "./entry.ts";
-import { realHost } from "./host.ts";
 import type { Keyspace } from "./keyspace.ts";
+import { realHost } from "./transport/host.ts";
 import type { Watch } from "./watch.ts";
 
 export type HistoryRequest = {

@@ -1,15 +1,18 @@
 /** Public surface of client: the API of `quorate/client`, and the core for the proxy and the simulator. */
 
-export { refusedCertificate, timeOf } from "./connect-problems.ts";
+export * from "./admin/load-summary.ts";
+export { saveSnapshot } from "./admin/node-save-snapshot.ts";
 export { Batches } from "./core/batches.ts";
+export { classify } from "./core/calls/failures.ts";
 export { type Caller, ClientCore } from "./core/client-core.ts";
 export { isContender, MAX_OTHER_KEYS } from "./core/contenders.ts";
 export { type Increment, incrementStep } from "./core/counter.ts";
+export { differ, type Identity } from "./core/endpoints/identity.ts";
+export type { Credentials } from "./core/endpoints/login.ts";
+export { EndpointPool, type Picked } from "./core/endpoints/pool.ts";
+export { parseEndpoint } from "./core/endpoints/urls.ts";
 export { sendTxn } from "./core/expiring-puts.ts";
-export { classify } from "./core/failures.ts";
 export { getMany } from "./core/get-many.ts";
-export { differ, type Identity } from "./core/identity.ts";
-export { watchFromList } from "./core/initial-watch.ts";
 export {
   isOwnContender,
   isUnchanged,
@@ -18,11 +21,8 @@ export {
   UNKNOWN_TTL_SECONDS,
 } from "./core/lease-rules.ts";
 export { acquireLock, type Hold, tryLock } from "./core/lock.ts";
-export type { Credentials } from "./core/login.ts";
-export { Mirror } from "./core/mirror.ts";
 export { type Translation, translationsInto } from "./core/namespace.ts";
 export { Pages } from "./core/pages.ts";
-export { EndpointPool, type Picked } from "./core/pool.ts";
 export type {
   CallHeaders,
   Channel,
@@ -57,19 +57,19 @@ export {
   type Task,
   Waiters,
 } from "./core/task.ts";
-export { parseEndpoint } from "./core/urls.ts";
-export type { StreamControl, WatchControl } from "./core/watch.ts";
+export { watchFromList } from "./core/watch/initial-watch.ts";
+export { Mirror } from "./core/watch/mirror.ts";
+export type { StreamControl, WatchControl } from "./core/watch/watch.ts";
 export { type DumpRow, dumpRecordsOf, dumpRowsOf, FAILED_DUMP } from "./dump/format.ts";
 export { type Line, linesOf } from "./dump/lines.ts";
 export { connect as connectWithFetch } from "./fetch-library.ts";
 export { readHistory } from "./history.ts";
-export { realHost } from "./host.ts";
 export * from "./library.ts";
-export * from "./load-summary.ts";
-export { resolveSrv } from "./node-connect.ts";
-export { GrpcChannel, grpcDial } from "./node-grpc.ts";
-export { type HttpReply, httpGet } from "./node-http-get.ts";
-export { saveSnapshot } from "./node-save-snapshot.ts";
 export { createPatientClient } from "./patient-client.ts";
 export { type LeaseChoice, RestoredLeases } from "./restored-leases.ts";
 export { promiseOf } from "./scope.ts";
+export { refusedCertificate, timeOf } from "./transport/connect-problems.ts";
+export { realHost } from "./transport/host.ts";
+export { resolveSrv } from "./transport/node-connect.ts";
+export { GrpcChannel, grpcDial } from "./transport/node-grpc.ts";
+export { type HttpReply, httpGet } from "./transport/node-http-get.ts";

@@ -4,7 +4,7 @@ import type { Entry } from "./entry.ts";
 import type { Schema } from "./json.ts";
 import { JsonCodec } from "./json-codec.ts";
 import type { GuardOption, PutOptions, PutResult, ReadOptions } from "./op.ts";
-import { type JsonQueue, Queue } from "./queue.ts";
+import { type JsonQueue, Queue } from "./queue/queue.ts";
 import type { CallOptions, Scope } from "./scope.ts";
 import type { UpdateOptions } from "./transaction.ts";
 import { type JsonView, openView, type ViewOptions } from "./view.ts";

@@ -53,7 +53,7 @@ import {
   txnDecoder,
   txnRequest,
 } from "./op.ts";
-import { Queue } from "./queue.ts";
+import { Queue } from "./queue/queue.ts";
 import { type RegisterOptions, Registration } from "./registration.ts";
 import { CALL_OPTIONS, type CallOptions, promiseOf, type Scope } from "./scope.ts";
 import { Lock, Session } from "./session.ts";

@@ -8,11 +8,11 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { KVService, MaintenanceService, newRangeRequest } from "@quorate/proto";
 import { checkChunking, listenOnLoopback, tempFolder } from "@quorate/testkit";
+import { saveSnapshot } from "./admin/node-save-snapshot.ts";
 import { linesOf } from "./dump/lines.ts";
 import { Feed } from "./feed.ts";
-import { FetchChannel } from "./fetch-channel.ts";
-import { httpGet } from "./node-http-get.ts";
-import { saveSnapshot } from "./node-save-snapshot.ts";
+import { FetchChannel } from "./transport/fetch-channel.ts";
+import { httpGet } from "./transport/node-http-get.ts";
 
 const FILE = "client/src/node-chunking";
 

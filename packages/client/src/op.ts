@@ -42,7 +42,7 @@ import {
   pushRequest,
   pushResult,
   type QueueRef,
-} from "./job-op.ts";
+} from "./queue/job-op.ts";
 
 export type ReadOptions = {
   /** Reads the state at this revision, which must not be compacted. */

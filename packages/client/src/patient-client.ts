@@ -5,10 +5,10 @@
 import { type Cancel, StatusCode } from "@quorate/base";
 import { Client } from "./client.ts";
 import type { Dial, RpcMethod, UnaryEnd, UnaryOptions } from "./core/ports.ts";
-import { FetchChannel, type FetchChannelOptions } from "./fetch-channel.ts";
-import { StatusError } from "./gateway.ts";
-import { realHost } from "./host.ts";
-import { type ClientOptions, coreOptionsOf } from "./options.ts";
+import { FetchChannel, type FetchChannelOptions } from "./transport/fetch-channel.ts";
+import { StatusError } from "./transport/gateway.ts";
+import { realHost } from "./transport/host.ts";
+import { type ClientOptions, coreOptionsOf } from "./transport/options.ts";
 
 type Fetch = FetchChannelOptions["fetch"];
 

@@ -3,9 +3,9 @@ import { createServer, type ServerResponse } from "node:http";
 import { describe, it, type TestContext } from "node:test";
 import { KVService, newRangeRequest } from "@quorate/proto";
 import { listenOnLoopback, until } from "@quorate/testkit";
-import { FetchChannel } from "./fetch-channel.ts";
 import { type Client, connect, createClient } from "./fetch-library.ts";
-import { realHost } from "./host.ts";
+import { FetchChannel } from "./transport/fetch-channel.ts";
+import { realHost } from "./transport/host.ts";
 
 const PATIENT = { timeoutMs: 60_000, connectTimeoutMs: 60_000, sync: false };
 
@@ -23,7 +23,7 @@ async function behindProxy(t: TestContext, serve: (response: ServerResponse) => 
   return db;
 }
 
-describe("client/fetch-channel", () => {
+describe("client/transport/fetch-channel", () => {
   it("closes few sockets while no member has a leader, and all once one has or none responds", async (t) => {
     let [nowMs, closed, hasLeader] = [0, 0, false];
     t.mock.method(realHost, "now", () => nowMs);

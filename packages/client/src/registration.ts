@@ -2,9 +2,9 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { Cancel } from "@quorate/base";
 import { type Bytes, bytesOf, checkOptions, checkTimeout, keyOf, textOf } from "./bytes.ts";
+import { timedOut } from "./core/calls/retries.ts";
 import { outcomeUnknown } from "./core/errors.ts";
 import { type KeptKey, register } from "./core/registration.ts";
-import { timedOut } from "./core/retries.ts";
 import { REVOKE_TIMEOUT_MS } from "./core/session.ts";
 import { operationOf, within } from "./core/task.ts";
 import { type LockOptions, ttlOf, withinTimeout } from "./lock.ts";

@@ -5,7 +5,7 @@
 import { hasCode } from "@quorate/base";
 import { ClusterService } from "@quorate/proto";
 import type { Client } from "./client.ts";
-import { differ, type Identity, identityOf } from "./core/identity.ts";
+import { differ, type Identity, identityOf } from "./core/endpoints/identity.ts";
 import {
   groupOf,
   isReplacement,
@@ -20,8 +20,8 @@ import {
 import { grantLease, randomId } from "./core/session.ts";
 import { operationOf } from "./core/task.ts";
 import type { Entry } from "./entry.ts";
-import { realHost } from "./host.ts";
 import { promiseOf } from "./scope.ts";
+import { realHost } from "./transport/host.ts";
 
 /** A replacement is renewed after this fraction of its TTL, until all its keys are written. */
 const RENEW_SHARE = 1 / 3;

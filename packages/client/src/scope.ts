@@ -8,13 +8,13 @@ import { type Compare, KVService, kindOf, type TxnRequest, type TxnResponse } fr
 import { checkOptions, checkTimeout } from "./bytes.ts";
 import { Batches, GRACE_MS } from "./core/batches.ts";
 import { Callbacks } from "./core/callbacks.ts";
+import { timedOut } from "./core/calls/retries.ts";
 import type { Increment } from "./core/counter.ts";
 import { ClientError, clientClosed, invalidArgument, outcomeUnknown } from "./core/errors.ts";
 import { sendTxn } from "./core/expiring-puts.ts";
 import { inNamespace, type MaybeAbsolute } from "./core/namespace.ts";
 import type { Host, RpcMethod } from "./core/ports.ts";
 import { closeAcked, hasJobOps, type Sender, sendWithJobs } from "./core/queue/job-ops.ts";
-import { timedOut } from "./core/retries.ts";
 import type { Rpc } from "./core/rpc.ts";
 import { type Operation, operationOf, type Result, type Task, within } from "./core/task.ts";
 import { Turns } from "./core/turns.ts";

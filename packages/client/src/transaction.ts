@@ -7,10 +7,10 @@ import { readForWrite, refreshHistory } from "./core/rpc.ts";
 import { ignore, operationOf, pauseAfterConflicts, perform } from "./core/task.ts";
 import { Deadline } from "./deadline.ts";
 import { type Entry, entryOf } from "./entry.ts";
-import { ackRequest, encodeJob, type JobOptions, type JobRef, pushRequest, type QueueRef } from "./job-op.ts";
 import type { Schema } from "./json.ts";
 import { JsonCodec } from "./json-codec.ts";
 import { comparesOf, type GuardOption, op, type PutOptions, type TtlOption } from "./op.ts";
+import { ackRequest, encodeJob, type JobOptions, type JobRef, pushRequest, type QueueRef } from "./queue/job-op.ts";
 import { CALL_OPTIONS, type CallOptions, promiseOf, type Scope } from "./scope.ts";
 
 /** Conflicts are retried until `timeoutMs` has passed or `signal` fires. By default there is no limit. */

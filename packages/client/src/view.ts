@@ -14,10 +14,10 @@ import {
 } from "./bytes.ts";
 import type { Enter } from "./core/batches.ts";
 import { ClientError } from "./core/errors.ts";
-import { Mirror } from "./core/mirror.ts";
 import type { Interval } from "./core/requests.ts";
 import type { OnStatus } from "./core/rpc.ts";
 import { ignore, type Operation, operationOf, race } from "./core/task.ts";
+import { Mirror } from "./core/watch/mirror.ts";
 import { Entry, entryOf, WatchEvent } from "./entry.ts";
 import { withinTimeout } from "./lock.ts";
 import { bound, currentContext } from "./observe/context.ts";

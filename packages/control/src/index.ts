@@ -18,6 +18,10 @@ export { DIGESTS_PATH, type DigestReport, digestReportOf } from "./corruption/di
 export { type InitialMismatch, initialCheck } from "./corruption/initial-check.ts";
 export { WHOLE_CLUSTER } from "./corruption/verdict.ts";
 export { DEFAULT_DEFRAG_OPTIONS, type DefragOptions } from "./defrag/defrag-policy.ts";
+export { checkForcedStart, membersInLog } from "./force/force-guard.ts";
+export { type ForcedMember, type ForcedWrite, forceNewCluster } from "./force/force-new-cluster.ts";
+export { checkRivals, forceClaimPath } from "./force/force-rivals.ts";
+export { startRevisionOf } from "./force/start-revision.ts";
 export { HistoryKeeper } from "./history/keeper.ts";
 export { formatLabel, HISTORY_HEADER, type HistoryLabel } from "./history/label.ts";
 export {
@@ -46,7 +50,6 @@ export { blankLogGateOf, checkFirstStart, checkRestart, isBlankLog, type LostDis
 export { PROGRESS_REPORT_PATH } from "./lost-disk/report-path.ts";
 export { ControlledMember } from "./member/controlled-member.ts";
 export type { ControlOptions, ControlPorts, HandOverObserver } from "./member/ports.ts";
-
 export { type ReportingMember, reportState, STATE_PATH } from "./member/state-report.ts";
 export { MemoryTuner, type Pace, TUNER_TICK_MS } from "./memory/memory-tuner.ts";
 export { SPACE_PATH, type SpaceReport } from "./nospace/space-report.ts";
@@ -66,10 +69,6 @@ export {
 export { dialFailureOf } from "./progress/dial-failure.ts";
 export { STALLS, type Stall, stallLimitMs } from "./progress/monitor.ts";
 export type { PeerLink } from "./progress/ports.ts";
-export { checkForcedStart, membersInLog } from "./recovery/force-guard.ts";
-export { type ForcedMember, type ForcedWrite, forceNewCluster } from "./recovery/force-new-cluster.ts";
-export { checkRivals, forceClaimPath } from "./recovery/force-rivals.ts";
-export { startRevisionOf } from "./recovery/start-revision.ts";
 export { divergenceReason } from "./repair/monitor.ts";
 export { type RepairDeps, type RepairEnd, type RepairFiles, repairBackend } from "./repair/procedure.ts";
 export {

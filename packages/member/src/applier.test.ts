@@ -15,7 +15,7 @@ import {
   newSnapshotMetadata,
 } from "@quorate/proto";
 import { Applier, type ReplicatedState } from "./applier.ts";
-import { Proposals } from "./proposals.ts";
+import { Proposals } from "./requests/proposals.ts";
 import { put } from "./testing/lone-member.ts";
 
 function newState(index: number): ReplicatedState {

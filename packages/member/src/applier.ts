@@ -14,8 +14,8 @@ import { type Budget, WRITE_UNITS } from "@quorate/mvcc";
 import { AlarmType, type ConfChange, type Entry, EntryType, type Message, type SnapshotMetadata } from "@quorate/proto";
 import type { Effects } from "./events.ts";
 import type { MemberFigures } from "./member-options.ts";
-import type { Proposals } from "./proposals.ts";
-import { QuotaRefusals } from "./quota-refusals.ts";
+import type { Proposals } from "./requests/proposals.ts";
+import { QuotaRefusals } from "./requests/quota-refusals.ts";
 
 /** How much one `Member.step` may apply, in mvcc's work units: about 1,000 small puts, or a few milliseconds. */
 const APPLY_BUDGET = 50_000;

@@ -3,10 +3,10 @@ import type { HostBackend, Logger, Random } from "@quorate/base";
 import { type Machine, minLeaseTtlSeconds } from "@quorate/machine";
 import type { ConfState, InternalRaftRequestBody } from "@quorate/proto";
 import type { Config, MemoryStorage, Peer, TraceLogger } from "@quorate/raft";
-import type { AutoCompactionOptions } from "./auto-compaction.ts";
-import type { OwnProposal } from "./duties.ts";
-import type { RetentionOptions } from "./log-retention.ts";
-import type { SnapshotPolicyOptions } from "./snapshots.ts";
+import type { AutoCompactionOptions } from "./upkeep/auto-compaction.ts";
+import type { OwnProposal } from "./upkeep/duties.ts";
+import type { RetentionOptions } from "./upkeep/log-retention.ts";
+import type { SnapshotPolicyOptions } from "./upkeep/snapshots.ts";
 
 /** The size limit of the entries in one MsgApp, and in one batch to apply (etcd: maxSizePerMsg). */
 const MAX_SIZE_PER_MESSAGE = 1024 * 1024;

@@ -16,7 +16,7 @@ import type { Peer } from "@quorate/raft";
 import { commitInLog, PackedLog } from "@quorate/raftkit";
 import type { ReplicatedState } from "./applier.ts";
 import type { MemberStart } from "./member-options.ts";
-import { pastChanges } from "./past-changes.ts";
+import { pastChanges } from "./upkeep/past-changes.ts";
 
 /** What the log on disk holds. */
 export type FoundLog = {

@@ -5,16 +5,16 @@ import { Answers } from "./answers.ts";
 import { Applier } from "./applier.ts";
 import { Backlog } from "./backlog.ts";
 import { ConfChanges } from "./conf-changes.ts";
-import { Duties } from "./duties.ts";
-import { LeaderTransfer } from "./leader-transfer.ts";
-import { Leadership } from "./leadership.ts";
-import { Maintenance } from "./maintenance.ts";
 import { type MemberOptions, type MemberPorts, type MemberStart, requestTimeoutMs } from "./member-options.ts";
-import { Proposals } from "./proposals.ts";
-import { Proposer } from "./proposer.ts";
 import { RaftDriver } from "./raft-driver.ts";
-import { Reads } from "./reads.ts";
-import { RequestIds } from "./request-ids.ts";
+import { LeaderTransfer } from "./replication/leader-transfer.ts";
+import { Leadership } from "./replication/leadership.ts";
+import { Proposals } from "./requests/proposals.ts";
+import { Proposer } from "./requests/proposer.ts";
+import { Reads } from "./requests/reads.ts";
+import { RequestIds } from "./requests/request-ids.ts";
+import { Duties } from "./upkeep/duties.ts";
+import { Maintenance } from "./upkeep/maintenance.ts";
 
 /**
  * Before it revokes leases, the leader confirms its leadership with a linearizable read. This symbol takes the place of

@@ -27,18 +27,18 @@ import {
   splitReady,
 } from "@quorate/raft";
 import { PackedLog, RepeatedAcks } from "@quorate/raftkit";
-import { AppendPacer, PACE_MS } from "./append-pacer.ts";
 import type { CommittedBatch } from "./applier.ts";
-import { CommitSync } from "./commit-sync.ts";
-import { DeferredCommits } from "./deferred-commits.ts";
-import { ElectionClock } from "./election-clock.ts";
 import type { Append, DiskSpace, Effects, MemberEvent } from "./events.ts";
-import { HeldProposals } from "./held-proposals.ts";
 import { type LeaderView, mayAppendWait, mayMessageWait, mayReplicaWait } from "./lazy-events.ts";
-import { LogKeeper } from "./log-keeper.ts";
 import { logLimits, type MemberOptions, type MemberStart, raftConfig } from "./member-options.ts";
-import { readContextOf, readStateOf } from "./read-context.ts";
-import { ReplicaFeed } from "./replica-feed.ts";
+import { AppendPacer, PACE_MS } from "./replication/append-pacer.ts";
+import { DeferredCommits } from "./replication/deferred-commits.ts";
+import { ElectionClock } from "./replication/election-clock.ts";
+import { ReplicaFeed } from "./replication/replica-feed.ts";
+import { HeldProposals } from "./requests/held-proposals.ts";
+import { readContextOf, readStateOf } from "./requests/read-context.ts";
+import { CommitSync } from "./upkeep/commit-sync.ts";
+import { LogKeeper } from "./upkeep/log-keeper.ts";
 
 /** How long forwarded proposals are held, in election timeouts: enough for one split vote. */
 const MAX_HELD_ELECTIONS = 3;

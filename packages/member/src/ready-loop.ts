@@ -6,11 +6,11 @@
 import type { Budget } from "@quorate/mvcc";
 import type { SoftState } from "@quorate/raft";
 import type { ApplyEvent } from "./applier.ts";
-import type { Duty } from "./duties.ts";
 import { type FailureCode, isDamage } from "./errors.ts";
 import { type Effects, newEffects } from "./events.ts";
 import { LEASE_ROUND, type Parts } from "./parts.ts";
-import type { Read } from "./reads.ts";
+import type { Read } from "./requests/reads.ts";
+import type { Duty } from "./upkeep/duties.ts";
 
 export class ReadyLoop<W> {
   readonly #parts: Parts<W>;

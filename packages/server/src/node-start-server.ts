@@ -11,17 +11,17 @@ import { denialAdvice } from "@quorate/files";
 import { createNodeDisk, hasWal } from "@quorate/storage";
 import { RecentWarnings } from "@quorate/telemetry";
 import { type OpenedAudit, openAudit } from "./audit/node-audit.ts";
-import { recordStart } from "./bootstrap/node-forced-marker.ts";
 import type { Config } from "./config/config.ts";
-import { Rejoin } from "./join/node-rejoin.ts";
+import { recordStart } from "./data-dir/node-forced-marker.ts";
+import { RepairJournal } from "./data-dir/node-repair-journal.ts";
+import { UncleanStops } from "./data-dir/node-unclean-stops.ts";
 import type { MemberServer } from "./member/node-member-server.ts";
+import { dataDirOf } from "./member/node-options.ts";
 import { openServer } from "./node-server.ts";
-import { dataDirOf } from "./node-server-options.ts";
-import { UncleanStops } from "./problems/node-unclean-stops.ts";
 import { runRepair } from "./repair/node-repair.ts";
-import { RepairJournal } from "./repair/node-repair-journal.ts";
 import { RepairNeeded, repairRequestOf } from "./repair/repair-needed.ts";
 import type { RunningServer, ServerDeps, ServerEnd } from "./running-server.ts";
+import { Rejoin } from "./start/node-rejoin.ts";
 
 type Exit = "stop" | "abandon" | "kill";
 /** The warnings and the count of unclean stops outlive a repair. */

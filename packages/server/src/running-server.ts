@@ -3,7 +3,7 @@ import type { Dialer } from "@quorate/rafthttp";
 import type { StructuredLogger } from "@quorate/telemetry";
 import type { Notice } from "./config/notice.ts";
 import type { MemberServer } from "./member/node-member-server.ts";
-import type { BackupPort } from "./restore/backup-port.ts";
+import type { BackupPort } from "./start/backup-port.ts";
 
 /** Why a server exited. */
 export type ServerEnd =

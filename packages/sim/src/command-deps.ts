@@ -1,5 +1,5 @@
 /** The dependencies of the commands, which tests replace. */
-import type { RunPlan } from "./run/run-plan.ts";
+import type { RunPlan } from "./campaign/run-plan.ts";
 
 export type CommandDeps = {
   readonly runPlan: RunPlan;

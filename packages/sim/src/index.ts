@@ -3,7 +3,7 @@
  * checkers also work on real clusters: run `createWorkload` on a real ClientWorld, infer with `explain` what real
  * members do not report, and check the history.
  */
-export { LogBook } from "./check/raft-log-book.ts";
+export { LogBook } from "./check/raft/raft-log-book.ts";
 export { describeRule } from "./check/rules.ts";
 export type {
   ClientWorld,
@@ -24,8 +24,8 @@ export { MUTANTS } from "./mutants/catalogue.ts";
 export type { Mutant } from "./mutants/mutant.ts";
 export { type MutantResult, runMutant } from "./mutants/node-run-mutant.ts";
 export { processOutput } from "./node-process-output.ts";
-export type { Profile, SimOptions } from "./run/plan.ts";
-export { PROFILES } from "./run/plan.ts";
+export type { Profile, SimOptions } from "./plan/plan.ts";
+export { PROFILES } from "./plan/plan.ts";
 export { Recorder } from "./run/recorder.ts";
 export { validateHistory } from "./run/validate-history.ts";
 export { silentTraceSink } from "./trace/trace-event.ts";

@@ -2,8 +2,8 @@
 import { parseArgs } from "node:util";
 import { CodedError, hasCode, messageOf } from "@quorate/base";
 import { drawnSeed } from "./node-drawn-seed.ts";
-import type { PlanHint } from "./run/plan-hint.ts";
-import { parseHint } from "./run/plan-json.ts";
+import type { PlanHint } from "./plan/plan-hint.ts";
+import { parseHint } from "./plan/plan-json.ts";
 
 export const USAGE = `npm run sim -- --seed N [options]      replays the run of one seed
 npm run sim -- --plan FILE [options]   runs a plan from its JSON

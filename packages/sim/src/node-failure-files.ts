@@ -1,13 +1,13 @@
 /** Writes the files of a failing seed: its shrunk plan, and its timeline page. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { attempt, type RunPlan } from "./campaign/run-plan.ts";
+import { type Failure, failsTwiceWith, failsWith, isUnequalTraces } from "./campaign/run-seed.ts";
+import { shrink } from "./campaign/shrink.ts";
 import { sealed } from "./node-sealed-world.ts";
+import type { Plan } from "./plan/plan.ts";
+import { formatPlan } from "./plan/plan-json.ts";
 import { writePage } from "./report/node-write-page.ts";
-import type { Plan } from "./run/plan.ts";
-import { formatPlan } from "./run/plan-json.ts";
-import { attempt, type RunPlan } from "./run/run-plan.ts";
-import { type Failure, failsTwiceWith, failsWith, isUnequalTraces } from "./run/run-seed.ts";
-import { shrink } from "./run/shrink.ts";
 import { TraceRecorder } from "./trace/recorder.ts";
 import { TraceHash } from "./trace/trace-hash.ts";
 

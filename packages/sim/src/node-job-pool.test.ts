@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { skipWithoutLinux } from "@quorate/testkit";
+import { Campaign } from "./campaign/campaign.ts";
+import type { Failure } from "./campaign/run-seed.ts";
 import { JobPool } from "./node-job-pool.ts";
-import { Campaign } from "./run/campaign.ts";
-import type { Failure } from "./run/run-seed.ts";
 import { STARVED_MS, TOY_KEYS } from "./testing/toy-run.ts";
 
 const JOB = join(import.meta.dirname, "testing/toy-job-main.ts");

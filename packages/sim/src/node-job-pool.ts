@@ -4,11 +4,11 @@
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { cpuSeconds } from "@quorate/testkit";
+import type { Campaign, Task } from "./campaign/campaign.ts";
+import type { Failure } from "./campaign/run-seed.ts";
 import type { FailureFiles } from "./node-failure-files.ts";
 import type { JobReport, JobTask } from "./node-sim-job.ts";
-import type { Campaign, Task } from "./run/campaign.ts";
-import type { PlanHint } from "./run/plan-hint.ts";
-import type { Failure } from "./run/run-seed.ts";
+import type { PlanHint } from "./plan/plan-hint.ts";
 
 /**
  * A run takes a few seconds, unless a bug makes it loop for ever. The limits count processor time, because a process at

@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import { simCommand } from "./node-sim-command.ts";
-import { drawPlan } from "./run/draw-plan.ts";
-import { formatPlan, parsePlan } from "./run/plan-json.ts";
+import { drawPlan } from "./plan/draw-plan.ts";
+import { formatPlan, parsePlan } from "./plan/plan-json.ts";
 import { runToy, TOY_KEYS } from "./testing/toy-run.ts";
 
 const MAIN = join(import.meta.dirname, "testing/toy-sim-main.ts");

@@ -4,12 +4,12 @@
  */
 import process from "node:process";
 import { messageOf } from "@quorate/base";
+import type { RunPlan } from "./campaign/run-plan.ts";
+import { type Failure, runSeed, type SeedOutcome } from "./campaign/run-seed.ts";
 import { type FailureFiles, keepFailure } from "./node-failure-files.ts";
 import { sealed } from "./node-sealed-world.ts";
-import { drawPlan } from "./run/draw-plan.ts";
-import type { PlanHint } from "./run/plan-hint.ts";
-import type { RunPlan } from "./run/run-plan.ts";
-import { type Failure, runSeed, type SeedOutcome } from "./run/run-seed.ts";
+import { drawPlan } from "./plan/draw-plan.ts";
+import type { PlanHint } from "./plan/plan-hint.ts";
 import { TraceHash } from "./trace/trace-hash.ts";
 
 /** From the parent. */

@@ -5,6 +5,10 @@ import { availableParallelism } from "node:os";
 import { dirname } from "node:path";
 import process from "node:process";
 import { messageOf } from "@quorate/base";
+import { Campaign } from "./campaign/campaign.ts";
+import { addToLedger, EMPTY_LEDGER } from "./campaign/ledger.ts";
+import type { Failure } from "./campaign/run-seed.ts";
+import { describeTotals, grouped } from "./campaign/totals.ts";
 import { describeRule } from "./check/rules.ts";
 import type { CommandDeps } from "./command-deps.ts";
 import type { ManyCommand } from "./node-cli-options.ts";
@@ -12,10 +16,6 @@ import { drawnSeed } from "./node-drawn-seed.ts";
 import type { FailureFiles } from "./node-failure-files.ts";
 import { JobPool, type PoolEvents } from "./node-job-pool.ts";
 import { hintArgument } from "./node-sim-one.ts";
-import { Campaign } from "./run/campaign.ts";
-import { addToLedger, EMPTY_LEDGER } from "./run/ledger.ts";
-import type { Failure } from "./run/run-seed.ts";
-import { describeTotals, grouped } from "./run/totals.ts";
 
 const PROGRESS_MS = 3_000;
 

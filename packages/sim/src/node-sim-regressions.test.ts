@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, it } from "node:test";
+import { attempt } from "./campaign/run-plan.ts";
 import { sealed } from "./node-sealed-world.ts";
 import { readRegressions } from "./node-sim-regressions.ts";
-import { attempt } from "./run/run-plan.ts";
 import { runPlan } from "./run/simulation.ts";
 import { silentTraceSink } from "./trace/trace-event.ts";
 

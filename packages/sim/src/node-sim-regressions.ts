@@ -1,14 +1,14 @@
 /** `npm run sim -- --regressions`: reruns the recorded failures. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { parseRegressions, type Regression } from "./campaign/regressions.ts";
+import { attempt } from "./campaign/run-plan.ts";
 import { describeRule } from "./check/rules.ts";
 import type { CommandDeps } from "./command-deps.ts";
 import { sealed } from "./node-sealed-world.ts";
-import { drawPlan } from "./run/draw-plan.ts";
-import type { Plan } from "./run/plan.ts";
-import { parsePlan } from "./run/plan-json.ts";
-import { parseRegressions, type Regression } from "./run/regressions.ts";
-import { attempt } from "./run/run-plan.ts";
+import { drawPlan } from "./plan/draw-plan.ts";
+import type { Plan } from "./plan/plan.ts";
+import { parsePlan } from "./plan/plan-json.ts";
 import { silentTraceSink } from "./trace/trace-event.ts";
 
 /** A regression with its plan. */

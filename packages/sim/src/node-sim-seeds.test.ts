@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Prng } from "@quorate/base";
 import { drawSeed, rerun, rounds } from "@quorate/testkit";
+import { runSeed } from "./campaign/run-seed.ts";
 import { describeRule } from "./check/rules.ts";
 import { sealed } from "./node-sealed-world.ts";
-import { runSeed } from "./run/run-seed.ts";
 import { runPlan } from "./run/simulation.ts";
 import { TraceHash } from "./trace/trace-hash.ts";
 

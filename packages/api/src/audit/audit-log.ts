@@ -6,11 +6,11 @@
 import type { Waiter } from "@quorate/host";
 import type { Lessor } from "@quorate/machine";
 import type { OwnProposal } from "@quorate/member";
-import type { Account, Origin } from "../account/account.ts";
-import { OK } from "../account/accounted-call.ts";
-import type { Details } from "../account/action.ts";
-import type { Auditor } from "../account/ports.ts";
 import { type Status, statusOf } from "../call/statuses.ts";
+import type { Account, Origin } from "../call-record/account.ts";
+import { OK } from "../call-record/accounted-call.ts";
+import type { Details } from "../call-record/action.ts";
+import type { Auditor } from "../call-record/ports.ts";
 import { type AuditCounts, AuditQueue, type AuditQueueDeps, MAX_QUEUED } from "./audit-queue.ts";
 import { AUDIT_FAILURE, AUDIT_REFUSAL, type AuditOutcome, isChange, outcomeOf } from "./outcome.ts";
 import { type Marker, type OwnMethod, ownAccount, proposalAccount } from "./own-changes.ts";

@@ -3,8 +3,8 @@
  * errors with the gRPC code Unknown.
  */
 import { StatusCode } from "@quorate/base";
-import type { Account } from "../account/account.ts";
 import { type ServiceErrorCode, type Status, statusOf } from "../call/statuses.ts";
+import type { Account } from "../call-record/account.ts";
 
 /**
  * `denied` means that auth rejected the request. `refused` means that a limit, an alarm, or a lack of space, memory or

@@ -3,8 +3,8 @@ import { decodeUtf8, idToHex } from "@quorate/base";
 import { type Lessor, revokedKeys } from "@quorate/machine";
 import type { OwnProposal } from "@quorate/member";
 import { alarmActionName, alarmTypeName } from "@quorate/proto";
-import { Account, type Origin } from "../account/account.ts";
-import { type Action, type Details, deleteAction, leaseText, txnAction } from "../account/action.ts";
+import { Account, type Origin } from "../call-record/account.ts";
+import { type Action, type Details, deleteAction, leaseText, txnAction } from "../call-record/action.ts";
 
 export const OWN_METHODS = [
   "Member.ExpireLease",

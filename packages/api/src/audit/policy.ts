@@ -4,8 +4,8 @@
  * the log by also touching a key that the policy drops.
  */
 import { type KeyRange, OPEN_END } from "@quorate/mvcc";
-import type { Account } from "../account/account.ts";
-import type { KeyOp } from "../account/action.ts";
+import type { Account } from "../call-record/account.ts";
+import type { KeyOp } from "../call-record/action.ts";
 import { METHODS } from "../methods.ts";
 import type { AuditOutcome } from "./outcome.ts";
 import { OWN_METHODS } from "./own-changes.ts";

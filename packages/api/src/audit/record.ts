@@ -6,8 +6,8 @@
 import { bytesFromLatin1, latin1FromBytes } from "@quorate/base";
 import type { OpOutcome, RevokedKeys } from "@quorate/machine";
 import { type KeyRange, OPEN_END } from "@quorate/mvcc";
-import type { Account, Origin } from "../account/account.ts";
-import { type Details, type KeyOp, type LeafOp, leaseText } from "../account/action.ts";
+import type { Account, Origin } from "../call-record/account.ts";
+import { type Details, type KeyOp, type LeafOp, leaseText } from "../call-record/action.ts";
 import { keyToJson, utf8Of } from "./key-text.ts";
 import type { AuditOutcome } from "./outcome.ts";
 

@@ -7,8 +7,8 @@
  * without a summary for that group.
  */
 import type { Cancel, Timers } from "@quorate/base";
-import type { Account } from "../account/account.ts";
-import { leavesOf } from "../account/action.ts";
+import type { Account } from "../call-record/account.ts";
+import { leavesOf } from "../call-record/action.ts";
 import type { AuditOutcome } from "./outcome.ts";
 import { formatCaller, formatKeys, formatRange, textToJson } from "./record.ts";
 

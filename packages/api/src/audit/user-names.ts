@@ -1,5 +1,5 @@
 /** Keeps unknown user names out of the audit log, because people type passwords where a name belongs. */
-import type { Account } from "../account/account.ts";
+import type { Account } from "../call-record/account.ts";
 import type { AuditOutcome } from "./outcome.ts";
 
 const HIDDEN = "***";

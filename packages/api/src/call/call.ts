@@ -11,8 +11,8 @@
 import type { StatusCode } from "@quorate/base";
 import type { Caller } from "@quorate/host";
 import type { KeyRange } from "@quorate/mvcc";
-import type { Account, Origin } from "../account/account.ts";
-import type { Holding } from "../holdings/holding.ts";
+import type { Account, Origin } from "../call-record/account.ts";
+import type { Holding } from "../client-memory/holding.ts";
 
 /** What a client presents to authenticate. */
 export type Credentials = {

@@ -4,8 +4,8 @@
  */
 
 import { StatusCode } from "@quorate/base";
+import type { Holding } from "../client-memory/holding.ts";
 import type { ServedMethod } from "../gates/method-registry.ts";
-import type { Holding } from "../holdings/holding.ts";
 import type { Call, Client } from "./call.ts";
 
 /** Receives a call's responses and status. */

@@ -1,9 +1,9 @@
 /** What the Dashboard service needs from the process: reports, traces, and calls on other members. */
 import type { Caller } from "@quorate/host";
 import type { ClusterReport, WriteTrace } from "@quorate/proto";
-import type { Origin } from "../account/account.ts";
 import type { Credentials } from "../call/call.ts";
 import type { Status } from "../call/statuses.ts";
+import type { Origin } from "../call-record/account.ts";
 
 export type Outcome<T> = { readonly value: T } | { readonly failure: Status };
 

@@ -3,11 +3,11 @@
  * later requests wait meanwhile, so their order is kept.
  */
 import type { Cancel, StatusCode } from "@quorate/base";
-import type { Account } from "../account/account.ts";
-import { OK } from "../account/accounted-call.ts";
-import { type CallDeps, ForwardingCall } from "../account/forwarding-call.ts";
 import type { Call, Client, GatedCall } from "../call/call.ts";
 import type { Status } from "../call/statuses.ts";
+import type { Account } from "../call-record/account.ts";
+import { OK } from "../call-record/accounted-call.ts";
+import { type CallDeps, ForwardingCall } from "../call-record/forwarding-call.ts";
 import type { RequestGates } from "./request-gates.ts";
 
 /** A stream as its service sees it. */

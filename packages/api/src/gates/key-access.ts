@@ -18,7 +18,7 @@ import {
   type Requester,
 } from "@quorate/machine";
 import type { PutRequest, RangeRequest, TxnRequest } from "@quorate/proto";
-import { type KeyOp, rangeOfPut } from "../account/action.ts";
+import { type KeyOp, rangeOfPut } from "../call-record/action.ts";
 import type { ServiceLimits } from "../etcd-server.ts";
 import { PlainPut } from "../kv/plain-put.ts";
 import { PlainTxn } from "../kv/plain-txn.ts";

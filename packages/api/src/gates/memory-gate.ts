@@ -4,7 +4,7 @@
  */
 import { bytesFromLatin1, compareBytes } from "@quorate/base";
 import type { RequestOp, TxnRequest } from "@quorate/proto";
-import { COMPACT_REV_KEY } from "../account/action.ts";
+import { COMPACT_REV_KEY } from "../call-record/action.ts";
 
 const COMPACT_REV_BYTES = bytesFromLatin1(COMPACT_REV_KEY);
 

@@ -11,14 +11,14 @@
  */
 import { assert } from "@quorate/base";
 import type { Method } from "@quorate/proto";
-import { AccountedCall } from "../account/accounted-call.ts";
-import type { CallDeps } from "../account/forwarding-call.ts";
-import type { AccountUsers } from "../account/ports.ts";
 import type { Call, Client } from "../call/call.ts";
 import { failCall, failCallAs } from "../call/statuses.ts";
+import { AccountedCall } from "../call-record/accounted-call.ts";
+import type { CallDeps } from "../call-record/forwarding-call.ts";
+import type { AccountUsers } from "../call-record/ports.ts";
+import type { HeldKind } from "../client-memory/costs.ts";
+import { holdCall } from "../client-memory/held-call.ts";
 import type { EtcdServer } from "../etcd-server.ts";
-import type { HeldKind } from "../holdings/costs.ts";
-import { holdCall } from "../holdings/held-call.ts";
 import type { Needs } from "../methods.ts";
 import { GatedStream, type PendingRequest, type StreamCall } from "./gated-stream.ts";
 import { Identities, keepLoggedIn } from "./identities.ts";

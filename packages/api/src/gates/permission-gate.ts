@@ -4,9 +4,9 @@
  */
 import { StatusCode } from "@quorate/base";
 import { checkRoot, checkUser, type Requester } from "@quorate/machine";
-import type { KeyOp } from "../account/action.ts";
 import { faultOf } from "../call/checks.ts";
 import { type ServiceErrorCode, type Status, statusOf } from "../call/statuses.ts";
+import type { KeyOp } from "../call-record/action.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { Needs } from "../methods.ts";
 

@@ -15,11 +15,11 @@
  * Whenever a limit has delayed a request, steps 2 and 3 run again, because the caller may have lost its permission.
  */
 import { StatusCode } from "@quorate/base";
-import { Account } from "../account/account.ts";
-import type { KeyOp } from "../account/action.ts";
-import type { AccountUsers, Delay, LimitStage } from "../account/ports.ts";
 import { certificateNameOf, type GatedCall } from "../call/call.ts";
 import { failCall, type Status, statusOf } from "../call/statuses.ts";
+import { Account } from "../call-record/account.ts";
+import type { KeyOp } from "../call-record/action.ts";
+import type { AccountUsers, Delay, LimitStage } from "../call-record/ports.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { Needs } from "../methods.ts";
 import type { Identities } from "./identities.ts";

@@ -5,7 +5,7 @@ import { encodePutProposal, NOBODY } from "@quorate/host";
 import { decodePutRequest, encodeInternalRaftRequest, encodePutRequest, newPutRequest } from "@quorate/proto";
 import { withSeedAsync } from "@quorate/testkit";
 import * as fc from "fast-check";
-import { putAction } from "../account/action.ts";
+import { putAction } from "../call-record/action.ts";
 import { decodePut, PlainPut } from "./plain-put.ts";
 
 const SLAB = new Slab(4096);

@@ -6,7 +6,7 @@
 import { latin1FromBytes } from "@quorate/base";
 import { singleKeyRange } from "@quorate/mvcc";
 import { decodePutRequest, type PutRequest, sizeNumber } from "@quorate/proto";
-import type { Action } from "../account/action.ts";
+import type { Action } from "../call-record/action.ts";
 
 /** Tags of a PutRequest. */
 const KEY = 10;

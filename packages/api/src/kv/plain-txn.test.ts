@@ -5,8 +5,8 @@ import { checkTxn, isReadOnlyTxn, txnCost } from "@quorate/machine";
 import * as proto from "@quorate/proto";
 import { withSeedAsync } from "@quorate/testkit";
 import * as fc from "fast-check";
-import { txnAction } from "../account/action.ts";
 import { faultOf } from "../call/checks.ts";
+import { txnAction } from "../call-record/action.ts";
 import { decodeTxn, PlainTxn } from "./plain-txn.ts";
 
 const keys = fc.constantFrom("a", "b", "ab", "ba", "c".repeat(200), "d", "e", "").map(bytesFromLatin1);

@@ -14,7 +14,7 @@ import {
 } from "@quorate/machine";
 import { type KeyRange, keyRange } from "@quorate/mvcc";
 import { decodeTxnRequest, type TxnRequest } from "@quorate/proto";
-import { type Action, type KeyOp, txnOpAction } from "../account/action.ts";
+import { type Action, type KeyOp, txnOpAction } from "../call-record/action.ts";
 
 const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;

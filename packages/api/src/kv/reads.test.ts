@@ -12,8 +12,8 @@ import {
   SortOrder,
   SortTarget,
 } from "@quorate/proto";
-import type { Origin } from "../account/account.ts";
 import type { Client } from "../call/call.ts";
+import type { Origin } from "../call-record/account.ts";
 import { ServiceLab, SingleMember } from "../testing/index.ts";
 import { KvService } from "./kv-service.ts";
 

@@ -17,10 +17,10 @@
 import { checkMayRange, type Work } from "@quorate/machine";
 import type { Budget, Store } from "@quorate/mvcc";
 import type { RangeRequest } from "@quorate/proto";
-import { rangeAction } from "../account/action.ts";
 import { type Call, certificateNameOf } from "../call/call.ts";
 import { failRead, passes } from "../call/checks.ts";
 import { failCall } from "../call/statuses.ts";
+import { rangeAction } from "../call-record/action.ts";
 import type { EtcdServer, ReadPace } from "../etcd-server.ts";
 import { FairQueue, type Sender } from "./fair-queue.ts";
 import { PART_BYTES } from "./response-rows.ts";

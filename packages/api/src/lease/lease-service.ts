@@ -18,11 +18,11 @@ import {
   type LeaseTimeToLiveRequest,
   type LeaseTimeToLiveResponse,
 } from "@quorate/proto";
-import { leaseText } from "../account/action.ts";
 import type { Call } from "../call/call.ts";
 import { faultOf, passes } from "../call/checks.ts";
 import { newHeader } from "../call/header.ts";
 import { failCall } from "../call/statuses.ts";
+import { leaseText } from "../call-record/action.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import type { MethodRegistry } from "../gates/method-registry.ts";
 import { KvReads } from "../kv/reads.ts";

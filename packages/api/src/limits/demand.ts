@@ -1,7 +1,7 @@
 /** What the rate limits need to know of a request: who sent it, which keys it names, and its size. */
 import { contains, type KeyRange } from "@quorate/mvcc";
-import type { Account } from "../account/account.ts";
-import { type ActionKind, type KeyOp, rangeOfPut } from "../account/action.ts";
+import type { Account } from "../call-record/account.ts";
+import { type ActionKind, type KeyOp, rangeOfPut } from "../call-record/action.ts";
 import { appended } from "./short-lists.ts";
 
 /** The kind of a read, used to predict its response size. A `wide` read extends beyond the prefixes of a rule. */

@@ -5,7 +5,7 @@
 
 import { KeyMap } from "@quorate/base";
 import { type Budget, contains, type KeyIndex, type RangeUsage, type Store, storedBytes } from "@quorate/mvcc";
-import { type KeyOp, leavesOf, type PutOp, rangeOfPut } from "../account/action.ts";
+import { type KeyOp, leavesOf, type PutOp, rangeOfPut } from "../call-record/action.ts";
 import { overlaps } from "./rules.ts";
 
 export type Growth = { readonly keys: number; readonly bytes: number };

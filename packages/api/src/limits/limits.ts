@@ -3,9 +3,9 @@
  * `admit` once for each stage of a request's admission.
  */
 import type { KeyRange, RangeUsage } from "@quorate/mvcc";
-import type { Account } from "../account/account.ts";
-import { ADMITTED, type Admission, type Limiter, type LimitStage } from "../account/ports.ts";
 import type { Status } from "../call/statuses.ts";
+import type { Account } from "../call-record/account.ts";
+import { ADMITTED, type Admission, type Limiter, type LimitStage } from "../call-record/ports.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import { Quotas } from "./quotas.ts";
 import { type OnLimited, Rates } from "./rates.ts";

@@ -5,9 +5,9 @@
  * - This member must catch up to a read index, because clients may have deleted keys through other members.
  */
 import type { Cancel } from "@quorate/base";
-import type { Account } from "../account/account.ts";
-import type { Delay } from "../account/ports.ts";
 import { statusOf } from "../call/statuses.ts";
+import type { Account } from "../call-record/account.ts";
+import type { Delay } from "../call-record/ports.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import { demandOf } from "./demand.ts";
 import { MAX_DELAYED_BYTES, MAX_DELAYED_CALLS } from "./rates.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { inspect } from "node:util";
-import { OK } from "../account/accounted-call.ts";
-import { type KeyOp, prefixRange } from "../account/action.ts";
+import { OK } from "../call-record/accounted-call.ts";
+import { type KeyOp, prefixRange } from "../call-record/action.ts";
 import { newLimitRule } from "../testing/limit-rule.ts";
 import { deleteOf, getOf, LimitsLab, putOf, txnOf, writing } from "../testing/limits-lab.ts";
 import { type LimitRule, newRate } from "./rules.ts";

@@ -7,11 +7,11 @@
  */
 import type { Cancel } from "@quorate/base";
 import type { RangeUsage, Store } from "@quorate/mvcc";
-import type { Account } from "../account/account.ts";
-import { type KeyOp, rangeOfPut } from "../account/action.ts";
-import { ADMITTED, type Admission } from "../account/ports.ts";
 import { stopOnDamage } from "../call/checks.ts";
 import { type Status, statusOf } from "../call/statuses.ts";
+import type { Account } from "../call-record/account.ts";
+import { type KeyOp, rangeOfPut } from "../call-record/action.ts";
+import { ADMITTED, type Admission } from "../call-record/ports.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import { type Growth, growthOf, hasDeletion, JointGrowth, leastOf, sumOf, writesTo } from "./growth.ts";
 import { type QuotaWaiter, QuotaWaits } from "./quota-waits.ts";

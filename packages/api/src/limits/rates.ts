@@ -6,9 +6,9 @@
  * from a shared bucket.
  */
 import type { KeyRange } from "@quorate/mvcc";
-import type { Account } from "../account/account.ts";
-import { ADMITTED, type Admission, type Delay, type LimitStage } from "../account/ports.ts";
 import { type Status, statusOf } from "../call/statuses.ts";
+import type { Account } from "../call-record/account.ts";
+import { ADMITTED, type Admission, type Delay, type LimitStage } from "../call-record/ports.ts";
 import { Bucket, type Clock, type Queued } from "./bucket.ts";
 import { type Cost, type Demand, demandOf } from "./demand.ts";
 import { KeyTally } from "./key-tally.ts";

@@ -5,10 +5,10 @@
  */
 import type { KeyRange } from "@quorate/mvcc";
 import type { LoadName, LoadTable, MemberLoad } from "@quorate/proto";
-import type { Account } from "../account/account.ts";
-import { OK } from "../account/accounted-call.ts";
-import type { LoadMeter } from "../account/ports.ts";
 import { type Status, statusOf } from "../call/statuses.ts";
+import type { Account } from "../call-record/account.ts";
+import { OK } from "../call-record/accounted-call.ts";
+import type { LoadMeter } from "../call-record/ports.ts";
 import { addCounts, CALLS, countsMessage, newCounts, READ, ROWS, WATCHED, WRITTEN } from "./counts.ts";
 import { cut, keyMessage, keyName, prefixName, textMessage } from "./names.ts";
 import { Period } from "./period.ts";

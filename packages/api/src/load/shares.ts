@@ -1,9 +1,9 @@
 /** Divides the cost of a finished request among its keys. Only the branches of a transaction that ran have a share. */
 import type { OpOutcome } from "@quorate/machine";
 import type { KeyRange } from "@quorate/mvcc";
-import type { Account } from "../account/account.ts";
-import { rowBytes } from "../account/accounted-call.ts";
-import { type KeyOp, type LeafOp, leavesOf } from "../account/action.ts";
+import type { Account } from "../call-record/account.ts";
+import { rowBytes } from "../call-record/accounted-call.ts";
+import { type KeyOp, type LeafOp, leavesOf } from "../call-record/action.ts";
 
 export type Share = {
   readonly range: KeyRange;

@@ -15,9 +15,9 @@ import {
   type RequestOpRequest,
   type TxnRequest,
 } from "@quorate/proto";
-import type { Account } from "../account/account.ts";
 import { faultOf } from "../call/checks.ts";
 import type { ServiceErrorCode } from "../call/statuses.ts";
+import type { Account } from "../call-record/account.ts";
 import type { EtcdServer, Settled } from "../etcd-server.ts";
 import { QuotaGate } from "../gates/quota-gate.ts";
 

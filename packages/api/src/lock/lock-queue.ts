@@ -18,9 +18,9 @@ import {
   type RangeRequest,
   type RequestOpRequest,
 } from "@quorate/proto";
-import { putAction } from "../account/action.ts";
 import type { Call } from "../call/call.ts";
 import { faultOf } from "../call/checks.ts";
+import { putAction } from "../call-record/action.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import { keepLoggedIn } from "../gates/identities.ts";
 import { LeaderStreams } from "../gates/open-streams.ts";

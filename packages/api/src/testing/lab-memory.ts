@@ -1,6 +1,6 @@
 /** A budget for clients whose time passes only when a test says so. */
-import { ClientMemory } from "../holdings/client-memory.ts";
-import { type ClientCosts, MEMBER_COSTS } from "../holdings/costs.ts";
+import { ClientMemory } from "../client-memory/client-memory.ts";
+import { type ClientCosts, MEMBER_COSTS } from "../client-memory/costs.ts";
 
 export type LabMemory = {
   readonly memory: ClientMemory;

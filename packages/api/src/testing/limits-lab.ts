@@ -1,9 +1,9 @@
 /** Limits on an in-memory member whose time passes only when a test says so. */
 import { bytesFromLatin1, type Timers } from "@quorate/base";
-import { Account } from "../account/account.ts";
-import type { Action, KeyOp } from "../account/action.ts";
-import { prefixRange } from "../account/action.ts";
-import type { LimitStage } from "../account/ports.ts";
+import { Account } from "../call-record/account.ts";
+import type { Action, KeyOp } from "../call-record/action.ts";
+import { prefixRange } from "../call-record/action.ts";
+import type { LimitStage } from "../call-record/ports.ts";
 import type { Confirmed } from "../etcd-server.ts";
 import { Limits } from "../limits/limits.ts";
 import type { LimitRule } from "../limits/rules.ts";

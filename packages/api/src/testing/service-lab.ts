@@ -2,9 +2,9 @@
 
 import { NOBODY } from "@quorate/host";
 import type { Method } from "@quorate/proto";
-import type { AccountUsers } from "../account/ports.ts";
 import { type Client, NO_CREDENTIALS } from "../call/call.ts";
 import type { Status } from "../call/statuses.ts";
+import type { AccountUsers } from "../call-record/ports.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import { MethodRegistry } from "../gates/method-registry.ts";
 import { LoadCounters } from "../load/load-counters.ts";

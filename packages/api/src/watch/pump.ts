@@ -8,8 +8,8 @@
  */
 import type { Cancel } from "@quorate/base";
 import type { WatchStream } from "@quorate/mvcc";
-import type { Account } from "../account/account.ts";
 import { stopOnDamage } from "../call/checks.ts";
+import type { Account } from "../call-record/account.ts";
 import type { EtcdServer } from "../etcd-server.ts";
 import { AccessSweep } from "./access-sweep.ts";
 

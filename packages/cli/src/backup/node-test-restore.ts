@@ -5,7 +5,7 @@
 import { execFile } from "node:child_process";
 import { constants, setPriority } from "node:os";
 import { checkSegments, checkSnapshot, type Digest, KeysDigest } from "@quorate/backup";
-import { tempDirs } from "../node-temp-file.ts";
+import { tempDirs } from "../offline/node-temp-file.ts";
 import { CurrentRows } from "./restore/node-current-rows.ts";
 import { type Row, visitChanges, visitSnapshot } from "./restore/node-rows.ts";
 import type { Source } from "./restore/node-source.ts";

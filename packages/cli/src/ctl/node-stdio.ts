@@ -1,6 +1,6 @@
 /** The process's standard streams, its terminal and its signals, as a client command uses them. */
 import { messageOf } from "@quorate/base";
-import { SIGNAL_NUMBERS, type Signal } from "../node-termination.ts";
+import { SIGNAL_NUMBERS, type Signal } from "../launch/node-termination.ts";
 import { Failure } from "./failure.ts";
 import type { Sink } from "./output.ts";
 

@@ -22,7 +22,7 @@ import {
   openFileSource,
   openLmdbBackend,
 } from "@quorate/storage";
-import { withCleanUpOnExit } from "../node-termination.ts";
+import { withCleanUpOnExit } from "../launch/node-termination.ts";
 import { checkCopy } from "../snapshot/node-saved-file.ts";
 
 /** The names under which the new LMDB file and the new bbolt file are written. */

@@ -37,8 +37,8 @@ import {
   readStoredLog,
 } from "@quorate/storage";
 import type { Progress } from "@quorate/telemetry";
-import { openMemberImage } from "../node-member-image.ts";
-import { createMemberDir, isUnusedDir } from "../node-staged-member.ts";
+import { openMemberImage } from "../offline/node-member-image.ts";
+import { createMemberDir, isUnusedDir } from "../offline/node-staged-member.ts";
 import type { ExportRequest } from "./command.ts";
 import { historyOf } from "./history.ts";
 import { clusterAfter, replicaObstacle } from "./membership.ts";

@@ -18,7 +18,7 @@ import {
   readStoredLog,
   type StoredLog,
 } from "@quorate/storage";
-import { openMemberImage, saveImage } from "../node-member-image.ts";
+import { openMemberImage, saveImage } from "../offline/node-member-image.ts";
 import { replayOf, type Source } from "./node-replay.ts";
 import { BadFileError, type Reporter } from "./node-saved-file.ts";
 

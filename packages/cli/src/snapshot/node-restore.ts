@@ -43,7 +43,7 @@ import {
   writeHistoryRecord,
 } from "@quorate/server";
 import { createNodeDisk, type DataDir, encodeBatch, MemberStorage, type Pair, sha1 } from "@quorate/storage";
-import { createMemberDir, isUnusedDir } from "../node-staged-member.ts";
+import { createMemberDir, isUnusedDir } from "../offline/node-staged-member.ts";
 import type { RestoreRequest } from "./command.ts";
 import { adviceOnAlarm, contentsOf } from "./contents.ts";
 import { findMemberSource, readMember } from "./node-member-source.ts";

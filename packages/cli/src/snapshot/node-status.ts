@@ -2,8 +2,8 @@
 
 import { pathExists } from "@quorate/files";
 import { BboltImage, type DataDir, dataDir } from "@quorate/storage";
-import { saveImage } from "../node-member-image.ts";
-import { inTempFolder } from "../node-temp-file.ts";
+import { saveImage } from "../offline/node-member-image.ts";
+import { inTempFolder } from "../offline/node-temp-file.ts";
 import { findMemberSource, type MemberSource, readMember } from "./node-member-source.ts";
 import { commit, NO_POSITION, type Source, withReplayed } from "./node-replay.ts";
 import { checkCopy, type Reporter, withFile } from "./node-saved-file.ts";

@@ -7,7 +7,7 @@ import { printable } from "@quorate/flags";
 import { decodeRevision, isTombstone } from "@quorate/mvcc";
 import { decodeKeyValue } from "@quorate/proto";
 import { type BboltImage, checkKeyRow } from "@quorate/storage";
-import { boxTable } from "../box-table.ts";
+import { boxTable } from "../offline/box-table.ts";
 
 export type SnapshotStatus = {
   /** CRC-32C over the names, keys and values of all buckets. */

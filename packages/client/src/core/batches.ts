@@ -4,10 +4,10 @@
  */
 import type { Cancel } from "@quorate/base";
 import { KeyMap } from "@quorate/base";
-import { MAX_PENDING_CALLS, overloaded } from "./call-window.ts";
+import { MAX_PENDING_CALLS, overloaded } from "./calls/call-window.ts";
+import { timedOut } from "./calls/retries.ts";
 import { type ClientError, outcomeUnknown } from "./errors.ts";
 import type { Host } from "./ports.ts";
-import { timedOut } from "./retries.ts";
 import { attempt, delay, ignore, type Operation, operationOf, type Result, type Task } from "./task.ts";
 
 export type BatchedCall<In, Out> = { readonly input: In; readonly end: (result: Result<Out>) => void };

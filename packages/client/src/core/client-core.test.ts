@@ -12,7 +12,7 @@ import {
   newWatchResponse,
 } from "@quorate/proto";
 import { ScriptedMembers } from "../testing/scripted-members.ts";
-import { MAX_CALLS_IN_FLIGHT } from "./call-window.ts";
+import { MAX_CALLS_IN_FLIGHT } from "./calls/call-window.ts";
 import { grantLease, LeaseSession, renewLease } from "./session.ts";
 import { operationOf } from "./task.ts";
 

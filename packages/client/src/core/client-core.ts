@@ -3,20 +3,20 @@
  */
 import type { Cancel } from "@quorate/base";
 import { AuthService, type WatchCreateRequest } from "@quorate/proto";
-import { type CallDeps, call, type RequestOptions } from "./call.ts";
-import { CallWindow, MAX_PENDING_CALLS, overloaded } from "./call-window.ts";
-import { type DownloadListener, download } from "./download.ts";
-import type { EndpointStatus } from "./endpoint.ts";
-import type { HistoryTracker } from "./history-tracker.ts";
-import { type Credentials, Login } from "./login.ts";
-import { EndpointPool } from "./pool.ts";
+import { type CallDeps, call, type RequestOptions } from "./calls/call.ts";
+import { CallWindow, MAX_PENDING_CALLS, overloaded } from "./calls/call-window.ts";
+import { type DownloadListener, download } from "./calls/download.ts";
+import { Retries } from "./calls/retries.ts";
+import type { EndpointStatus } from "./endpoints/endpoint.ts";
+import type { HistoryTracker } from "./endpoints/history-tracker.ts";
+import { type Credentials, Login } from "./endpoints/login.ts";
+import { EndpointPool } from "./endpoints/pool.ts";
+import { type SyncOptions, syncEndpoints } from "./endpoints/sync.ts";
 import type { Channel, Dial, Host, RpcMethod } from "./ports.ts";
-import { Retries } from "./retries.ts";
 import type { Rpc } from "./rpc.ts";
-import { type SyncOptions, syncEndpoints } from "./sync.ts";
 import { attempt, DONE, delay, ignore, type Operation, operationOf, race, type Task, Waiters } from "./task.ts";
-import { ResumingWatch, type StreamControl, type WatchControl, type WatchListener } from "./watch.ts";
-import { WatchBarrier } from "./watch-barrier.ts";
+import { ResumingWatch, type StreamControl, type WatchControl, type WatchListener } from "./watch/watch.ts";
+import { WatchBarrier } from "./watch/watch-barrier.ts";
 
 export type CoreOptions = {
   /** The endpoints as complete URLs, with scheme and port. */

@@ -5,7 +5,7 @@
  */
 import { concatBytes, latin1FromBytes, prefixEnd } from "@quorate/base";
 import { type KeyValue, KVService, type RangeRequest, SortOrder, SortTarget, type TxnResponse } from "@quorate/proto";
-import type { RequestOptions } from "./call.ts";
+import type { RequestOptions } from "./calls/call.ts";
 import { ClientError } from "./errors.ts";
 import { rangeAt, rangeOp, together } from "./requests.ts";
 import type { Rpc } from "./rpc.ts";

@@ -18,7 +18,7 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from "@quorate/proto";
-import type { RequestOptions } from "./call.ts";
+import type { RequestOptions } from "./calls/call.ts";
 import { txnOp } from "./requests.ts";
 import type { Rpc } from "./rpc.ts";
 import { grantLease, randomId, revokeLease } from "./session.ts";

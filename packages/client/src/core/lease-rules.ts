@@ -11,7 +11,7 @@
 import { crc32c, equalBytes, latin1FromBytes } from "@quorate/base";
 import { encodeUtf8 } from "@quorate/proto";
 import { isContender } from "./contenders.ts";
-import type { Identity } from "./identity.ts";
+import type { Identity } from "./endpoints/identity.ts";
 
 /** What is known about the lease that a key had when it was saved. */
 export type SavedLease = {

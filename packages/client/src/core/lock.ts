@@ -15,11 +15,11 @@ import { concatBytes, decodeUtf8, equalBytes, hasCode } from "@quorate/base";
 import { encodeUtf8, FilterType, type KeyValue, KVService, SortOrder } from "@quorate/proto";
 import { type LockName, queueOf, readContenders, readLeader } from "./contenders.ts";
 import { ClientError, underlying } from "./errors.ts";
-import { nextChange } from "./next-change.ts";
 import { createdAt, firstKey, putOp, rangeOp, together } from "./requests.ts";
 import { IDEMPOTENT, persist, persistentCall, type Rpc } from "./rpc.ts";
 import { type LeaseSession, openSession, resumeSession } from "./session.ts";
 import { attempt, ignore, type Operation, operationOf, perform, race, type Task } from "./task.ts";
+import { nextChange } from "./watch/next-change.ts";
 
 export type LockRequest = LockName & {
   /** The value of the contender's key. In an election, it is the value that the leader proclaims. */

@@ -23,7 +23,7 @@ import {
   WatchService,
 } from "@quorate/proto";
 import { orLowestKey } from "../bytes.ts";
-import type { RequestOptions } from "./call.ts";
+import type { RequestOptions } from "./calls/call.ts";
 import type { RpcMethod } from "./ports.ts";
 import type { Interval } from "./requests.ts";
 import type { Rpc } from "./rpc.ts";

@@ -13,8 +13,8 @@ import {
   SortTarget,
 } from "@quorate/proto";
 import { ZERO } from "../bytes.ts";
+import type { History } from "./endpoints/history-tracker.ts";
 import { ClientError, clusterChanged } from "./errors.ts";
-import type { History } from "./history-tracker.ts";
 import type { Interval } from "./requests.ts";
 import { type Rpc, refreshHistory } from "./rpc.ts";
 import { attempt, perform, type Task } from "./task.ts";

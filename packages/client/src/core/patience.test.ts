@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { encodeUtf8, newKeyValue, newRangeResponse, newWatchCreateRequest } from "@quorate/proto";
 import { ScriptedMembers } from "../testing/scripted-members.ts";
-import { watchFromList } from "./initial-watch.ts";
+import { watchFromList } from "./watch/initial-watch.ts";
 
 const request = newWatchCreateRequest({ key: encodeUtf8("k") });
 const onError = (error) => assert.fail(error);

@@ -7,13 +7,13 @@
  */
 import { type Cancel, equalBytes, hasCode } from "@quorate/base";
 import { type KeyValue, KVService } from "@quorate/proto";
+import type { History } from "./endpoints/history-tracker.ts";
 import { ClientError, isRecoverable, outcomeUnknown, underlying } from "./errors.ts";
-import type { History } from "./history-tracker.ts";
-import { nextChange } from "./next-change.ts";
 import { firstKey, leasedTo, modifiedAt, putOp, rangeOp } from "./requests.ts";
 import { IDEMPOTENT, type OnStatus, persist, type Rpc } from "./rpc.ts";
 import { type LeaseSession, openSession, resumeSession } from "./session.ts";
 import { attempt, DONE, ignore, operationOf, pauseAfter, perform, race, type Task, Waiters } from "./task.ts";
+import { nextChange } from "./watch/next-change.ts";
 
 /** `ttl` is in seconds. */
 export type RegisterRequest = { readonly key: Uint8Array; readonly value: Uint8Array; readonly ttl: number };

@@ -3,10 +3,10 @@
  * fixed interval, without backoff. The new TTL is counted from the send time of the attempt that succeeds first.
  */
 
-import { LateAttempts } from "./late-attempts.ts";
-import type { Call } from "./pending-call.ts";
-import type { Attempt } from "./repeat.ts";
-import { send } from "./send.ts";
+import { LateAttempts } from "./calls/late-attempts.ts";
+import type { Call } from "./calls/pending-call.ts";
+import type { Attempt } from "./calls/repeat.ts";
+import { send } from "./calls/send.ts";
 import type { Task } from "./task.ts";
 
 export function renew<Req, Res>(call: Call<Req, Res>, intervalMs: number): Task<Res> {

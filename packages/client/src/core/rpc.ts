@@ -10,13 +10,13 @@ import {
   type RangeResponse,
   type WatchCreateRequest,
 } from "@quorate/proto";
-import type { RequestOptions } from "./call.ts";
+import type { RequestOptions } from "./calls/call.ts";
+import type { HistoryTracker } from "./endpoints/history-tracker.ts";
+import { identityOf } from "./endpoints/identity.ts";
 import { ClientError, isRecoverable } from "./errors.ts";
-import type { HistoryTracker } from "./history-tracker.ts";
-import { identityOf } from "./identity.ts";
 import type { Host, RpcMethod } from "./ports.ts";
 import { type Operation, pauseAfter, perform, type Task } from "./task.ts";
-import type { WatchControl, WatchListener } from "./watch.ts";
+import type { WatchControl, WatchListener } from "./watch/watch.ts";
 
 export interface Rpc {
   readonly host: Host;

@@ -7,10 +7,10 @@
  */
 import { type Cancel, hasCode } from "@quorate/base";
 import { LeaseService } from "@quorate/proto";
-import type { RequestOptions } from "./call.ts";
+import type { RequestOptions } from "./calls/call.ts";
+import { timedOut } from "./calls/retries.ts";
 import { ClientError, isRecoverable, underlying } from "./errors.ts";
 import type { Host } from "./ports.ts";
-import { timedOut } from "./retries.ts";
 import { IDEMPOTENT, type Rpc } from "./rpc.ts";
 import {
   attempt,

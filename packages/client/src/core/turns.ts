@@ -7,7 +7,7 @@
  */
 import type { Cancel } from "@quorate/base";
 import { KeyMap } from "@quorate/base";
-import { MAX_PENDING_CALLS, overloaded } from "./call-window.ts";
+import { MAX_PENDING_CALLS, overloaded } from "./calls/call-window.ts";
 import type { Host } from "./ports.ts";
 import { ignore, type Operation, type Result } from "./task.ts";
 

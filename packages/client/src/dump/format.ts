@@ -1,8 +1,8 @@
 /** The JSON Lines that `quorate dump` and the dashboard write, and that `quorate load` and the dashboard read. */
 import { base64Decode, concatBytes, crc32c, decodeUtf8, idFromHex, idToHex, messageOf } from "@quorate/base";
 import type { Client } from "../client.ts";
+import type { Identity } from "../core/endpoints/identity.ts";
 import { invalidArgument } from "../core/errors.ts";
-import type { Identity } from "../core/identity.ts";
 import type { SavedKey, SavedLease } from "../core/lease-rules.ts";
 import type { Entry } from "../entry.ts";
 import { askHistory } from "../restored-leases.ts";

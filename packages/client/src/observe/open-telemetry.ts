@@ -1,8 +1,8 @@
 /** Makes spans and a histogram by OpenTelemetry's conventions, with the API that the user has passed to `connect`. */
 import { VERSION } from "@quorate/base";
+import { parseEndpoint } from "../core/endpoints/urls.ts";
 import { invalidArgument } from "../core/errors.ts";
-import { parseEndpoint } from "../core/urls.ts";
-import { realHost } from "../host.ts";
+import { realHost } from "../transport/host.ts";
 import type { CallEvent, JobEvent } from "./events.ts";
 
 type Attributes = Record<string, string | number | undefined>;

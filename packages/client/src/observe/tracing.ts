@@ -4,7 +4,7 @@ import { ClientError } from "../core/errors.ts";
 import type { CallOptions, CallTrace, Observer } from "../core/observer.ts";
 import type { JobQueue } from "../core/queue/job-queue.ts";
 import { ignore, type Operation } from "../core/task.ts";
-import { nameOfQueue } from "../job-op.ts";
+import { nameOfQueue } from "../queue/job-op.ts";
 import { CALLS, JOBS, methodOf, publisher, traceOn } from "./channels.ts";
 import { bound, currentContext, isDetached } from "./context.ts";
 import type { CallEvent, JobEvent } from "./events.ts";

@@ -4,9 +4,9 @@ import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { LabCluster, type LabMember, restoreFlags, spawnMember, urlOf } from "@quorate/harness";
 import { freePort } from "@quorate/testkit";
+import { saveSnapshot } from "../admin/node-save-snapshot.ts";
 import type { Client, ClientOptions } from "../api.ts";
-import { connect } from "../node-connect.ts";
-import { saveSnapshot } from "../node-save-snapshot.ts";
+import { connect } from "../transport/node-connect.ts";
 import { PATIENT_MS, SINGLE_FLAGS, type Target } from "./node-suite.ts";
 
 export const PATIENT: ClientOptions = { timeoutMs: PATIENT_MS, connectTimeoutMs: PATIENT_MS };

@@ -7,8 +7,8 @@ import assert from "node:assert/strict";
 import { before, describe, it, type TestContext } from "node:test";
 import { ETCD_RELEASES, type LabMember, suiteCluster } from "@quorate/harness";
 import { type Client, ClientError, type ClientErrorCode, type ClientOptions } from "../api.ts";
-import { connect as connectWithFetch } from "../fetch-connect.ts";
-import { connect } from "../node-connect.ts";
+import { connect as connectWithFetch } from "../transport/fetch-connect.ts";
+import { connect } from "../transport/node-connect.ts";
 
 type Server = { readonly name: string; readonly program?: readonly string[]; readonly skip: string | false };
 type Transport = { readonly name: string; readonly connect: (options: ClientOptions) => Promise<Client> };

@@ -4,7 +4,7 @@
  */
 import { Prng } from "@quorate/base";
 import { ClientCore, type CoreOptions } from "../core/client-core.ts";
-import type { Identified } from "../core/identity.ts";
+import type { Identified } from "../core/endpoints/identity.ts";
 import type { CallHeaders, Channel, Host, Status, StreamListener, UnaryEnd } from "../core/ports.ts";
 import type { Operation, Result } from "../core/task.ts";
 

@@ -18,7 +18,7 @@ import {
 const ROOT = { user: "root", password: "root's pässword" };
 const APP = { user: "app", password: "secret" };
 
-forEachTarget("client/auth", (target) => {
+forEachTarget("client/admin/auth", (target) => {
   const server = sharedServer(target, ["--bcrypt-cost=4", "--auth-token-ttl=2"]);
   let enabled: Promise<void> | undefined;
   /** Enables auth once. `app` may use the keys under app/. */
@@ -132,7 +132,7 @@ forEachTarget("client/auth", (target) => {
   });
 });
 
-forEachTarget("client/maintenance", (target) => {
+forEachTarget("client/admin/maintenance", (target) => {
   const server = sharedServer(target, ["--quota-backend-bytes=3000000"]);
 
   it("reports the member and its status", async (t) => {

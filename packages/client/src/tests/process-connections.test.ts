@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { it, type TestContext } from "node:test";
 import { request, waitUntil } from "@quorate/testkit";
 import { Client } from "../client.ts";
-import { type GrpcDialOptions, grpcDial } from "../node-grpc.ts";
-import { coreOptionsOf } from "../options.ts";
 import { collect, forEachTarget, PATIENT_MS, pairs, sharedServer, times } from "../testing/node-suite.ts";
+import { type GrpcDialOptions, grpcDial } from "../transport/node-grpc.ts";
+import { coreOptionsOf } from "../transport/options.ts";
 
 const STREAMS = 4;
 const LAST_STREAM_ID = 2 ** 31 - 1;

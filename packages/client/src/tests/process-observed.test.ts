@@ -12,10 +12,10 @@ import { GrpcServer, Router } from "@quorate/grpc";
 import { LabCluster, suiteCluster } from "@quorate/harness";
 import { newExportTraceServiceResponse, TraceService } from "@quorate/proto";
 import { freePort, waitUntil } from "@quorate/testkit";
-import { connect as connectWithFetch } from "../fetch-connect.ts";
-import { connect, createClient } from "../node-connect.ts";
 import { Relay } from "../testing/node-relay.ts";
 import { failsWith, fired, LONG, PATIENT_MS, SINGLE_FLAGS } from "../testing/node-suite.ts";
+import { connect as connectWithFetch } from "../transport/fetch-connect.ts";
+import { connect, createClient } from "../transport/node-connect.ts";
 
 const PATIENT = { timeoutMs: PATIENT_MS, connectTimeoutMs: PATIENT_MS, sync: false };
 const eventually = (what, check) => waitUntil(what, PATIENT_MS, () => check() || undefined);

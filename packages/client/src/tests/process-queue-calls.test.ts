@@ -4,8 +4,8 @@ import { describe, it } from "node:test";
 import { pathToFileURL } from "node:url";
 import { KVService } from "@quorate/proto";
 import { findInstalled, notInstalled, waitUntil } from "@quorate/testkit";
+import { timedOut } from "../core/calls/retries.ts";
 import { outcomeUnknown } from "../core/errors.ts";
-import { timedOut } from "../core/retries.ts";
 import { promiseOf } from "../scope.ts";
 import {
   collect,

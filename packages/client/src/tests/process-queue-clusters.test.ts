@@ -5,9 +5,9 @@ import { after, before, describe, it } from "node:test";
 import { pathToFileURL } from "node:url";
 import { AlarmAction, AlarmType, MaintenanceService } from "@quorate/proto";
 import { findInstalled, notInstalled, waitUntil } from "@quorate/testkit";
-import { connect } from "../node-connect.ts";
 import { PATIENT, Restorable } from "../testing/node-restorable.ts";
 import { collect, failsWith, LONG, PATIENT_MS, times } from "../testing/node-suite.ts";
+import { connect } from "../transport/node-connect.ts";
 
 const RELEASED = findInstalled("quorate-1466ccf/dist/client.js");
 const withRelease = { skip: !RELEASED && notInstalled("earlier release", "releases") };

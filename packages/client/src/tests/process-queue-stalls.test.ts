@@ -5,9 +5,9 @@ import { pathToFileURL } from "node:url";
 import { urlOf } from "@quorate/harness";
 import { AlarmAction, AlarmType, MaintenanceService } from "@quorate/proto";
 import { findInstalled, notInstalled, runCommand, SlowLink, waitUntil } from "@quorate/testkit";
-import { connect } from "../node-connect.ts";
 import { PATIENT, Restorable } from "../testing/node-restorable.ts";
 import { collect, fired, LONG, PATIENT_MS, times } from "../testing/node-suite.ts";
+import { connect } from "../transport/node-connect.ts";
 
 const RELEASES = ["1466ccf", "bb4a519"].map((commit) => findInstalled(`quorate-${commit}/dist/client.js`));
 const withReleases = { skip: RELEASES.includes(undefined) && notInstalled("earlier release", "releases") };

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { AlarmAction, AlarmType, KVService, MaintenanceService } from "@quorate/proto";
 import { waitUntil } from "@quorate/testkit";
+import { timedOut } from "../core/calls/retries.ts";
 import { outcomeUnknown } from "../core/errors.ts";
-import { timedOut } from "../core/retries.ts";
 import { promiseOf } from "../scope.ts";
 import { Relay } from "../testing/node-relay.ts";
 import {

@@ -5,11 +5,11 @@ import { ETCD_RELEASES, LabProxy, urlOf } from "@quorate/harness";
 import { newWatchCreateRequest, WatchService } from "@quorate/proto";
 import { waitUntil } from "@quorate/testkit";
 import type { Client, ClientOptions } from "../api.ts";
-import { connect as connectWithFetch } from "../fetch-connect.ts";
 import { readHistory } from "../history.ts";
-import { connect } from "../node-connect.ts";
 import { PATIENT, Restorable } from "../testing/node-restorable.ts";
 import { collect, failsWith, fired, isSelected, LONG, PATIENT_MS, pairs } from "../testing/node-suite.ts";
+import { connect as connectWithFetch } from "../transport/fetch-connect.ts";
+import { connect } from "../transport/node-connect.ts";
 
 type Setting = {
   readonly name: string;

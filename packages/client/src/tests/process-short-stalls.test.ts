@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { describe, it } from "node:test";
 import { ETCD_RELEASES, LabCluster, LabProxy, urlOf } from "@quorate/harness";
 import { request, tempFolder, waitUntil } from "@quorate/testkit";
-import { connect as connectByFetch } from "../fetch-connect.ts";
-import { connect } from "../node-connect.ts";
 import { Relay } from "../testing/node-relay.ts";
 import { collect, PATIENT_MS, pairs, SINGLE_FLAGS, times } from "../testing/node-suite.ts";
+import { connect as connectByFetch } from "../transport/fetch-connect.ts";
+import { connect } from "../transport/node-connect.ts";
 
 const ETCD = ETCD_RELEASES.find(({ minor }) => minor === "3.5");
 const PATIENT = { sync: false, connectTimeoutMs: PATIENT_MS, timeoutMs: PATIENT_MS };

@@ -17,11 +17,11 @@ import {
   WatchService,
 } from "@quorate/proto";
 import { createCertificateAuthority, freePort, SlowLink, tempFolder, until } from "@quorate/testkit";
-import { connect as connectByFetch } from "../fetch-connect.ts";
-import { connect } from "../node-connect.ts";
-import { grpcDial } from "../node-grpc.ts";
 import { Relay } from "../testing/node-relay.ts";
 import { PATIENT_MS, times } from "../testing/node-suite.ts";
+import { connect as connectByFetch } from "../transport/fetch-connect.ts";
+import { connect } from "../transport/node-connect.ts";
+import { grpcDial } from "../transport/node-grpc.ts";
 
 const TRANSPORTS = { gRPC: connect, fetch: connectByFetch };
 

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { before, describe, it } from "node:test";
 import { suiteCluster, urlOf } from "@quorate/harness";
 import { SlowLink, tempFolder } from "@quorate/testkit";
-import { connect as connectByFetch } from "../fetch-connect.ts";
-import { connect, createClient } from "../node-connect.ts";
-import { saveSnapshot } from "../node-save-snapshot.ts";
+import { saveSnapshot } from "../admin/node-save-snapshot.ts";
+import { connect as connectByFetch } from "../transport/fetch-connect.ts";
+import { connect, createClient } from "../transport/node-connect.ts";
 
 const THIN = { bytesPerSecond: 250_000 };
 const MEGABYTE = "x".repeat(1_000_000);

@@ -24,12 +24,12 @@
  */
 import { assert, idToHex, type Random, runTask, type Task, wait } from "@quorate/base";
 import { isStarted } from "@quorate/machine";
+import { startRevisionOf } from "../force/start-revision.ts";
 import { findCluster } from "../join/founding.ts";
 import type { JoinRuntime } from "../join/ports.ts";
 import { retryPause } from "../join/retry.ts";
 import { waitForAll } from "../peers/gather.ts";
 import type { PeerAddress } from "../peers/peer-request.ts";
-import { startRevisionOf } from "../recovery/start-revision.ts";
 import { type BackupPoint, describePoint, isSamePoint, mayFollow, type RestorePlan } from "./plan.ts";
 import {
   describePeer,

@@ -10,7 +10,7 @@
  * next start is then decided here like any other.
  */
 import { assert, idToHex, messageOf, REPLACE_MEMBER, StartError } from "@quorate/base";
-import { IGNORE_QUORUM_FLAG } from "../recovery/force-guard.ts";
+import { IGNORE_QUORUM_FLAG } from "../force/force-guard.ts";
 import type { StoredLog } from "../repair/stored-log.ts";
 import { membershipAfter } from "./log-membership.ts";
 

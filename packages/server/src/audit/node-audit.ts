@@ -7,10 +7,10 @@ import { AuditLog, type AuditRule, type AuditSink } from "@quorate/api";
 import { type Logger, messageOf, StartError } from "@quorate/base";
 import { nodeTimers } from "@quorate/http";
 import { startThread } from "@quorate/storage";
-import { readRuleFile } from "../config/file/node-rule-file.ts";
-import type { AuditConfig } from "./audit-config.ts";
+import type { AuditConfig } from "../config/audit.ts";
+import { readRuleFile } from "../rules/node-rule-file.ts";
+import { readPolicy } from "../rules/policy-file.ts";
 import type { AuditThreadData, AuditThreadReport, AuditThreadRequest } from "./node-audit-worker-main.ts";
-import { readPolicy } from "./policy-file.ts";
 
 /** How long a stopping member waits for its last records. */
 const CLOSE_MS = 2_000;

@@ -13,8 +13,7 @@ import {
   quote,
   textsOf,
 } from "@quorate/flags";
-import { auditOf } from "../audit/audit-config.ts";
-import { tracingOf } from "../tracing/tracing-config.ts";
+import { auditOf } from "./audit.ts";
 import { authOf } from "./auth.ts";
 import type { BuildInput } from "./build-input.ts";
 import type { AutoCompaction, Config } from "./config.ts";
@@ -28,6 +27,7 @@ import { logOptions, type Refusal } from "./logging.ts";
 import type { Notice } from "./notice.ts";
 import { restoreOf } from "./restore.ts";
 import { tlsOf } from "./tls.ts";
+import { tracingOf } from "./tracing.ts";
 import { validate } from "./validate.ts";
 
 /** The largest backend that can be memory-mapped. A larger quota, usually the largest 64-bit number, means no limit. */

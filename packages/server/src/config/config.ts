@@ -6,13 +6,13 @@
 import type { RepairMode } from "@quorate/control";
 import type { MemberUrl, TlsConfig } from "@quorate/flags";
 import type { LogOptions } from "@quorate/telemetry";
-import type { AuditConfig } from "../audit/audit-config.ts";
-import type { Discovery, RemoteCluster } from "../discovery/discovery.ts";
-import type { LimitsConfig } from "../limits/limits-config.ts";
-import type { TracingConfig } from "../tracing/tracing-config.ts";
+import type { LimitsConfig } from "../rules/limits-file.ts";
+import type { Discovery, RemoteCluster } from "../start/discovery/discovery.ts";
+import type { AuditConfig } from "./audit.ts";
 import type { AuthConfig } from "./auth.ts";
 import type { FeatureGates } from "./feature-gates.ts";
 import type { FlagFields } from "./flag-fields.ts";
+import type { TracingConfig } from "./tracing.ts";
 
 export type AutoCompaction =
   | { readonly mode: "off" }

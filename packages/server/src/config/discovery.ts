@@ -3,7 +3,7 @@
  */
 
 import { type FlagValues, type Parsed, quote } from "@quorate/flags";
-import type { Discovery, DiscoveryService } from "../discovery/discovery.ts";
+import type { Discovery, DiscoveryService } from "../start/discovery/discovery.ts";
 import type { Config } from "./config.ts";
 import { accessOf } from "./remote-cluster.ts";
 

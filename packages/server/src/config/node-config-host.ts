@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { arch, networkInterfaces, platform } from "node:os";
 import { findTlsFault } from "@quorate/flags";
-import { readLimits } from "../limits/limits-config.ts";
-import { readRuleFile } from "./file/node-rule-file.ts";
+import { readLimits } from "../rules/limits-file.ts";
+import { readRuleFile } from "../rules/node-rule-file.ts";
 import { parseYaml } from "./file/node-yaml.ts";
 import { findKeyFault } from "./node-token-keys.ts";
 import type { ConfigHost } from "./read-config.ts";

@@ -1,6 +1,6 @@
 /** The flags that say how to reach another cluster's client ports. Discovery and --join each have a set. */
 import { type FlagValues, type MemberUrl, type Parsed, parseUrls } from "@quorate/flags";
-import type { RemoteCluster } from "../discovery/discovery.ts";
+import type { RemoteCluster } from "../start/discovery/discovery.ts";
 
 type Access = Omit<RemoteCluster, `${string}Ms` | "skipsVerification">;
 

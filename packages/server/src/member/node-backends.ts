@@ -17,10 +17,10 @@ import {
   removeImages,
 } from "@quorate/storage";
 import type { Metrics } from "@quorate/telemetry";
-import { positionOf } from "../etcd-backend/node-etcd-data.ts";
+import { positionOf } from "../data-dir/node-etcd-data.ts";
 import type { PeerImage } from "../peers/node-peer-links.ts";
+import { type BackendOptions, openState } from "../start/node-open-data.ts";
 import { type IndexCheckpoints, openCheckpoint } from "./node-index-checkpoints.ts";
-import { type BackendOptions, openState } from "./node-open-member.ts";
 
 export type NodeBackendsDeps = {
   readonly dir: DataDir;

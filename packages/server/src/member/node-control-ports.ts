@@ -7,12 +7,12 @@ import { messageOf } from "@quorate/base";
 import { type ControlOptions, type ControlPorts, DEFAULT_DEFRAG_OPTIONS } from "@quorate/control";
 import { nodeTimers } from "@quorate/http";
 import { freeBytes, LOW_DISK_BYTES } from "@quorate/storage";
-import { newHistoryId } from "../bootstrap/node-history-file.ts";
-import { askVersion } from "../bootstrap/node-join.ts";
+import { discardDamaged } from "../data-dir/node-damaged-backend.ts";
+import { newHistoryId } from "../data-dir/node-history-file.ts";
 import { timed } from "../metrics/observers.ts";
-import { discardDamaged } from "../repair/node-damaged-backend.ts";
+import { askVersion } from "../peers/node-ask-members.ts";
+import type { OpenedMember } from "../start/node-open-data.ts";
 import type { MemberServerDeps as Deps, MemberParts, MemberServerOptions as Options } from "./node-member-parts.ts";
-import type { OpenedMember } from "./node-open-member.ts";
 
 const VERSION_TIMEOUT_MS = 3_000;
 

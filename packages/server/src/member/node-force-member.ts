@@ -3,8 +3,8 @@ import { assert, unreachable } from "@quorate/base";
 import { type ForcedMember, type ForcedWrite, forcedHistory, forceNewCluster } from "@quorate/control";
 import type { DataDir, DurableStorage, LmdbBackend } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
-import { wasForcedHere } from "../bootstrap/node-forced-marker.ts";
-import { newHistoryId, writeHistoryRecord } from "../bootstrap/node-history-file.ts";
+import { wasForcedHere } from "../data-dir/node-forced-marker.ts";
+import { newHistoryId, writeHistoryRecord } from "../data-dir/node-history-file.ts";
 
 export type ForceOptions = Pick<ForcedMember, "peerUrls" | "keepsRevisions">;
 

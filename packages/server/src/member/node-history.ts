@@ -7,7 +7,7 @@ import { messageOf } from "@quorate/base";
 import { type ControlPorts, HISTORY_HEADER, type HistoryKeeper, isOpenToOtherHistories } from "@quorate/control";
 import type { DataDir } from "@quorate/storage";
 import type { StructuredLogger } from "@quorate/telemetry";
-import { writeHistoryRecord } from "../bootstrap/node-history-file.ts";
+import { writeHistoryRecord } from "../data-dir/node-history-file.ts";
 
 export class HistoryFile {
   /** Resolves when the latest write of `history.json` has ended. It never rejects. */

@@ -9,13 +9,13 @@ import type { MemberOptions } from "@quorate/member";
 import { type LmdbBackend, withCallbacks } from "@quorate/storage";
 import type { SlowLog } from "@quorate/telemetry";
 import type { Config } from "../config/config.ts";
-import { NodeMemory } from "../memory/node-memory.ts";
 import { memberObserver } from "../metrics/observers.ts";
 import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "../peers/node-peer-links.ts";
+import type { BackendOptions, OpenedMember } from "../start/node-open-data.ts";
 import { NodeBackends } from "./node-backends.ts";
 import { HistoryFile } from "./node-history.ts";
 import type { IndexCheckpoints } from "./node-index-checkpoints.ts";
-import type { BackendOptions, OpenedMember } from "./node-open-member.ts";
+import { NodeMemory } from "./node-memory.ts";
 import { SharedTimers } from "./shared-timers.ts";
 
 export type MemberServerOptions = PeerLinksOptions & {

@@ -7,19 +7,19 @@ import type { HostEvents, Waiter } from "@quorate/host";
 import type { InternalRaftRequestBody } from "@quorate/proto";
 import type { Transport } from "@quorate/rafthttp";
 import { type DurableStorage, type LmdbBackend, LOW_DISK_BYTES } from "@quorate/storage";
-import { EtcdCopy } from "../etcd-backend/node-etcd-copy.ts";
-import type { NodeMemory } from "../memory/node-memory.ts";
+import { EtcdCopy } from "../data-dir/node-etcd-copy.ts";
 import { timed, timedExport } from "../metrics/observers.ts";
 import { ServiceTimes } from "../metrics/service-times.ts";
 import { TickLog } from "../metrics/tick-log.ts";
 import type { PeerImage, PeerLinks } from "../peers/node-peer-links.ts";
 import { refuseMisdirected } from "../peers/node-reception.ts";
+import type { OpenedMember } from "../start/node-open-data.ts";
 import { type NodeBackends, readerOf } from "./node-backends.ts";
 import { controlOptionsOf, controlPortsOf } from "./node-control-ports.ts";
 import { type HistoryFile, refuseOtherHistory } from "./node-history.ts";
 import { IndexCheckpoints } from "./node-index-checkpoints.ts";
 import { type MemberServerDeps, type MemberServerOptions, partsOf } from "./node-member-parts.ts";
-import type { OpenedMember } from "./node-open-member.ts";
+import type { NodeMemory } from "./node-memory.ts";
 import type { SharedTimers } from "./shared-timers.ts";
 
 /** Bounds a shutdown's wait for the last commit. On a full disk, a commit would wait until the backend is closed. */

@@ -1,8 +1,8 @@
 /** Connects a member's inspector to its configuration. */
 import { type InspectorDeps, MemberInspector } from "@quorate/inspect";
 import { descriptorBudget } from "@quorate/tls";
-import { askVersion } from "../bootstrap/node-join.ts";
 import type { Config } from "../config/config.ts";
+import { askVersion } from "../peers/node-ask-members.ts";
 import type { PeerClient } from "../peers/node-peer-client.ts";
 import type { MemberServer } from "./node-member-server.ts";
 

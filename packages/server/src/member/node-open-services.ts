@@ -15,20 +15,20 @@ import {
   type Tracer,
   TurnClock,
 } from "@quorate/telemetry";
-import { followPolicy } from "../audit/node-follow-policy.ts";
 import { auditOwnChanges } from "../audit/node-own-changes.ts";
 import { loginLog } from "../auth/login-log.ts";
 import { newSecret } from "../auth/node-secret.ts";
 import type { Config } from "../config/config.ts";
 import { featureMetrics } from "../config/feature-gates.ts";
-import { MemberLimits } from "../limits/node-open-limits.ts";
 import { type CallObserverDeps, callObserver } from "../metrics/call-observer.ts";
 import { CallTrace } from "../metrics/call-trace.ts";
 import { refusalLog } from "../metrics/refusal-log.ts";
 import { MemberProblems, type ProblemDeps } from "../problems/node-problems.ts";
+import { followPolicy } from "../rules/node-follow-policy.ts";
+import { MemberLimits } from "../rules/node-open-limits.ts";
+import { announceHealth } from "../start/node-announce.ts";
 import { TracedCalls } from "../tracing/traced-calls.ts";
-import { announceHealth } from "./node-announce.ts";
-import { handledMember, promotionCounter } from "./node-handled-member.ts";
+import { handledMember, promotionCounter } from "./node-endpoints.ts";
 import type { MemberServer } from "./node-member-server.ts";
 import { type OpenInspectorDeps, openInspector } from "./node-open-inspector.ts";
 import { type CertificateDeps, watchCertificates } from "./node-watch-certificates.ts";

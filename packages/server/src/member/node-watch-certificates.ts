@@ -5,8 +5,8 @@ import type { MetricsSources, StructuredLogger } from "@quorate/telemetry";
 import type { CredentialSource } from "@quorate/tls";
 import type { Config } from "../config/config.ts";
 import { CertificateLog } from "../metrics/certificate-log.ts";
-import { clientUrls } from "../node-server-options.ts";
 import type { MemberServer } from "./node-member-server.ts";
+import { clientUrls } from "./node-options.ts";
 
 export type CertificateDeps = {
   readonly peerTls: PeerTls | undefined;

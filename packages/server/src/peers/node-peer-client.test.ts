@@ -8,7 +8,7 @@ import { createLogger } from "@quorate/telemetry";
 import { createCertificateAuthority, listenOnLoopback, tempFolder } from "@quorate/testkit";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
-import { peerTlsOf } from "../node-server-options.ts";
+import { peerTlsOf } from "../member/node-options.ts";
 import { PeerClient } from "./node-peer-client.ts";
 
 const SILENT = createLogger({ level: "fatal", format: "json" }, { sink: { write: () => {} }, wallMs: () => 0 });

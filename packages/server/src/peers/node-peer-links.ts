@@ -17,8 +17,8 @@ import {
   snapDbSink,
 } from "@quorate/storage";
 import type { Metrics, StructuredLogger } from "@quorate/telemetry";
-import type { OpenedMember } from "../member/node-open-member.ts";
 import { peerObserver, timedStore } from "../metrics/observers.ts";
+import type { OpenedMember } from "../start/node-open-data.ts";
 import type { PeerClient } from "./node-peer-client.ts";
 
 /** The backend data for a snapshot, and a saved key index that is not newer than that data. `close` closes both. */

@@ -27,17 +27,17 @@ import {
   withCallbacks,
 } from "@quorate/storage";
 import { ProcessReader, renderRepairingMetrics, type StructuredLogger } from "@quorate/telemetry";
-import { readHistoryRecord } from "../bootstrap/node-history-file.ts";
-import { lockMemberDir } from "../bootstrap/node-member-lock.ts";
 import type { Config } from "../config/config.ts";
-import { positionOf } from "../etcd-backend/node-etcd-data.ts";
-import { dataDirOf, peerTlsOf } from "../node-server-options.ts";
+import { damagedPath, makeRoom, setAside } from "../data-dir/node-damaged-backend.ts";
+import { positionOf } from "../data-dir/node-etcd-data.ts";
+import { readHistoryRecord } from "../data-dir/node-history-file.ts";
+import { lockMemberDir } from "../data-dir/node-member-lock.ts";
+import type { RepairJournal } from "../data-dir/node-repair-journal.ts";
+import { accessRulesOf } from "../listeners/access-rules.ts";
+import { ensureAutoCertificates, Ports } from "../listeners/node-listeners.ts";
+import { dataDirOf, peerTlsOf } from "../member/node-options.ts";
 import { PeerClient } from "../peers/node-peer-client.ts";
-import { accessRulesOf } from "../ports/access-rules.ts";
-import { ensureAutoCertificates, Ports } from "../ports/node-ports.ts";
 import type { ServerDeps } from "../running-server.ts";
-import { damagedPath, makeRoom, setAside } from "./node-damaged-backend.ts";
-import type { RepairJournal } from "./node-repair-journal.ts";
 import { SnapshotReceiver } from "./node-snapshot-receiver.ts";
 
 export type RepairRunDeps = ServerDeps & { readonly journal: RepairJournal; readonly signal: AbortSignal };

@@ -5,9 +5,9 @@
 import { keyFromText, prefixRange } from "@quorate/api";
 import { printable, quote } from "@quorate/flags";
 import type { KeyRange } from "@quorate/mvcc";
-import { textOf } from "../config/file/rule-tree.ts";
 import type { FileNode } from "../config/file/tree.ts";
 import { type RuleNote, warningAt } from "./rule-set.ts";
+import { textOf } from "./rule-tree.ts";
 
 type Mistake = readonly [pattern: RegExp, explanation: string];
 

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from "node:util";
 import { messageOf } from "@quorate/base";
 import type { Parsed } from "@quorate/flags";
 import type { StructuredLogger } from "@quorate/telemetry";
-import { parseRuleFile } from "../config/file/node-rule-file.ts";
+import { parseRuleFile } from "./node-rule-file.ts";
 import type { RuleFormat, RuleSet, RuleSource } from "./rule-set.ts";
 
 /** How many polls in a row must find the same content before it is applied. */

@@ -4,9 +4,9 @@ import { describe, it } from "node:test";
 import { MemoryBackend } from "@quorate/base";
 import { openMachine } from "@quorate/machine";
 import { encodeUtf8, newPutRequest, newRole, newUser } from "@quorate/proto";
-import { readPolicy } from "../audit/policy-file.ts";
-import { parseRuleFile } from "../config/file/node-rule-file.ts";
-import { readLimits } from "../limits/limits-config.ts";
+import { readLimits } from "./limits-file.ts";
+import { parseRuleFile } from "./node-rule-file.ts";
+import { readPolicy } from "./policy-file.ts";
 import type { RuleReader } from "./rule-set.ts";
 import { type ClusterFacts, warningsOf } from "./warnings.ts";
 

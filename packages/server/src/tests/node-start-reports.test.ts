@@ -9,7 +9,7 @@ import { ClusterService, encodeUtf8, KVService, newMemberAddRequest, newMemberRe
 import { dataDir, findBackend, mapBytes, openLmdbBackend } from "@quorate/storage";
 import { Metrics } from "@quorate/telemetry";
 import { request } from "@quorate/testkit";
-import { handledMember } from "../member/node-handled-member.ts";
+import { handledMember } from "../member/node-endpoints.ts";
 
 const JUNK = Uint8Array.of(0xff, 0xff, 0xff);
 

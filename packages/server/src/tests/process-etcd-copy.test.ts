@@ -11,7 +11,7 @@ import { getPrefix, LabMember, type LabPlace, newPlace, pairs, put, restoreFlags
 import { KVService } from "@quorate/proto";
 import { dataDir, findBackend, readStoredLog } from "@quorate/storage";
 import { etcdBinary, runCommand, skipWithoutEtcd, tempFolder, waitUntil } from "@quorate/testkit";
-import { findEtcdBackend, importEtcdBackend } from "../etcd-backend/node-etcd-data.ts";
+import { findEtcdBackend, importEtcdBackend } from "../data-dir/node-etcd-data.ts";
 
 const LAST = "the last value";
 /** A busy member makes its first copy after a minute. */

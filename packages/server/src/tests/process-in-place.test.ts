@@ -16,7 +16,7 @@ import {
   readStoredLog,
 } from "@quorate/storage";
 import { tempFolder } from "@quorate/testkit";
-import { STAMP_BYTES } from "../etcd-backend/copy-stamp.ts";
+import { STAMP_BYTES } from "../data-dir/copy-stamp.ts";
 
 /** Writes the log again, as one that begins at a snapshot, and removes the snapshot files. */
 function cutLogWithoutSnapshotFiles(root, keepsEntries) {

@@ -30,7 +30,7 @@ import {
 } from "@quorate/harness";
 import { ClusterService, KVService } from "@quorate/proto";
 import { type Exit, etcdBinary, freePort, skipWithoutEtcd, skipWithoutLinux, tempFolder } from "@quorate/testkit";
-import { UNFINISHED_RESTORE } from "../bootstrap/node-data-checks.ts";
+import { UNFINISHED_RESTORE } from "../data-dir/node-data-checks.ts";
 
 const FAILED = 1;
 const BAD_FLAG = 2;

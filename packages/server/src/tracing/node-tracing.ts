@@ -6,10 +6,10 @@ import { Prng } from "@quorate/base";
 import type { Caller } from "@quorate/host";
 import type { InternalRaftRequestBody } from "@quorate/proto";
 import { type Metrics, SpanExporter, type StructuredLogger, Tracer } from "@quorate/telemetry";
+import type { TracingConfig } from "../config/tracing.ts";
 import type { MemberServerDeps, MemberServerOptions } from "../member/node-member-parts.ts";
 import { MemberServer } from "../member/node-member-server.ts";
-import type { OpenedMember } from "../member/node-open-member.ts";
-import type { TracingConfig } from "./tracing-config.ts";
+import type { OpenedMember } from "../start/node-open-data.ts";
 
 const SEED_BYTES = 16;
 

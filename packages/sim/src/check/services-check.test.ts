@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import type { History, Operation } from "../history/history.ts";
 import type { ServiceCall, ServiceCallOf, ServiceKind } from "../history/service-call.ts";
 import { AUTH_REFUSALS } from "../model/model-result.ts";
-import { drawPlan } from "../run/draw-plan.ts";
+import { drawPlan } from "../plan/draw-plan.ts";
 import { runPlan } from "../run/simulation.ts";
 import { silentTraceSink } from "../trace/trace-event.ts";
 import { checkAuth } from "./auth-check.ts";

@@ -15,7 +15,7 @@ import { drawSeed, rerun } from "@quorate/testkit";
 import type { Call, LogEntry, Moment, WatchDelivery, WatchRecord } from "../history/history.ts";
 import { type Replay, replayLog } from "./replay.ts";
 import { compact, del, put, toBody, txn } from "./testing/history-builder.ts";
-import { checkWatches } from "./watch-check.ts";
+import { checkWatches } from "./watch/watch-check.ts";
 
 const RUNS = 20;
 const STEPS = 300;
@@ -168,7 +168,7 @@ class LiveStore {
   }
 }
 
-describe("sim/check/watch-check with the real store", () => {
+describe("sim/check/watch/watch-check with the real store", () => {
   it("accepts the real store's responses", () => {
     const seed = drawSeed();
     let delivered = 0;

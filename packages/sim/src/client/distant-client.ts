@@ -4,7 +4,7 @@
  */
 import { attempt, type ClientError, delay, type Operation, openSession, operationOf, race } from "@quorate/client";
 import { encodeUtf8, newPutRequest, newRangeRequest, newWatchCreateRequest } from "@quorate/proto";
-import type { SlowLinks } from "../run/plan.ts";
+import type { SlowLinks } from "../plan/plan.ts";
 import { Bandwidth } from "../world/bandwidth.ts";
 import type { ClientWorld } from "./client-world.ts";
 import { EtcdClient } from "./etcd-client.ts";

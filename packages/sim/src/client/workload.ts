@@ -10,7 +10,7 @@ import { assert } from "@quorate/base";
 import { persistentCall } from "@quorate/client";
 import { encodeUtf8, KVService, newRangeRequest } from "@quorate/proto";
 import { QUEUE_NAME, REGISTRY_PREFIX, WORKER } from "../history/recipe-call.ts";
-import { isRecipe, type Profile, type WorkloadOptions } from "../run/plan.ts";
+import { isRecipe, type Profile, type WorkloadOptions } from "../plan/plan.ts";
 import type { Counts } from "./attempts.ts";
 import type { ClientWorld, Workload } from "./client-world.ts";
 import { EtcdClient } from "./etcd-client.ts";

@@ -4,7 +4,7 @@ import type { Opened } from "@quorate/host";
 import { type Machine, openMachine, type SimpleTokens } from "@quorate/machine";
 import { minLeaseTtl } from "@quorate/member";
 import { MvccError, verifyReceivedIndex } from "@quorate/mvcc";
-import type { MemberSettings } from "../run/plan.ts";
+import type { MemberSettings } from "../plan/plan.ts";
 import { loadCheckpoint } from "./index-checkpoints.ts";
 import { newTokens } from "./sim-auth.ts";
 import { SimBackend } from "./sim-backend.ts";

@@ -5,7 +5,7 @@
 import { type Account, type EtcdServer, type LimitRule, Limits, newRate } from "@quorate/api";
 import { type KeyRange, OPEN_END } from "@quorate/mvcc";
 import { decodeKeyValue } from "@quorate/proto";
-import type { LimitSettings } from "../run/plan.ts";
+import type { LimitSettings } from "../plan/plan.ts";
 
 export type LimitsWorld = {
   readonly isHealing: () => boolean;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { AlarmAction } from "@quorate/proto";
-import { drawPlan } from "../run/draw-plan.ts";
-import { CURRENT_VERSION } from "../run/plan.ts";
+import { drawPlan } from "../plan/draw-plan.ts";
+import { CURRENT_VERSION } from "../plan/plan.ts";
 import { runPlan } from "../run/simulation.ts";
 import { silentTraceSink } from "../trace/trace-event.ts";
 

@@ -17,7 +17,7 @@ import {
 import type { Effects, MemberOptions, MemberStart } from "@quorate/member";
 import type { Message, SnapshotMetadata } from "@quorate/proto";
 import type { Append } from "@quorate/raft";
-import type { MemberSettings } from "../run/plan.ts";
+import type { MemberSettings } from "../plan/plan.ts";
 import type { MemberClock } from "../world/member-clock.ts";
 import { drawExponential } from "../world/network-path.ts";
 import type { Transfer } from "../world/pipeline.ts";

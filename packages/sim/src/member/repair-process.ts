@@ -13,7 +13,7 @@ import {
   stateResponse,
 } from "@quorate/control";
 import { encodeUtf8, type Message, type Snapshot } from "@quorate/proto";
-import type { Loss, MemberSettings } from "../run/plan.ts";
+import type { Loss, MemberSettings } from "../plan/plan.ts";
 import type { MemberClock } from "../world/member-clock.ts";
 import type { SimDisk } from "../world/sim-disk.ts";
 import type { SimLog } from "../world/sim-log.ts";

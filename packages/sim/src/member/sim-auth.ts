@@ -5,7 +5,7 @@
 import type { AuthDeps, SignedTokens } from "@quorate/api";
 import { bytesFromLatin1, type Cancel, latin1FromBytes, type Prng } from "@quorate/base";
 import { type Requester, SimpleTokens } from "@quorate/machine";
-import type { MemberSettings } from "../run/plan.ts";
+import type { MemberSettings } from "../plan/plan.ts";
 import type { MemberClock } from "../world/member-clock.ts";
 
 const MAX_HASH_MS = 150;

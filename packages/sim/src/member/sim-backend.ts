@@ -13,7 +13,7 @@ import {
 } from "@quorate/base";
 import { decodeRevision } from "@quorate/mvcc";
 import { StorageError } from "@quorate/storage";
-import type { BACKEND_DAMAGES } from "../run/plan.ts";
+import type { BACKEND_DAMAGES } from "../plan/plan.ts";
 
 /** Bytes of a row beyond key and value. */
 const ROW_OVERHEAD = 24;

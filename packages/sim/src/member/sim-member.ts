@@ -16,7 +16,7 @@ import { lastIndexOf, type MemberOptions, type MemberStart, memberStart } from "
 import { encodeWalMetadata, newWalMetadata } from "@quorate/proto";
 import type { Peer, TraceLogger } from "@quorate/raft";
 import { dataDir, hasWal } from "@quorate/storage";
-import { type DiskOptions, type Loss, type MemberSettings, OLD_VERSION, type Slot } from "../run/plan.ts";
+import { type DiskOptions, type Loss, type MemberSettings, OLD_VERSION, type Slot } from "../plan/plan.ts";
 import type { Timeline } from "../world/event-queue.ts";
 import { MemberClock } from "../world/member-clock.ts";
 import { SimDisk } from "../world/sim-disk.ts";

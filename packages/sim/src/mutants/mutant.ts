@@ -3,7 +3,7 @@
  * applied to a module while a simulator process loads it. Mutants are not part of the product: only the loader
  * hooks in this folder enable them, and no product package may import those.
  */
-import type { PlanHint } from "../run/plan-hint.ts";
+import type { PlanHint } from "../plan/plan-hint.ts";
 
 /** `find` must occur exactly once in the module; differences in white space are ignored. */
 export type Patch = {

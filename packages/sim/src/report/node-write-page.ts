@@ -4,9 +4,9 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { assert } from "@quorate/base";
 import { buildSync } from "esbuild";
+import type { Attempt } from "../campaign/run-plan.ts";
 import { describeRule } from "../check/rules.ts";
-import type { Plan } from "../run/plan.ts";
-import type { Attempt } from "../run/run-plan.ts";
+import type { Plan } from "../plan/plan.ts";
 import type { TraceRecorder } from "../trace/recorder.ts";
 import { type PageScript, timelinePage } from "./timeline-page.ts";
 

@@ -1,6 +1,6 @@
 /** What a timeline page is made of. */
 import type { History, Violation } from "../history/history.ts";
-import type { Plan } from "../run/plan.ts";
+import type { Plan } from "../plan/plan.ts";
 import type { TraceEvent } from "../trace/trace-event.ts";
 
 export type PageInput = {

@@ -4,8 +4,8 @@
  */
 import { assert } from "@quorate/base";
 import { describeRule, guaranteeOf } from "../check/rules.ts";
-import { describeFault } from "../run/faults.ts";
-import type { Fault } from "../run/plan.ts";
+import { describeFault } from "../plan/faults.ts";
+import type { Fault } from "../plan/plan.ts";
 import { clock, duration } from "../trace/describe-time.ts";
 import { embeddedJson, escapeHtml } from "./escape.ts";
 import { LEGEND } from "./legend.ts";

@@ -1,8 +1,8 @@
 /** Applies the stale names of a cluster to its members' requests and to its raft messages. */
 import type { SimMember } from "../member/sim-member.ts";
+import { OLD_VERSION } from "../plan/plan.ts";
 import type { Move } from "../world/stale-names.ts";
 import type { ClusterOps } from "./cluster-ops.ts";
-import { OLD_VERSION } from "./plan.ts";
 
 type Named = Pick<ClusterOps, "roster" | "names">;
 

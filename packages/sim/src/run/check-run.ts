@@ -1,12 +1,12 @@
 /** The checks at the end of a run: the client history, and the convergence of the healed members. */
 import { minLeaseTtl } from "@quorate/member";
+import { checkUsage } from "../check/cluster/limits-check.ts";
 import { checkConvergence, sameAsRebuilt } from "../check/convergence-check.ts";
 import type { LeaseCheckOptions } from "../check/lease-check.ts";
 import { replayLog } from "../check/replay.ts";
 import type { History, LogEntry, Violation } from "../history/history.ts";
 import type { SimMember } from "../member/sim-member.ts";
-import { checkUsage } from "./limits-check.ts";
-import type { Plan } from "./plan.ts";
+import type { Plan } from "../plan/plan.ts";
 import { liveDump, rebuiltDump } from "./rebuild.ts";
 import { validateHistory } from "./validate-history.ts";
 

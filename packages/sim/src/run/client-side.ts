@@ -7,12 +7,12 @@ import type { Cancel, Prng } from "@quorate/base";
 import type { ClientWorld, Connection, ConnectOptions, HistoryRecorder } from "../client/client-world.ts";
 import type { SimCall } from "../member/sim-call.ts";
 import { clientUrlOf } from "../member/sim-member.ts";
+import type { SlowLinks } from "../plan/plan.ts";
 import type { TraceSink } from "../trace/trace-event.ts";
 import { ClientNetwork } from "../world/client-network.ts";
 import type { CallHost } from "../world/client-session.ts";
 import type { EventQueue } from "../world/event-queue.ts";
 import type { Cluster } from "./cluster.ts";
-import type { SlowLinks } from "./plan.ts";
 
 export type ClientSideDeps = {
   readonly queue: EventQueue;

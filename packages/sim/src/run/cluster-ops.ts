@@ -2,12 +2,12 @@
 import type { Prng } from "@quorate/base";
 import type { SimBackend } from "../member/sim-backend.ts";
 import type { SimMember } from "../member/sim-member.ts";
+import type { Loss } from "../plan/plan.ts";
 import type { TraceKind } from "../trace/trace-event.ts";
 import type { EventQueue } from "../world/event-queue.ts";
 import type { FaultAtlas } from "../world/fault-atlas.ts";
 import type { SimNetwork } from "../world/network.ts";
 import type { StaleNames } from "../world/stale-names.ts";
-import type { Loss } from "./plan.ts";
 import type { Roster } from "./roster.ts";
 
 export type ClusterCounts = { starts: number; installs: number; membershipChanges: number; leaderChanges: number };

@@ -1,7 +1,7 @@
 /** Runs whose only faults are forgotten connections. Those stay dead, so the recovery (rule C11) needs new ones. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { drawPlan } from "./draw-plan.ts";
+import { drawPlan } from "../plan/draw-plan.ts";
 import { runPlan } from "./simulation.ts";
 
 describe("sim/forgotten-connections", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { drawPlan } from "../plan/draw-plan.ts";
 import type { TraceEvent } from "../trace/trace-event.ts";
-import { drawPlan } from "./draw-plan.ts";
 import { runPlan } from "./simulation.ts";
 
 /** In its plan founders are replaced by members in the same slots. */

@@ -1,9 +1,9 @@
 /** The checkers stay silent if nothing happens, so these runs show that the faults have their effects. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { drawPlan } from "../plan/draw-plan.ts";
+import type { Fault, LastingFault } from "../plan/plan.ts";
 import { silentTraceSink } from "../trace/trace-event.ts";
-import { drawPlan } from "./draw-plan.ts";
-import type { Fault, LastingFault } from "./plan.ts";
 import type { RunResult } from "./run-result.ts";
 import { runPlan } from "./simulation.ts";
 

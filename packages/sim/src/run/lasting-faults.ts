@@ -1,7 +1,7 @@
 /** Injects the faults that last until the recovery phase: slow members, cut links and stars. */
 import type { SimMember } from "../member/sim-member.ts";
+import type { LastingFault, SlowCause, Target } from "../plan/plan.ts";
 import type { Cluster } from "./cluster.ts";
-import type { LastingFault, SlowCause, Target } from "./plan.ts";
 
 type Slow = { readonly cause: SlowCause; readonly delayMs: number };
 

@@ -5,6 +5,7 @@
 
 import type { DiskSpace } from "@quorate/member";
 import type { SimMember } from "../member/sim-member.ts";
+import { type Fault, isLasting, type LastingFault, type Target } from "../plan/plan.ts";
 import { tryEmptyStart } from "../start/empty-start.ts";
 import { tryFirstStart } from "../start/first-start.ts";
 import { tryForcedCluster } from "../start/forced-cluster.ts";
@@ -17,7 +18,6 @@ import { changeAddress } from "./addresses.ts";
 import type { Cluster } from "./cluster.ts";
 import { LastingFaults } from "./lasting-faults.ts";
 import type { Operator } from "./operator.ts";
-import { type Fault, isLasting, type LastingFault, type Target } from "./plan.ts";
 
 type Of<K extends Fault["kind"]> = Extract<Fault, { readonly kind: K }>;
 

@@ -1,13 +1,13 @@
 /** Connects the simulated network to the members of a cluster. */
 import { assert } from "@quorate/base";
 import { MessageType } from "@quorate/proto";
+import type { ReplicaCheck } from "../check/cluster/replica-check.ts";
 import type { SimHost } from "../member/process.ts";
 import type { SimBackend } from "../member/sim-backend.ts";
 import type { SimMember } from "../member/sim-member.ts";
 import type { LostDisks } from "../start/lost-disks.ts";
 import type { NetworkHost } from "../world/network.ts";
 import type { ClusterOps } from "./cluster-ops.ts";
-import type { ReplicaCheck } from "./replica-check.ts";
 
 type Cluster = ClusterOps & { readonly lostDisks: LostDisks; readonly replicaCheck: ReplicaCheck };
 

@@ -5,8 +5,8 @@
 import { ClusterService, type Member, newMemberAddRequest, newMemberListRequest } from "@quorate/proto";
 import type { Connection } from "../client/client-world.ts";
 import type { SimMember } from "../member/sim-member.ts";
+import type { Slot } from "../plan/plan.ts";
 import type { Cluster } from "./cluster.ts";
-import type { Slot } from "./plan.ts";
 
 type Task =
   /** Adds a member in a free slot. */

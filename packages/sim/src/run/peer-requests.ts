@@ -17,12 +17,12 @@ import {
 import { requestTimeoutMs } from "@quorate/member";
 import { DEFAULT_LIMITS, RequestWatchdog } from "@quorate/rafthttp";
 import { getRequest, type PeerRequest, receiveAs } from "../member/peer-request.ts";
+import { electionMs, OLD_VERSION, type SimOptions } from "../plan/plan.ts";
 import type { Timeline } from "../world/event-queue.ts";
 import type { MemberClock } from "../world/member-clock.ts";
 import type { SimNetwork } from "../world/network.ts";
 import type { StaleNames } from "../world/stale-names.ts";
 import { memberReached } from "./addresses.ts";
-import { electionMs, OLD_VERSION, type SimOptions } from "./plan.ts";
 import type { Roster } from "./roster.ts";
 
 export type RoutedRequest = { readonly from: bigint; readonly to: bigint; readonly request: PeerRequest };

@@ -1,7 +1,7 @@
 /** Forwards the members' events to the raft checker, in the order that it expects, and traces them. */
 import { assert, messageOf } from "@quorate/base";
-import { RaftCheck } from "../check/raft-check.ts";
-import { RuleBroken } from "../check/raft-rule-broken.ts";
+import { RaftCheck } from "../check/raft/raft-check.ts";
+import { RuleBroken } from "../check/raft/raft-rule-broken.ts";
 import type { Moment } from "../history/history.ts";
 import type { SimMember } from "../member/sim-member.ts";
 import type { TraceSink } from "../trace/trace-event.ts";

@@ -20,6 +20,7 @@ import { peerGetOf } from "../member/peer-request.ts";
 import { RepairProcess } from "../member/repair-process.ts";
 import { damageError, type SimBackend } from "../member/sim-backend.ts";
 import type { SimMember } from "../member/sim-member.ts";
+import { type Fault, type Loss, type MemberSettings, OLD_VERSION } from "../plan/plan.ts";
 import { violate } from "../start/checks.ts";
 import { restartGracefully } from "../start/graceful-restart.ts";
 import type { Histories } from "../start/histories.ts";
@@ -30,7 +31,6 @@ import { canRequest } from "./addresses.ts";
 import type { ClusterOps } from "./cluster-ops.ts";
 import type { MemberObserver } from "./member-observer.ts";
 import type { PeerRequests } from "./peer-requests.ts";
-import { type Fault, type Loss, type MemberSettings, OLD_VERSION } from "./plan.ts";
 
 const RESTART_MS = 300;
 const MAX_TRANSFER_MS = 300;

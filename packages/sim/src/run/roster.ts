@@ -7,7 +7,7 @@ import { bootstrapMemberId, clusterId, encodeContext, newMember } from "@quorate
 import type { Peer } from "@quorate/raft";
 import { sha1 } from "@quorate/storage";
 import type { SimMember } from "../member/sim-member.ts";
-import type { Slot } from "./plan.ts";
+import type { Slot } from "../plan/plan.ts";
 
 const TOKEN = "simulation";
 

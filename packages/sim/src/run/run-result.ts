@@ -1,7 +1,8 @@
 /** The result of a run. */
+
+import type { ReplicaCounts } from "../check/cluster/replica-counts.ts";
 import type { History, LogEntry, Violation } from "../history/history.ts";
-import type { FaultKind, Plan } from "./plan.ts";
-import type { ReplicaCounts } from "./replica-counts.ts";
+import type { FaultKind, Plan } from "../plan/plan.ts";
 
 /** Counted for the ledger. */
 export type RunCounts = {

@@ -5,30 +5,30 @@
 
 import { Prng } from "@quorate/base";
 import type { TraceEvent as RaftTraceEvent } from "@quorate/raft";
-import { RuleBroken } from "../check/raft-rule-broken.ts";
+import type { RunOptions } from "../campaign/run-plan.ts";
+import { DiagnosisCheck } from "../check/cluster/diagnosis-check.ts";
+import { LeadershipCheck } from "../check/cluster/leadership-check.ts";
+import { ProgressCheck } from "../check/cluster/progress-check.ts";
+import { countReplicas } from "../check/cluster/replica-counts.ts";
+import { checkShortStall } from "../check/cluster/short-stall-check.ts";
+import { SlowLinkCheck } from "../check/cluster/slow-link-check.ts";
+import { RuleBroken } from "../check/raft/raft-rule-broken.ts";
 import { describeRule } from "../check/rules.ts";
 import { createWorkload } from "../client/workload.ts";
 import type { Violation } from "../history/history.ts";
+import { describePlan } from "../plan/describe-plan.ts";
+import { electionMs, type Plan } from "../plan/plan.ts";
 import { superviseReplica } from "../start/replicas.ts";
 import { EventQueue } from "../world/event-queue.ts";
 import { checkRun } from "./check-run.ts";
 import { ClientSide } from "./client-side.ts";
 import { Cluster } from "./cluster.ts";
-import { describePlan } from "./describe-plan.ts";
-import { DiagnosisCheck } from "./diagnosis-check.ts";
 import { Healing, MAX_HEAL_MS } from "./healing.ts";
-import { LeadershipCheck } from "./leadership-check.ts";
 import { Nemesis } from "./nemesis.ts";
 import { Operator } from "./operator.ts";
-import { electionMs, type Plan } from "./plan.ts";
-import { ProgressCheck } from "./progress-check.ts";
 import { observeRaft } from "./raft-observer.ts";
 import { Recorder } from "./recorder.ts";
-import { countReplicas } from "./replica-counts.ts";
-import type { RunOptions } from "./run-plan.ts";
 import type { RunResult } from "./run-result.ts";
-import { checkShortStall } from "./short-stall-check.ts";
-import { SlowLinkCheck } from "./slow-link-check.ts";
 
 /** The initial members start within this time. */
 const START_WITHIN_MS = 100;

@@ -1,8 +1,8 @@
 /** What a leader does when it cannot commit. The diagnosis is checked in each run. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { drawPlan } from "../plan/draw-plan.ts";
 import { silentTraceSink } from "../trace/trace-event.ts";
-import { drawPlan } from "./draw-plan.ts";
 import { runPlan } from "./simulation.ts";
 
 const AT_MS = 12_000;

@@ -8,11 +8,11 @@ import { checkLocks } from "../check/lock-check.ts";
 import { checkQueues } from "../check/queue-check.ts";
 import { checkRecipes } from "../check/recipe-check.ts";
 import type { Replay } from "../check/replay.ts";
-import { checkWatches } from "../check/watch-check.ts";
+import { checkWatches } from "../check/watch/watch-check.ts";
 import { checkBank } from "../client/bank-check.ts";
 import { bankOf } from "../client/profiles/bank.ts";
 import type { History, Violation } from "../history/history.ts";
-import type { WorkloadOptions } from "./plan.ts";
+import type { WorkloadOptions } from "../plan/plan.ts";
 
 export function validateHistory(
   history: History,

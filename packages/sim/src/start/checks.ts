@@ -1,11 +1,11 @@
 /** Shared by the checkers of this folder: which peers are reachable, and how a violation ends the run. */
 import type { PeerAddress, PeerReply, VersionResponse } from "@quorate/control";
-import { RuleBroken } from "../check/raft-rule-broken.ts";
+import { RuleBroken } from "../check/raft/raft-rule-broken.ts";
 import { type PeerRequest, receiveAs } from "../member/peer-request.ts";
 import type { Running, SimMember } from "../member/sim-member.ts";
+import { OLD_VERSION } from "../plan/plan.ts";
 import { memberReached } from "../run/addresses.ts";
 import type { ClusterOps } from "../run/cluster-ops.ts";
-import { OLD_VERSION } from "../run/plan.ts";
 import type { Timeline } from "../world/event-queue.ts";
 
 /**

@@ -4,7 +4,7 @@
  */
 import type { Prng } from "@quorate/base";
 import { LATE_UPLOAD_MS, type Lineage, type WriterVerdict } from "@quorate/control";
-import { RuleBroken } from "../check/raft-rule-broken.ts";
+import { RuleBroken } from "../check/raft/raft-rule-broken.ts";
 import {
   type DrillCluster,
   type DrillHistory,

@@ -4,8 +4,8 @@
  */
 import type { Prng } from "@quorate/base";
 import { chooseForRestore, sourceOf } from "@quorate/control";
-import { RuleBroken } from "../check/raft-rule-broken.ts";
-import { between, shuffled } from "../run/draw.ts";
+import { RuleBroken } from "../check/raft/raft-rule-broken.ts";
+import { between, shuffled } from "../plan/draw.ts";
 import { CheckedLocation } from "./drills-location.ts";
 import { type DrillCluster, type DrillHistory, DrillWriter, WRITE_INTERVAL_MS } from "./drills-writer.ts";
 

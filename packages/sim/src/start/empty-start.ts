@@ -5,11 +5,11 @@
  */
 import { hasCode, messageOf } from "@quorate/base";
 import { UNMARKED } from "@quorate/control";
-import { RuleBroken } from "../check/raft-rule-broken.ts";
+import { RuleBroken } from "../check/raft/raft-rule-broken.ts";
 import type { DiskCopy, SimMember } from "../member/sim-member.ts";
+import { shuffled } from "../plan/draw.ts";
+import { OLD_VERSION } from "../plan/plan.ts";
 import type { Cluster } from "../run/cluster.ts";
-import { shuffled } from "../run/draw.ts";
-import { OLD_VERSION } from "../run/plan.ts";
 import { branchOf, isSettled, MAX_WAIT_MS, runUntil } from "./branch.ts";
 
 /** Longer than any message stays in flight. */

@@ -4,12 +4,12 @@
  * down. Checks rule C24: the cluster starts, and no second one does.
  */
 import { messageOf, type Prng } from "@quorate/base";
-import { RuleBroken } from "../check/raft-rule-broken.ts";
+import { RuleBroken } from "../check/raft/raft-rule-broken.ts";
 import { PLAIN_FLAGS } from "../member/start-flags.ts";
+import { between, shuffled } from "../plan/draw.ts";
+import { CURRENT_VERSION } from "../plan/plan.ts";
 import { changeAddress } from "../run/addresses.ts";
 import type { Cluster } from "../run/cluster.ts";
-import { between, shuffled } from "../run/draw.ts";
-import { CURRENT_VERSION } from "../run/plan.ts";
 import { branchOf, clientSideOf, runUntil } from "./branch.ts";
 import { Pod, type PodCluster, type PodSite } from "./pod.ts";
 

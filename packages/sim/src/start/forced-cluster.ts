@@ -22,7 +22,7 @@ import { confStateOf, type FoundLog, lastIndexOf } from "@quorate/member";
 import { ConfChangeType, newConfChange, newRangeRequest } from "@quorate/proto";
 import type { Restored } from "@quorate/storage";
 import { checkConvergence } from "../check/convergence-check.ts";
-import { RuleBroken } from "../check/raft-rule-broken.ts";
+import { RuleBroken } from "../check/raft/raft-rule-broken.ts";
 import { openState } from "../member/open-state.ts";
 import { peerGetOf } from "../member/peer-request.ts";
 import type { DiskCopy, SimMember } from "../member/sim-member.ts";

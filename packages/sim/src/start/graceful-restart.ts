@@ -5,8 +5,8 @@
 import type { HandOverObserver } from "@quorate/control";
 import type { ProcessServer } from "../member/process-server.ts";
 import type { SimMember } from "../member/sim-member.ts";
+import type { Fault } from "../plan/plan.ts";
 import type { ClusterOps } from "../run/cluster-ops.ts";
-import type { Fault } from "../run/plan.ts";
 import { violate } from "./checks.ts";
 
 const RULE = "C22 successor";

@@ -10,9 +10,9 @@ import type { MemberStart } from "@quorate/member";
 import { peerGetOf } from "../member/peer-request.ts";
 import type { HistoryWorld } from "../member/process-history.ts";
 import type { SimMember } from "../member/sim-member.ts";
+import { OLD_VERSION } from "../plan/plan.ts";
 import type { ClusterOps } from "../run/cluster-ops.ts";
 import type { PeerRequests } from "../run/peer-requests.ts";
-import { OLD_VERSION } from "../run/plan.ts";
 import { processReached, replyOf, violate } from "./checks.ts";
 
 export class Histories {

@@ -1,8 +1,8 @@
 /** The checker stays silent if nothing happens, so these runs show that a replacement finishes. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { drawPlan } from "../run/draw-plan.ts";
-import type { Fault } from "../run/plan.ts";
+import { drawPlan } from "../plan/draw-plan.ts";
+import type { Fault } from "../plan/plan.ts";
 import { runPlan } from "../run/simulation.ts";
 
 /** Returns what was traced about the members' changes and kills. With `versions`, the first member is replaced. */

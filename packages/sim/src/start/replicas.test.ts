@@ -1,10 +1,10 @@
 /** The checkers stay silent if nothing happens, so these runs show that replicas join, serve and block nothing. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { drawPlan } from "../run/draw-plan.ts";
-import type { Fault } from "../run/plan.ts";
-import { formatPlan, parsePlan } from "../run/plan-json.ts";
-import { REPLICA_COUNTS } from "../run/replica-counts.ts";
+import { REPLICA_COUNTS } from "../check/cluster/replica-counts.ts";
+import { drawPlan } from "../plan/draw-plan.ts";
+import type { Fault } from "../plan/plan.ts";
+import { formatPlan, parsePlan } from "../plan/plan-json.ts";
 import type { RunCounts } from "../run/run-result.ts";
 import { runPlan } from "../run/simulation.ts";
 

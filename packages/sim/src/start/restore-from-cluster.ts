@@ -1,9 +1,9 @@
 /** One cluster of the fault `restoreFrom`, from its bootstrap or restore to its loss: its writes and their backup. */
 import type { RestorePlan } from "@quorate/control";
 import { encodeUtf8, KVService, newPutRequest } from "@quorate/proto";
+import { CURRENT_VERSION } from "../plan/plan.ts";
 import type { ClientSide } from "../run/client-side.ts";
 import type { Cluster } from "../run/cluster.ts";
-import { CURRENT_VERSION } from "../run/plan.ts";
 import { clientSideOf, siblingOf } from "./branch.ts";
 import type { BackupLocation, SavedHistory } from "./restore-from-backup.ts";
 import { type Backup, withoutMembers } from "./restored-disk.ts";

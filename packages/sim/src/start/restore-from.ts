@@ -7,11 +7,11 @@
 import { messageOf, type Prng } from "@quorate/base";
 import type { Admission, BackupPoint, RestorePlan, StartFlags } from "@quorate/control";
 import { checkConvergence } from "../check/convergence-check.ts";
-import { RuleBroken } from "../check/raft-rule-broken.ts";
+import { RuleBroken } from "../check/raft/raft-rule-broken.ts";
 import { PLAIN_FLAGS } from "../member/start-flags.ts";
+import { between, shuffled } from "../plan/draw.ts";
 import { changeAddress } from "../run/addresses.ts";
 import type { Cluster } from "../run/cluster.ts";
-import { between, shuffled } from "../run/draw.ts";
 import { liveDump } from "../run/rebuild.ts";
 import { branchOf, isSettled, runUntil } from "./branch.ts";
 import { runDrills } from "./drills.ts";

@@ -17,13 +17,13 @@ import {
   SortOrder,
   SortTarget,
 } from "@quorate/proto";
-import { RuleBroken } from "../check/raft-rule-broken.ts";
+import { RuleBroken } from "../check/raft/raft-rule-broken.ts";
 import { prefixed } from "../client/requests/keys.ts";
 import { DATA_PREFIX, LOCK_NAME, RestoreClients } from "../client/restore-clients.ts";
 import { run } from "../client/script.ts";
+import { CURRENT_VERSION } from "../plan/plan.ts";
 import type { ClientSide } from "../run/client-side.ts";
 import type { Cluster } from "../run/cluster.ts";
-import { CURRENT_VERSION } from "../run/plan.ts";
 import { branchOf, clientSideOf, MAX_WAIT_MS, runUntil, siblingOf, wallMsOf } from "./branch.ts";
 import { type Backup, restoredDisk, withoutMembers } from "./restored-disk.ts";
 

@@ -1,7 +1,8 @@
 /** A fake simulation for tests of the command line: it emits an event for each fault, and fails if the plan says so. */
+
+import type { RunOptions } from "../campaign/run-plan.ts";
 import type { Violation } from "../history/history.ts";
-import type { FaultKind, Plan } from "../run/plan.ts";
-import type { RunOptions } from "../run/run-plan.ts";
+import type { FaultKind, Plan } from "../plan/plan.ts";
 import type { RunResult } from "../run/run-result.ts";
 
 /** A workload with one of these key counts makes the toy fail in that way. No drawn plan has so many keys. */

@@ -3,7 +3,7 @@
  * that a report reaches only the process that it is meant for.
  */
 import { type Message, messageTypeName } from "@quorate/proto";
-import type { NetworkOptions } from "../run/plan.ts";
+import type { NetworkOptions } from "../plan/plan.ts";
 import type { Lane, TraceKind, TraceSink } from "../trace/trace-event.ts";
 import type { Timeline } from "./event-queue.ts";
 import type { Path } from "./network-path.ts";

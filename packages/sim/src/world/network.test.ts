@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { MessageType, newEntry, newMessage } from "@quorate/proto";
 import { withSeed } from "@quorate/testkit";
-import type { NetworkOptions } from "../run/plan.ts";
+import type { NetworkOptions } from "../plan/plan.ts";
 import { heartbeat, MessageSource, NetworkLab, snapshotMessage, textsOf } from "./testing/network-lab.ts";
 
 const FILE = "sim/src/world/network.test";

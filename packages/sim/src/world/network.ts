@@ -7,7 +7,7 @@ import { assert, idToHex, type Prng } from "@quorate/base";
 import type { PeerLink } from "@quorate/control";
 import { type Message, MessageType } from "@quorate/proto";
 import { DEFAULT_LIMITS } from "@quorate/rafthttp";
-import type { NetworkOptions } from "../run/plan.ts";
+import type { NetworkOptions } from "../plan/plan.ts";
 import type { TraceSink } from "../trace/trace-event.ts";
 import { Bandwidth } from "./bandwidth.ts";
 import { ByteLink } from "./byte-link.ts";

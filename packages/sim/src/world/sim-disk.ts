@@ -6,7 +6,7 @@
 import type { Disk, Prng } from "@quorate/base";
 import type { DataDir } from "@quorate/storage";
 import { type DiskOperation, MemoryDisk, type PowerLossOptions } from "@quorate/testkit";
-import type { Loss } from "../run/plan.ts";
+import type { Loss } from "../plan/plan.ts";
 import { type DamageKind, damageOne } from "./disk-damage.ts";
 
 /** An I/O error, a full disk, or a short write. */

@@ -5,7 +5,7 @@ import type { Append } from "@quorate/member";
 import { type Message, newMessage } from "@quorate/proto";
 import { dataDir } from "@quorate/storage";
 import { entryIds, sampleEntries, sampleEntry, sampleSnapshot, sampleState } from "@quorate/testkit";
-import type { DiskOptions } from "../run/plan.ts";
+import type { DiskOptions } from "../plan/plan.ts";
 import { EventQueue } from "./event-queue.ts";
 import { SimDisk } from "./sim-disk.ts";
 import { SimLog } from "./sim-log.ts";

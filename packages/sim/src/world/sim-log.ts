@@ -16,7 +16,7 @@ import {
   StorageError,
   type StorageRequest,
 } from "@quorate/storage";
-import type { DiskOptions } from "../run/plan.ts";
+import type { DiskOptions } from "../plan/plan.ts";
 import type { Timeline } from "./event-queue.ts";
 import { drawExponential } from "./network-path.ts";
 import type { SimDisk } from "./sim-disk.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { BackendMaintenance, type MaintainedBackend, StoppedError } from "./backend-maintenance.ts";
-import type { ImageExport } from "./image-protocol.ts";
+import type { ImageExport } from "./export/image-protocol.ts";
 
 describe("storage/backend/backend-maintenance", () => {
   it("answers who waits for a commit out of the backend that was put in place meanwhile", async () => {

@@ -6,7 +6,7 @@
  * export finishes on the old backend. This class tracks the current backend, and closes each replaced backend.
  */
 import { CodedError } from "@quorate/base";
-import type { ImageExport } from "./image-protocol.ts";
+import type { ImageExport } from "./export/image-protocol.ts";
 import type { LmdbBackend } from "./node-lmdb-backend.ts";
 
 /** The part of a backend that maintenance uses. */

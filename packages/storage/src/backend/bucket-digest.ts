@@ -8,7 +8,7 @@
  *     "digest:BUCKET\0" -> format (4) | digest (4) | rows (8) | transaction (8) | zeros | CRC-32C (4)   little-endian
  */
 import { type BucketName, bytesFromLatin1, crc32c, mixHash } from "@quorate/base";
-import { TREE_BYTES } from "./lmdb-layout.ts";
+import { TREE_BYTES } from "./pages/lmdb-layout.ts";
 
 const FORMAT = 3;
 const SUM_AT = 4;

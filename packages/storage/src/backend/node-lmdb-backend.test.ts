@@ -5,7 +5,7 @@ import { describe, it } from "node:test";
 import { type BackendReader, type BucketName, MemoryBackend } from "@quorate/base";
 import { rowsOf, tempFolder, withSeedAsync } from "@quorate/testkit";
 import { type Opened, openAt } from "../testing/node-test-backend.ts";
-import { mapSizeForQuota } from "./map-size.ts";
+import { mapSizeForQuota } from "./lmdb/map-size.ts";
 
 const NOTHING = new Uint8Array(0);
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);

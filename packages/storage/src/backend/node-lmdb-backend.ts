@@ -24,30 +24,30 @@ import { LOCK_NAME } from "../data-dir.ts";
 import { StorageError } from "../errors.ts";
 import { type DataDirLock, lockDataDir } from "../node-lock.ts";
 import type { LmdbBackendOptions } from "./backend-options.ts";
-import type { BackendStats } from "./backend-protocol.ts";
-import { ChangeBuffer } from "./change-buffer.ts";
-import { CommitGate } from "./commit-gate.ts";
-import type { ImageExport, PinnedImage } from "./image-protocol.ts";
-import { nativeFormatOf } from "./lmdb-header.ts";
-import { minMapBytes } from "./map-size.ts";
+import { ChangeBuffer } from "./buffer/change-buffer.ts";
+import { CommitGate } from "./buffer/commit-gate.ts";
+import { PoolTrimmer } from "./buffer/node-pool-trimmer.ts";
+import type { ImageExport, PinnedImage } from "./export/image-protocol.ts";
+import { BackendExports } from "./export/node-backend-exports.ts";
+import type { JobOptions } from "./export/node-image-jobs.ts";
+import { minMapBytes } from "./lmdb/map-size.ts";
+import { checkAddressSpace, fileBytesOf } from "./lmdb/node-address-space.ts";
+import { lmdbFailure, MAX_KEY_BYTES, readHeader, unusable } from "./lmdb/node-lmdb-file.ts";
+import { LmdbReader } from "./lmdb/node-lmdb-reader.ts";
+import { SnapshotPins } from "./lmdb/node-snapshot-pins.ts";
 import { appliedOf } from "./meta-rows.ts";
-import { checkAddressSpace, fileBytesOf } from "./node-address-space.ts";
-import { BackendExports } from "./node-backend-exports.ts";
+import { RowThread } from "./node-row-thread.ts";
+import { nativeFormatOf } from "./pages/lmdb-header.ts";
 import {
   Defragmentation,
   type DefragmentHost,
   type FileUsers,
   removeUnfinishedCopy,
   retire,
-} from "./node-defragment.ts";
-import type { JobOptions } from "./node-image-jobs.ts";
-import { lmdbFailure, MAX_KEY_BYTES, readHeader, unusable } from "./node-lmdb-file.ts";
-import { LmdbReader } from "./node-lmdb-reader.ts";
-import { PoolTrimmer } from "./node-pool-trimmer.ts";
-import { RowThread } from "./node-row-thread.ts";
-import { SnapshotPins } from "./node-snapshot-pins.ts";
-import { type Committed, type WriterEvents, WriterThread } from "./node-writer-thread.ts";
+} from "./rebuild/node-defragment.ts";
 import { overlaid, visitRows } from "./row-cursor.ts";
+import type { BackendStats } from "./writer/backend-protocol.ts";
+import { type Committed, type WriterEvents, WriterThread } from "./writer/node-writer-thread.ts";
 
 /** Open snapshots keep free pages from being reused, so they expire once the file exceeds this fraction of its map. */
 const MAX_PINNED_SHARE = 0.75;

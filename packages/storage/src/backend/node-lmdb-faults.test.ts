@@ -10,7 +10,7 @@ import { Prng } from "@quorate/base";
 import { drawSeed, rerun, tempFolder } from "@quorate/testkit";
 import type { StorageError } from "../errors.ts";
 import { mountSmallDisk } from "../testing/node-small-disk.ts";
-import { openLmdb } from "./node-lmdb.ts";
+import { openLmdb } from "./lmdb/node-lmdb.ts";
 import { type LmdbBackend, openLmdbBackend } from "./node-lmdb-backend.ts";
 
 const NOTHING = new Uint8Array(0);

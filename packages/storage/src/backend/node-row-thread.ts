@@ -4,7 +4,7 @@
  */
 import type { Worker } from "node:worker_threads";
 import type { CopiedRows, RowCopy } from "@quorate/base";
-import { startLmdbThread } from "./node-lmdb-thread.ts";
+import { startLmdbThread } from "./lmdb/node-lmdb-thread.ts";
 
 const IDLE_MS = 60_000;
 const MAIN = new URL("./node-row-worker-main.ts", import.meta.url);

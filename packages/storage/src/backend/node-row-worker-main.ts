@@ -1,8 +1,8 @@
 /** The thread that copies committed rows for long responses (node-row-thread.ts). */
 import { parentPort, workerData } from "node:worker_threads";
 import { assert, type BucketName, copyRows, type RowCopy } from "@quorate/base";
-import { LmdbReader } from "./node-lmdb-reader.ts";
-import { parkOnExit } from "./node-lmdb-thread.ts";
+import { LmdbReader } from "./lmdb/node-lmdb-reader.ts";
+import { parkOnExit } from "./lmdb/node-lmdb-thread.ts";
 import type { RowThreadInit } from "./node-row-thread.ts";
 
 const port = parentPort;

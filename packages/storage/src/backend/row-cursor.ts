@@ -1,6 +1,6 @@
 /** Cursors over the rows of a bucket, in key order. */
 import { compareBytes } from "@quorate/base";
-import type { ChangeCursor } from "./overlay.ts";
+import type { ChangeCursor } from "./buffer/overlay.ts";
 
 export type Row = { readonly key: Uint8Array; readonly value: Uint8Array };
 /** `next` returns undefined after the last row. `end` releases the cursor. */

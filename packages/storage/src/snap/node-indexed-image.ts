@@ -9,7 +9,7 @@
 import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
 import { freeBytes, viewOf } from "@quorate/base";
-import type { ImageExport } from "../backend/image-protocol.ts";
+import type { ImageExport } from "../backend/export/image-protocol.ts";
 import { openFileSink, openNativeSink, type SnapDbSink } from "./node-snap-db.ts";
 import { receivedCheckpointName } from "./snap-file.ts";
 

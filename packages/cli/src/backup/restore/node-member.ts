@@ -9,7 +9,7 @@ import { nearestExisting } from "@quorate/files";
 import { AlarmType } from "@quorate/proto";
 import { describeUnknownTtls } from "../../ctl/data/lease-notes.ts";
 import type { Output } from "../../ctl/output.ts";
-import { tempDirs } from "../../node-temp-file.ts";
+import { tempDirs } from "../../offline/node-temp-file.ts";
 import type { RestoreRequest } from "../../snapshot/command.ts";
 import { contentsOf } from "../../snapshot/contents.ts";
 import { checkDirs, describeMember, type Restored, restoreSnapshot } from "../../snapshot/node-restore.ts";

@@ -14,7 +14,7 @@ import { describeLostLeases, describeUnknownTtls } from "../../ctl/data/lease-no
 import { EXIT, Failure, failureOf, usageError } from "../../ctl/failure.ts";
 import type { Output } from "../../ctl/output.ts";
 import { counted, shown } from "../../ctl/text.ts";
-import { tempDirs } from "../../node-temp-file.ts";
+import { tempDirs } from "../../offline/node-temp-file.ts";
 import { KeyWriter, type Outcome } from "./node-key-writer.ts";
 import { type Action, currentKeys, firstChangedKey, isWrite, type Policy, type Step, stepsOf } from "./node-plan.ts";
 import { SavedPrefix } from "./node-saved-prefix.ts";

@@ -2,7 +2,7 @@
 import { closeSync, readSync, writeFileSync } from "node:fs";
 import { assert, messageOf } from "@quorate/base";
 import { Failure } from "../../ctl/failure.ts";
-import { openTempFile } from "../../node-temp-file.ts";
+import { openTempFile } from "../../offline/node-temp-file.ts";
 
 /** A range of bytes in a temporary file. */
 export type Span = { readonly at: number; readonly length: number };

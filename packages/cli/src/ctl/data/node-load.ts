@@ -6,7 +6,7 @@ import { closeSync, fstatSync, openSync, readSync, writeFileSync } from "node:fs
 import { messageOf } from "@quorate/base";
 import { dumpRowsOf, RestoredLeases, UNKNOWN_TTL_SECONDS } from "@quorate/client";
 import { encodeUtf8 } from "@quorate/proto";
-import { openTempFile } from "../../node-temp-file.ts";
+import { openTempFile } from "../../offline/node-temp-file.ts";
 import { type Command, type Context, command } from "../command.ts";
 import { EXIT, Failure, failureOf, usageError } from "../failure.ts";
 import { counted } from "../text.ts";

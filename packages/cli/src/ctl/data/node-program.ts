@@ -2,7 +2,7 @@
 import type { ChildProcess } from "node:child_process";
 import { hasCode, messageOf, platformOf } from "@quorate/base";
 import { quote } from "@quorate/flags";
-import { binaryVariables } from "../../node-exact-input.ts";
+import { binaryVariables } from "../../launch/node-exact-input.ts";
 import { Failure } from "../failure.ts";
 import { batchCommand } from "./node-batch-file.ts";
 import { listProcesses, signalAll, TERMINATING_SIGNALS } from "./node-processes.ts";

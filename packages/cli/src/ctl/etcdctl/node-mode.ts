@@ -3,7 +3,7 @@
  * as `quorate`, then `-w simple`, `-w json` and `-w table` do not select the imitation. Existing scripts rely on
  * Quorate's own output for those formats.
  */
-import { toolVersionLines } from "../../tool-version.ts";
+import { toolVersionLines } from "../../offline/tool-version.ts";
 import type { Context } from "../command.ts";
 import type { Globals } from "../global-flags.ts";
 import type { Invocation } from "../node-parse.ts";

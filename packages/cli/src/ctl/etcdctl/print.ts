@@ -1,7 +1,7 @@
 /** Shared types and helpers for the commands that imitate etcdctl, including the choice of a format by `-w`. */
 import { decodeUtf8 } from "@quorate/base";
 import type { ResponseHeader } from "@quorate/proto";
-import { boxTable, type Table } from "../../box-table.ts";
+import { boxTable, type Table } from "../../offline/box-table.ts";
 import type { Context, Leaf } from "../command.ts";
 import type { Output } from "../output.ts";
 import { columnsOf, shown } from "../text.ts";

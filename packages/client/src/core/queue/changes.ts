@@ -5,10 +5,10 @@
 import { EMPTY_BYTES, latin1FromBytes } from "@quorate/base";
 import { type Event, EventType, type KeyValue, KVService } from "@quorate/proto";
 import { ClientError } from "../errors.ts";
-import { nextChange } from "../next-change.ts";
 import { rangeAt, rangeOp, rowsAt, together } from "../requests.ts";
 import { IDEMPOTENT } from "../rpc.ts";
 import { operationOf, pauseAfter, perform, race, type Task } from "../task.ts";
+import { nextChange } from "../watch/next-change.ts";
 import { Front, JOB_FOLDERS, type Page, type Row, type Update } from "./front.ts";
 import type { JobQueue } from "./job-queue.ts";
 import { DUE, isOwn, type Layout, numberAtStart } from "./layout.ts";

@@ -5,7 +5,7 @@
  */
 import type { Cancel } from "@quorate/base";
 import { KVService } from "@quorate/proto";
-import { MAX_PENDING_CALLS, overloaded } from "../call-window.ts";
+import { MAX_PENDING_CALLS, overloaded } from "../calls/call-window.ts";
 import { ClientError, clientClosed, isRecoverable, underlying } from "../errors.ts";
 import { putOp, together } from "../requests.ts";
 import { IDEMPOTENT } from "../rpc.ts";

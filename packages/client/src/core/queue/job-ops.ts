@@ -5,10 +5,10 @@
  */
 import { bytesFromLatin1 } from "@quorate/base";
 import { type Compare, newPutRequest, type RequestOp, type TxnRequest, type TxnResponse } from "@quorate/proto";
+import { timedOut } from "../calls/retries.ts";
 import { invalidArgument } from "../errors.ts";
 import type { MaybeAbsolute } from "../namespace.ts";
 import { createdAt, deleteOp, putOp, together, txnAt, txnOp } from "../requests.ts";
-import { timedOut } from "../retries.ts";
 import type { Rpc } from "../rpc.ts";
 import { type Operation, operationOf, perform, type Task, within } from "../task.ts";
 import { type Claim, jobAcked, jobLost } from "./claim.ts";

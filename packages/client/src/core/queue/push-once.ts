@@ -7,9 +7,9 @@
  * neither finds it, the request may still be on its way, so the outcome stays unknown.
  */
 import { KVService, type TxnRequest, type TxnResponse } from "@quorate/proto";
-import { nextChange } from "../next-change.ts";
 import { type Rpc, readForWrite } from "../rpc.ts";
 import { attempt, delay, type Operation, operationOf, perform, race, type Task } from "../task.ts";
+import { nextChange } from "../watch/next-change.ts";
 
 /** `key` is the key of the first job, and `revision` is a revision from before the request. */
 export type SentPush = { readonly txn: TxnRequest; readonly key: Uint8Array; readonly revision: number };

@@ -4,7 +4,7 @@
  */
 import type { Prng } from "@quorate/base";
 import { type Compare, encodeUtf8, type KeyValue, newRangeRequest, type RequestOp } from "@quorate/proto";
-import type { WorkloadOptions } from "../../run/plan.ts";
+import type { WorkloadOptions } from "../../plan/plan.ts";
 import { ifCreated, ifModified, ifThenElse, ifValue, putOp, rangeOp } from "../requests/build.ts";
 import { prefixed } from "../requests/keys.ts";
 import { randomRevision } from "../requests/random-ops.ts";

@@ -6,7 +6,7 @@ import type { Prng } from "@quorate/base";
 import { ClientError, grantLease, LeaseSession } from "@quorate/client";
 import type { KeyValue, TxnRequest } from "@quorate/proto";
 import type { Call, Success } from "../../history/history.ts";
-import type { WorkloadOptions } from "../../run/plan.ts";
+import type { WorkloadOptions } from "../../plan/plan.ts";
 import type { ClientWorld } from "../client-world.ts";
 import type { EtcdClient } from "../etcd-client.ts";
 import type { RequestInputs } from "../requests/inputs.ts";

@@ -6,7 +6,7 @@
 import type { Prng } from "@quorate/base";
 import { Pages } from "@quorate/client";
 import { encodeUtf8, type KeyValue, newCompactionRequest, newRangeRequest } from "@quorate/proto";
-import type { WorkloadOptions } from "../../run/plan.ts";
+import type { WorkloadOptions } from "../../plan/plan.ts";
 import { deleteOp, ifModified, ifThenElse, ifVersion, putOp, rangeOp } from "../requests/build.ts";
 import { prefixed } from "../requests/keys.ts";
 import { randomValue } from "../requests/random-ops.ts";

@@ -17,7 +17,7 @@ import {
 } from "@quorate/client";
 import { encodeUtf8, newDeleteRangeRequest, newRangeRequest } from "@quorate/proto";
 import type { LockHold } from "../../history/history.ts";
-import type { WorkloadOptions } from "../../run/plan.ts";
+import type { WorkloadOptions } from "../../plan/plan.ts";
 import { ifCreated, ifModified, ifThenElse, putOp, rangeOp } from "../requests/build.ts";
 import { prefixed } from "../requests/keys.ts";
 import { payloadOf } from "../requests/values.ts";

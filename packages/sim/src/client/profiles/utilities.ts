@@ -23,7 +23,7 @@ import {
 } from "@quorate/client";
 import { EventType, encodeUtf8, type KeyValue, newPutRequest, newWatchCreateRequest } from "@quorate/proto";
 import { COUNTER_KEY, EXPIRING_PREFIX } from "../../history/recipe-call.ts";
-import { shuffled, weighted } from "../../run/draw.ts";
+import { shuffled, weighted } from "../../plan/draw.ts";
 import { ifThenElse } from "../requests/build.ts";
 import { prefixed } from "../requests/keys.ts";
 import { ask, rethrowBug, run, type Script, tolerate } from "../script.ts";

@@ -10,7 +10,7 @@ import {
   newLeaseTimeToLiveRequest,
 } from "@quorate/proto";
 import type { Call } from "../../history/history.ts";
-import { weighted } from "../../run/draw.ts";
+import { weighted } from "../../plan/draw.ts";
 import type { RequestInputs } from "./inputs.ts";
 import { INVALID_CHANCE, invalidate } from "./invalidate.ts";
 import { anyKey } from "./keys.ts";

@@ -11,7 +11,7 @@ import {
   type RequestOpRequest,
   type TxnRequest,
 } from "@quorate/proto";
-import { shuffled } from "../../run/draw.ts";
+import { shuffled } from "../../plan/draw.ts";
 import type { RequestInputs } from "./inputs.ts";
 import { prefixed, ZERO } from "./keys.ts";
 import { randomCompare } from "./random-compare.ts";

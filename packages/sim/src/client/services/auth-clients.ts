@@ -18,8 +18,8 @@ import {
 } from "@quorate/proto";
 import type { Call } from "../../history/history.ts";
 import { type RequestOf, SERVICE_METHODS, type ServiceKind } from "../../history/service-call.ts";
-import { weighted } from "../../run/draw.ts";
-import { isRecipe, type WorkloadOptions } from "../../run/plan.ts";
+import { weighted } from "../../plan/draw.ts";
+import { isRecipe, type WorkloadOptions } from "../../plan/plan.ts";
 import type { ClientContext, Turn } from "../profiles/context.ts";
 import { ifModified, ifThenElse, putOp, rangeOp } from "../requests/build.ts";
 import { type Script, sleep } from "../script.ts";

@@ -7,7 +7,7 @@ import type { Prng } from "@quorate/base";
 import { attempt, delay, type LeaseSession, type Operation, operationOf, type RpcMethod, race } from "@quorate/client";
 import { ElectionService, encodeUtf8, type LeaderKey, LockService } from "@quorate/proto";
 import { QUEUE_PREFIX, type RequestOf } from "../../history/service-call.ts";
-import { between } from "../../run/draw.ts";
+import { between } from "../../plan/draw.ts";
 import { type ClientContext, FINISHED, openSession, perform, type Turn } from "../profiles/context.ts";
 import { type Script, sleep } from "../script.ts";
 

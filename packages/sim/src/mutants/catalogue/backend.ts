@@ -22,12 +22,12 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
     replace: "maintenance.step(applier, confChanges.confState, nowMs, effects, raft.commitIndex);",
     also: [
       {
-        module: "member/src/maintenance.ts",
+        module: "member/src/upkeep/maintenance.ts",
         find: "effects: Effects<W>): number | undefined {",
         replace: "effects: Effects<W>, commitIndex: number): number | undefined {",
       },
       {
-        module: "member/src/maintenance.ts",
+        module: "member/src/upkeep/maintenance.ts",
         find: "this.#commits.step(backend, { index, term }, nowMs);",
         replace: "this.#commits.step(backend, { index: commitIndex, term }, nowMs);",
       },
@@ -56,7 +56,7 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
     replace: "get isInstalling() { return false; } get installing() { return this.#installing; }",
     also: [
       {
-        module: "member/src/maintenance.ts",
+        module: "member/src/upkeep/maintenance.ts",
         find: "const { index, term, backend, machine } = applier;",
         replace: "const { backend, machine } = applier; const { index, term } = applier.installing ?? applier;",
       },
@@ -86,7 +86,7 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
     name: "log-compacted-beyond-applied",
     bug: "etcd #11888: the log was compacted further than what the backend, and so a snapshot of it, holds.",
     expects: "a member that stops by itself; C6 equal hashes",
-    module: "member/src/log-retention.ts",
+    module: "member/src/upkeep/log-retention.ts",
     find: "this.#snapshotIndex - this.#options.catchUpEntries;",
     replace: "Math.min(this.#snapshotIndex + this.#options.catchUpEntries, log.lastIndex());",
     hint: { member: { snapshotCount: 10, catchUpEntries: 20 } },
@@ -109,7 +109,7 @@ export const BACKEND_MUTANTS: readonly Mutant[] = [
     name: "half-an-entry-committed",
     bug: "Long entries are applied in slices: the backend committed between two, and after a crash half of the entry was applied twice.",
     expects: "C6 rebuilding from the log gives the live state; equal hashes",
-    module: "member/src/maintenance.ts",
+    module: "member/src/upkeep/maintenance.ts",
     find: "if (applier.isMidEntry) return undefined;",
     replace: "",
     hint: { favour: ["crash"], member: { backendBatchMs: 1, sliceUnits: 1 } },

@@ -19,7 +19,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     bug: "A leader sent snapshots to all its read replicas at the same time.",
     expects: "C36 concurrent snapshots",
     hint: { ...SHORT, only: ["crash"], member: { snapshotCount: 10, catchUpEntries: 1 } },
-    module: "member/src/snapshot-queue.ts",
+    module: "member/src/replication/snapshot-queue.ts",
     find: "!isReplica(to)",
     replace: "true",
     firstSeed: 5,

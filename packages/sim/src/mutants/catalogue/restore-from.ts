@@ -23,7 +23,7 @@ export const RESTORE_FROM_MUTANTS: readonly Mutant[] = [
     name: "restore-with-fixed-bump",
     bug: "Revisions were raised by a constant, so a second restore of the same backup used them again.",
     expects: "C32 revision repeats",
-    module: "control/src/recovery/start-revision.ts",
+    module: "control/src/force/start-revision.ts",
     find: "byClock > highestRevision &&",
     replace: "false &&",
     hint,

@@ -1,6 +1,6 @@
 /** Page inputs for tests: a real run with the faults that a page shows, and the same run with a made-up violation. */
 import type { Operation } from "../../history/history.ts";
-import { drawPlan } from "../../run/draw-plan.ts";
+import { drawPlan } from "../../plan/draw-plan.ts";
 import { runPlan } from "../../run/simulation.ts";
 import { TraceRecorder } from "../../trace/recorder.ts";
 import type { PageInput } from "../page-input.ts";

@@ -9,7 +9,7 @@ import {
   newSnapshot,
   newSnapshotMetadata,
 } from "@quorate/proto";
-import type { NetworkOptions } from "../../run/plan.ts";
+import type { NetworkOptions } from "../../plan/plan.ts";
 import type { TraceEvent } from "../../trace/trace-event.ts";
 import { EventQueue } from "../event-queue.ts";
 import { type NetworkHost, SimNetwork } from "../network.ts";
