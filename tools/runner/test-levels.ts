@@ -30,7 +30,7 @@ export const SAMPLED: readonly string[] = [
 export const NOT_SAMPLED: readonly string[] = [
   // These compare Quorate with a running etcd.
   "packages/fronts/src/endpoints/handlers.test.ts",
-  "packages/telemetry/src/metrics/render.test.ts",
+  "packages/server/src/observe/metrics/render.test.ts",
   // This one needs three shells.
   "packages/flags/src/terminal-text.test.ts",
   // Each of these takes several seconds.

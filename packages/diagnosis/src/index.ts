@@ -1,5 +1,5 @@
 /** Public surface of diagnosis: the problems of a cluster, with advice for its operator. */
-export { observationsOf, reportedCertificatesOf, reportedStateOf } from "./cluster-report.ts";
+export { observationsOf, reportedCertificatesOf, reportedStateOf } from "./from-report.ts";
 export { NEARLY_FULL } from "./data.ts";
 export { diagnose } from "./diagnose.ts";
 export { describeHeaviest, largestUsersIn } from "./largest-users.ts";
@@ -20,3 +20,5 @@ export { describeDeadClientUrls } from "./reachability.ts";
 export { recoveryOf } from "./recovery.ts";
 export { type DescribeUser, isAboutResource, withLargestUsers } from "./resource-problems.ts";
 export { briefWarnings, describeUnseenWarnings, describeWarning } from "./warnings.ts";
+export { alarmsIn, isSupersededIn, raftFactsOf, replicaLagIn, restoredIn, silentBetween, stateOf, type Identified, type Observed, type Restored, uncommittedAfter } from "./from-metrics.ts";
+export { gaugeIn, quotaIn } from "./metrics-text.ts";

@@ -10,7 +10,7 @@ import {
   newReportedMember,
   newStoreReport,
 } from "@quorate/proto";
-import { observationsOf } from "./cluster-report.ts";
+import { observationsOf } from "./from-report.ts";
 import { recoveryAdvice, recoveryOf } from "./recovery.ts";
 
 const WRONG_NAME = "Hostname/IP does not match certificate's altnames";

@@ -13,7 +13,8 @@ import { checkPortsFree } from "@quorate/http";
 import { SimpleTokens } from "@quorate/machine";
 import { isDamage } from "@quorate/member";
 import type { DataDir, DataDirLock } from "@quorate/storage";
-import { Metrics, RecentLogs, type RecentWarnings, SlowLog, type StructuredLogger } from "@quorate/telemetry";
+import { Metrics } from "./observe/metrics/metrics.ts";
+import { RecentLogs, type RecentWarnings, SlowLog, type StructuredLogger } from "@quorate/telemetry";
 import type { Denial } from "@quorate/tls";
 import { NodePasswords } from "./auth/node-passwords.ts";
 import type { Config } from "./config/config.ts";
@@ -25,7 +26,7 @@ import type { MemberServerDeps, MemberServerOptions } from "./member/node-member
 import { MemberServer } from "./member/node-member-server.ts";
 import { type OpenedServices, openServices } from "./member/node-open-services.ts";
 import { clientUrls, dataDirOf, lessorOptionsOf, peerTlsOf, servedOptions } from "./member/node-options.ts";
-import { backendObserver, logObserver } from "./metrics/observers.ts";
+import { backendObserver, logObserver } from "./observe/metrics/observers.ts";
 import { PeerClient } from "./peers/node-peer-client.ts";
 import { RepairNeeded } from "./repair/repair-needed.ts";
 import type { RunningServer, ServerDeps, ServerEnd } from "./running-server.ts";
@@ -35,7 +36,7 @@ import { lostDiskDeps, undoFirstStart } from "./start/node-lost-disk.ts";
 import { type FirstStart, type OpenedMember, openMember } from "./start/node-open-data.ts";
 import { type CheckedStart, checkOpened } from "./start/node-opened-checks.ts";
 import { planStart, type StartPlan } from "./start/node-start-plan.ts";
-import { TracedMember, Tracing } from "./tracing/node-tracing.ts";
+import { TracedMember, Tracing } from "./observe/spans/node-tracing.ts";
 
 /** `graceMs` is how long open calls may take to finish. */
 type ShutdownOptions = { readonly transfersLeadership: boolean; readonly graceMs: number };

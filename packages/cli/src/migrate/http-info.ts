@@ -1,7 +1,7 @@
 /** Parses the responses of a member's HTTP endpoints, for facts that gRPC does not report. */
 import { redactCommandLine } from "@quorate/flags";
 
-export { quotaIn } from "../metrics-text.ts";
+export { quotaIn } from "@quorate/diagnosis";
 
 /** Only Quorate has metrics with this prefix. */
 const OURS = /^quorate_/m;

@@ -12,7 +12,7 @@ import {
 } from "@quorate/client";
 import { formatGoDuration, type MemberUrl } from "@quorate/flags";
 import { hasWeakKey, isSignedByWeakKey } from "@quorate/tls";
-import { chainAt } from "../ctl/admin/node-certificates.ts";
+import { chainAt } from "../ctl/status/node-certificates.ts";
 import type { ClockRange, Result, Weakness } from "./cluster-view.ts";
 import type { Connection } from "./command.ts";
 

@@ -17,7 +17,7 @@ import {
 import { ClusterService } from "@quorate/proto";
 import { startMember } from "@quorate/server";
 import { request, until } from "@quorate/testkit";
-import { gaugeIn } from "../metrics-text.ts";
+import { gaugeIn } from "@quorate/diagnosis";
 import { Ctl } from "../testing/node-ctl.ts";
 
 async function withReplica(t: TestContext) {

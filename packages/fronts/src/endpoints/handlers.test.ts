@@ -18,7 +18,7 @@ import {
   encodeLeaseKeepAliveRequest,
 } from "@quorate/proto";
 import { PeerAckTracker } from "@quorate/raftkit";
-import { Metrics } from "@quorate/telemetry";
+import { Metrics } from "@quorate/server";
 import { listenOnLoopback, type Reply, request, skipWithoutEtcd } from "@quorate/testkit";
 import { type AccessRules, clientHandlers, metricsHandlers, route } from "./client-handlers.ts";
 import type { HandledServer } from "./handled-server.ts";

@@ -7,7 +7,7 @@
 import { statusOf } from "@quorate/api";
 import type { Logger } from "@quorate/base";
 import { getOnly, type Handler, type HandlerResponse, jsonString, plainText, textLine } from "@quorate/http";
-import type { Metrics } from "@quorate/telemetry";
+import type { Metrics } from "@quorate/server";
 import { failureText, type HandledServer } from "./handled-server.ts";
 
 export type HealthDeps = { readonly server: HandledServer; readonly metrics: Metrics; readonly logger: Logger };

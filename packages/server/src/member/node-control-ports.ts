@@ -9,7 +9,7 @@ import { nodeTimers } from "@quorate/http";
 import { freeBytes, LOW_DISK_BYTES } from "@quorate/storage";
 import { discardDamaged } from "../data-dir/node-damaged-backend.ts";
 import { newHistoryId } from "../data-dir/node-history-file.ts";
-import { timed } from "../metrics/observers.ts";
+import { timed } from "../observe/metrics/observers.ts";
 import { askVersion } from "../peers/node-ask-members.ts";
 import type { OpenedMember } from "../start/node-open-data.ts";
 import type { MemberServerDeps as Deps, MemberParts, MemberServerOptions as Options } from "./node-member-parts.ts";

@@ -18,14 +18,10 @@ import { type HandledServer, type HashedRevision, leaseHandlersOf, type RaftStat
 import { formatVersion, memberBehavior, parseVersion, storageVersionOf } from "@quorate/machine";
 import { AlarmType, alarmTypeName } from "@quorate/proto";
 import { NONE, progressStateName, StateType } from "@quorate/raft";
-import {
-  type FeatureGate,
-  type Metrics,
-  type MetricsSources,
-  type PeerSample,
-  ProcessReader,
-  renderMetrics,
-} from "@quorate/telemetry";
+import { type FeatureGate, type MetricsSources, type PeerSample } from "../observe/metrics/sources.ts";
+import { type Metrics } from "../observe/metrics/metrics.ts";
+import { ProcessReader } from "@quorate/telemetry";
+import { renderMetrics } from "../observe/metrics/render.ts";
 import { descriptorBudget } from "@quorate/tls";
 import type { MemberServer } from "./node-member-server.ts";
 

@@ -9,7 +9,7 @@ import type { MemberOptions } from "@quorate/member";
 import { type LmdbBackend, withCallbacks } from "@quorate/storage";
 import type { SlowLog } from "@quorate/telemetry";
 import type { Config } from "../config/config.ts";
-import { memberObserver } from "../metrics/observers.ts";
+import { memberObserver } from "../observe/metrics/observers.ts";
 import { type PeerImage, PeerLinks, type PeerLinksDeps, type PeerLinksOptions } from "../peers/node-peer-links.ts";
 import type { BackendOptions, OpenedMember } from "../start/node-open-data.ts";
 import { NodeBackends } from "./node-backends.ts";

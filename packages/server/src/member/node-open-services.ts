@@ -5,7 +5,7 @@ import { Prng } from "@quorate/base";
 import { type CallObserver, type HealthDeps, Services } from "@quorate/fronts";
 import type { Router } from "@quorate/grpc";
 import type { Traces } from "@quorate/http";
-import type { MemberInspector } from "@quorate/inspect";
+import type { MemberInspector } from "../observe/reports/member-inspector.ts";
 import { newSha256, sha1 } from "@quorate/storage";
 import {
   type RecentLogs,
@@ -16,22 +16,22 @@ import {
   TurnClock,
 } from "@quorate/telemetry";
 import { auditOwnChanges } from "../audit/node-own-changes.ts";
-import { loginLog } from "../auth/login-log.ts";
+import { loginLog } from "../observe/logs/login-log.ts";
 import { newSecret } from "../auth/node-secret.ts";
 import type { Config } from "../config/config.ts";
 import { featureMetrics } from "../config/feature-gates.ts";
-import { type CallObserverDeps, callObserver } from "../metrics/call-observer.ts";
-import { CallTrace } from "../metrics/call-trace.ts";
-import { refusalLog } from "../metrics/refusal-log.ts";
-import { MemberProblems, type ProblemDeps } from "../problems/node-problems.ts";
+import { type CallObserverDeps, callObserver } from "../observe/metrics/call-observer.ts";
+import { CallTrace } from "../observe/logs/recent-calls.ts";
+import { refusalLog } from "../observe/logs/refusal-log.ts";
+import { MemberProblems, type ProblemDeps } from "../observe/problems/node-problems.ts";
 import { followPolicy } from "../rules/node-follow-policy.ts";
 import { MemberLimits } from "../rules/node-open-limits.ts";
 import { announceHealth } from "../start/node-announce.ts";
-import { TracedCalls } from "../tracing/traced-calls.ts";
+import { TracedCalls } from "../observe/spans/traced-calls.ts";
 import { handledMember, promotionCounter } from "./node-endpoints.ts";
 import type { MemberServer } from "./node-member-server.ts";
-import { type OpenInspectorDeps, openInspector } from "./node-open-inspector.ts";
-import { type CertificateDeps, watchCertificates } from "./node-watch-certificates.ts";
+import { type OpenInspectorDeps, openInspector } from "../observe/reports/node-open-inspector.ts";
+import { type CertificateDeps, watchCertificates } from "../observe/problems/node-watch-certificates.ts";
 
 const MS = 1_000;
 const SEED_BYTES = 16;

@@ -16,8 +16,9 @@ import {
   type PinnedImage,
   snapDbSink,
 } from "@quorate/storage";
-import type { Metrics, StructuredLogger } from "@quorate/telemetry";
-import { peerObserver, timedStore } from "../metrics/observers.ts";
+import type { Metrics } from "../observe/metrics/metrics.ts";
+import type { StructuredLogger } from "@quorate/telemetry";
+import { peerObserver, timedStore } from "../observe/metrics/observers.ts";
 import type { OpenedMember } from "../start/node-open-data.ts";
 import type { PeerClient } from "./node-peer-client.ts";
 

@@ -26,7 +26,8 @@ import {
   startStorageThread,
   withCallbacks,
 } from "@quorate/storage";
-import { ProcessReader, renderRepairingMetrics, type StructuredLogger } from "@quorate/telemetry";
+import { ProcessReader, type StructuredLogger } from "@quorate/telemetry";
+import { renderRepairingMetrics } from "../observe/metrics/render.ts";
 import type { Config } from "../config/config.ts";
 import { damagedPath, makeRoom, setAside } from "../data-dir/node-damaged-backend.ts";
 import { positionOf } from "../data-dir/node-etcd-data.ts";

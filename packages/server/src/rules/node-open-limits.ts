@@ -1,7 +1,8 @@
 /** Connects a member's limits to their file, the log and the metrics. */
 import { type Account, type LimitOutcome, type LimitRule, Limits } from "@quorate/api";
 import type { RuleFileReport } from "@quorate/proto";
-import { type LimitsStats, RateLimiter, warnOrCount } from "@quorate/telemetry";
+import { type LimitsStats } from "../observe/metrics/limit-families.ts";
+import { RateLimiter, warnOrCount } from "@quorate/telemetry";
 import { LIMITS_FORMAT, type LimitsConfig } from "./limits-file.ts";
 import { type MonitorDeps, RuleMonitor } from "./node-rule-monitor.ts";
 

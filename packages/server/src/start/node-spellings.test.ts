@@ -6,7 +6,7 @@ import { silentLogger, VERSION } from "@quorate/base";
 import { accessCheck } from "@quorate/http";
 import { createConfigHost } from "../config/node-config-host.ts";
 import { readConfig } from "../config/read-config.ts";
-import { PeerUrlCheck } from "../problems/peer-url-check.ts";
+import { PeerUrlCheck } from "../observe/problems/peer-url-check.ts";
 import { planFirstStart, planJoining } from "./node-initial-cluster.ts";
 
 const [LONG, SHORT] = ["http://[0:0:0:0:0:0:0:0001]:7", "http://[::1]:7"];

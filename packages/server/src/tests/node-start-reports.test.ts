@@ -7,7 +7,7 @@ import { get, LabCluster, type LabMember, put } from "@quorate/harness";
 import { encodeRevision } from "@quorate/mvcc";
 import { ClusterService, encodeUtf8, KVService, newMemberAddRequest, newMemberRemoveRequest } from "@quorate/proto";
 import { dataDir, findBackend, mapBytes, openLmdbBackend } from "@quorate/storage";
-import { Metrics } from "@quorate/telemetry";
+import { Metrics } from "../observe/metrics/metrics.ts";
 import { request } from "@quorate/testkit";
 import { handledMember } from "../member/node-endpoints.ts";
 

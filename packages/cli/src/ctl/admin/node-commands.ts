@@ -9,7 +9,7 @@ import { member, moveLeader } from "./member.ts";
 import { auth } from "./node-auth-switch.ts";
 import { dev } from "./node-dev.ts";
 import { snapshot } from "./node-snapshot.ts";
-import { status } from "./node-status.ts";
+import { status } from "../status/node-status.ts";
 
 export const CLUSTER_COMMANDS: readonly Command[] = [
   ...[dev, status, top, endpoint, member, moveLeader, snapshot, alarm],

@@ -1,0 +1,146 @@
+/** Renders /metrics. */
+import {
+  MEMORY_KINDS,
+  MEMORY_LEVELS,
+  REPAIR_CAUSES,
+  type RepairStatus,
+  SLOW_CAUSES,
+  TRANSFER_REASONS,
+} from "@quorate/control";
+import { writeCertificateFamilies } from "./certificate-families.ts";
+import { Exposition } from "@quorate/telemetry";
+import { writeLimitFamilies } from "./limit-families.ts";
+import type { Metrics } from "./metrics.ts";
+import { writeMemberId, writePeerFamilies, writeServerFamilies } from "./server-families.ts";
+import type {
+  AuditStats,
+  ControlStats,
+  HistoryStats,
+  LeadershipStats,
+  MetricsSources,
+  ProcessStats,
+} from "./sources.ts";
+import { writeStoreFamilies } from "./store-families.ts";
+
+/** Returns the text of /metrics. All values are read synchronously, so they are consistent. */
+export function renderMetrics(metrics: Metrics, sources: MetricsSources, stats: ProcessStats): string {
+  const out = new Exposition();
+  writeServerFamilies(out, metrics, sources);
+  writeStoreFamilies(out, metrics, sources);
+  writePeerFamilies(out, metrics, sources);
+  metrics.grpc.writeTo(out);
+  if (sources.control !== undefined) writeControlFamilies(out, sources.control());
+  if (sources.leadership !== undefined) writeLeadershipFamilies(out, sources.leadership());
+  if (sources.isCatchingUp !== undefined) {
+    const help = "1 while this member serves no keys, because its data may be old.";
+    out.gauge("quorate_server_catching_up", help, Number(sources.isCatchingUp()));
+  }
+  if (sources.limits !== undefined) writeLimitFamilies(out, sources.limits());
+  if (sources.repairs !== undefined) writeRepairFamilies(out, sources.repairs());
+  if (sources.history !== undefined) writeHistoryFamilies(out, sources.history());
+  if (sources.audit !== undefined) writeAuditFamilies(out, sources.audit());
+  if (sources.certificates !== undefined) writeCertificateFamilies(out, sources.certificates());
+  const isPolicyValid = sources.isPolicyValid?.();
+  if (isPolicyValid !== undefined)
+    out.gauge("quorate_audit_policy_valid", "0 while the audit policy is missing or invalid.", Number(isPolicyValid));
+  writeProcessFamilies(out, stats);
+  writeScrapeFamilies(out, metrics);
+  return out.text();
+}
+
+/** Returns the text of /metrics while the member is stopped to repair its backend. */
+export function renderRepairingMetrics(id: bigint, repairs: RepairStatus, stats: ProcessStats): string {
+  const out = new Exposition();
+  writeMemberId(out, id);
+  writeRepairFamilies(out, repairs);
+  writeProcessFamilies(out, stats);
+  return out.text();
+}
+
+/** The process metrics that all our programs export. */
+export function writeProcessFamilies(out: Exposition, stats: ProcessStats): void {
+  const gauge = (name: string, help: string, value: number | undefined): void => {
+    if (value !== undefined) out.gauge(name, help, value);
+  };
+  const counter = (name: string, help: string, value: number | undefined): void => {
+    if (value !== undefined) out.counter(name, help, value);
+  };
+  out.family("etcd_server_go_version", "gauge", "1 for the version of the runtime, which is Node.js and not Go.");
+  out.sample(1, ["server_go_version", stats.runtimeVersion]);
+  gauge("os_fd_used", "File descriptors in use.", stats.openFds);
+  gauge("os_fd_limit", "The limit on open file descriptors.", stats.maxFds);
+  counter("process_cpu_seconds_total", "Processor time, user and system.", stats.cpuSeconds);
+  gauge("process_start_time_seconds", "Start time of the process, in seconds since 1970.", stats.startTimeSeconds);
+  gauge("process_resident_memory_bytes", "Resident memory in bytes.", stats.residentBytes);
+  gauge("process_virtual_memory_bytes", "Address space in use.", stats.virtualBytes);
+  gauge("process_virtual_memory_max_bytes", "The limit on address space, in bytes.", stats.virtualMaxBytes);
+  gauge("process_open_fds", "File descriptors in use.", stats.openFds);
+  gauge("process_max_fds", "The limit on open file descriptors.", stats.maxFds);
+  const { networkReceivedBytes: received, networkSentBytes: sent } = stats;
+  counter("process_network_receive_bytes_total", "Bytes received over the network.", received);
+  counter("process_network_transmit_bytes_total", "Bytes sent over the network.", sent);
+  const { quantiles, sum, count } = stats.eventLoopDelay;
+  out.family("quorate_event_loop_delay_seconds", "summary", "Event loop delay in seconds.");
+  for (const { quantile, seconds } of quantiles) out.sample(seconds, ["quantile", String(quantile)]);
+  out.sample(sum, [], "_sum").sample(count, [], "_count");
+}
+
+function writeScrapeFamilies(out: Exposition, { scrape }: Metrics): void {
+  const name = "promhttp_metric_handler_requests";
+  out.gauge(`${name}_in_flight`, "Scrapes in progress.", scrape.inFlight);
+  out.family(`${name}_total`, "counter", "Scrapes by HTTP status.");
+  out.sample(scrape.successes, ["code", "200"]).sample(scrape.failures, ["code", "500"]).sample(0, ["code", "503"]);
+}
+
+/** Metrics of the memory guard and of automatic defragmentation. etcd has neither. */
+function writeControlFamilies(
+  out: Exposition,
+  { memory, indexBytes, raftLogBytes, level, isRefusing, needsRetention, autoDefrags }: ControlStats,
+): void {
+  out.family("quorate_memory_used_bytes", "gauge", "Memory in use, including garbage and the reserve for deletions.");
+  for (const kind of MEMORY_KINDS) out.sample(memory[kind].usedBytes, ["kind", kind]);
+  out.family("quorate_memory_limit_bytes", "gauge", "The limit of the JavaScript heap and of the process.");
+  for (const kind of MEMORY_KINDS) out.sample(memory[kind].limitBytes, ["kind", kind]);
+  out.gauge("quorate_memory_index_bytes", "Memory allocated for the key index.", indexBytes);
+  out.gauge("quorate_memory_raft_log_bytes", "Size of the raft log in memory.", raftLogBytes);
+  out.gauge("quorate_memory_level", "This member's memory: 0 ok, 1 high, 2 exhausted.", MEMORY_LEVELS.indexOf(level));
+  out.gauge("quorate_memory_refusing_writes", "1 while this member or another voter lacks memory.", Number(isRefusing));
+  out.gauge("quorate_retention_needed", "1 while old revisions are filling the quota.", Number(needsRetention));
+  out.family("quorate_auto_defrag_total", "counter", "Automatic defragmentations by result.");
+  out.sample(autoDefrags.succeeded, ["result", "success"]).sample(autoDefrags.failed, ["result", "failure"]);
+}
+
+function writeLeadershipFamilies(out: Exposition, { slowness, counts, priority }: LeadershipStats): void {
+  out.family("quorate_server_slow", "gauge", "1 while this member is much slower than its peers, by cause.");
+  for (const cause of SLOW_CAUSES) out.sample(Number(slowness?.cause === cause), ["cause", cause]);
+  out.family("quorate_server_leader_transfers_total", "counter", "Automatic transfers of this member's leadership.");
+  for (const reason of TRANSFER_REASONS) out.sample(counts[reason], ["reason", reason]);
+  out.gauge("quorate_server_leader_priority", "The value of --leader-priority.", priority);
+}
+
+function writeAuditFamilies(out: Exposition, { written, dropped, isBlocked, isRefusing }: AuditStats): void {
+  out.counter("quorate_audit_records_written_total", "Records written to the audit log.", written);
+  out.counter("quorate_audit_records_dropped_total", "Audit records dropped because the queue was full.", dropped);
+  out.gauge("quorate_audit_blocked", "1 while the audit log is blocked or cannot be written.", Number(isBlocked));
+  out.gauge("quorate_audit_refusing", "1 while --audit-strict makes the member refuse changes.", Number(isRefusing));
+}
+
+function writeHistoryFamilies(out: Exposition, { isSuperseded, label: { history } }: HistoryStats): void {
+  out.gauge(
+    "quorate_history_superseded",
+    "1 while this member serves no keys because another history has replaced its own.",
+    Number(isSuperseded),
+  );
+  if (!("since" in history) || history.savedMs === undefined) return;
+  const restoredMs = Date.parse(history.since);
+  out.gauge("quorate_restore_timestamp_seconds", "When --restore-from restored this cluster.", restoredMs / 1_000);
+  out.gauge("quorate_restore_state_timestamp_seconds", "The time of the restored state.", history.savedMs / 1_000);
+}
+
+function writeRepairFamilies(out: Exposition, { isInProgress, totals, recent, lastEndedMs }: RepairStatus): void {
+  out.gauge("quorate_repair_in_progress", "1 while this member repairs its backend.", Number(isInProgress));
+  out.family("quorate_repairs_total", "counter", "Finished repairs of this data directory by cause.");
+  for (const cause of REPAIR_CAUSES) out.sample(totals[cause], ["cause", cause]);
+  out.gauge("quorate_repairs_recent", "Repairs that finished in the last 24 hours.", recent);
+  out.gauge("quorate_repair_last_timestamp_seconds", "When the last repair finished; 0 if none.", lastEndedMs / 1_000);
+}
